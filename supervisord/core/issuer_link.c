@@ -62,6 +62,12 @@ static void handle_push_report(struct core *core, const struct issuer_push_repor
     core->needs_reconcile = true;
 }
 
+static void handle_counters(const struct issuer_link *link, const struct issuer_counters *counters)
+{
+    link->core->world.issuer_counters = *counters;
+    link->core->world.has_issuer_counters = link->service_count > 0;
+}
+
 static void handle_message(void *owner, struct channel_message *message, struct monotime now)
 {
     struct issuer_link *link = owner;
@@ -69,6 +75,8 @@ static void handle_message(void *owner, struct channel_message *message, struct 
     (void)now;
     if (message->layout == &issuer_message_push_report_layout)
         handle_push_report(link->core, message->value);
+    else if (message->layout == &issuer_message_counters_layout)
+        handle_counters(link, message->value);
     else
         handle_socket(link, message);
 }
@@ -176,6 +184,7 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
     const struct bundle_buffer *buffer = find_active_bundle(registry);
     struct issuer_desired_state state = {
         .wants_push_report = true,
+        .wants_counters = true,
         .is_unconfirmed = is_unconfirmed(registry),
         .allows_anonymous_pull = registry->settings.allows_anonymous_pull,
         .token_lifetime_s = (uint32_t)(registry->settings.token_lifetime_ns / NS_PER_S)};
@@ -188,6 +197,7 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
             0 &&
         info.issuer_port != 0) {
         state.port = info.issuer_port;
+        memcpy(state.cors_headers, info.cors_headers, sizeof(state.cors_headers));
         fd = pack_files(buffer, &info, &state.files_bytes);
         link->service_count++;
     } else if (buffer && registry->settings.issuer_port == 0) {
@@ -251,7 +261,8 @@ bool issuer_link_is_connected(const struct core *core)
 int issuer_link_new(struct core *core, struct err *err)
 {
     static const struct wire_layout *const layouts[] = {&issuer_message_socket_layout,
-                                                        &issuer_message_push_report_layout, NULL};
+                                                        &issuer_message_push_report_layout,
+                                                        &issuer_message_counters_layout, NULL};
     struct channel_client_params params = {.path = ISSUER_SOCKET,
                                            .actual_state_layouts = layouts,
                                            .on_actual_state_received = handle_message,

@@ -115,7 +115,7 @@ static const struct registry_schema_key http_section_keys[] = {
     SCHEMA_KEY(ANY, "relativeurls", TYPE_BOOL, NONE),
     SCHEMA_KEY(ANY, "draintimeout", TYPE_DURATION, DRAIN_TIMEOUT),
     STRUCT_KEY(ANY, "tls", tls_section_keys),
-    SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, NONE),
+    SCHEMA_KEY(ANY, "headers", TYPE_HTTP_HEADERS, HTTP_HEADERS),
     STRUCT_KEY(ANY, "debug", http_debug_keys),
     STRUCT_KEY(ANY, "http2", http2_keys),
     STRUCT_KEY(3, "h2c", keys_with_only_enabled_flag),

@@ -14,6 +14,7 @@
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "base/text/ascii.h"
+#include "supervisord/distribution/registry_cors.h"
 #include "supervisord/distribution/registry_env_override.h"
 #include "supervisord/distribution/registry_option.h"
 #include "supervisord/distribution/registry_section.h"
@@ -484,6 +485,7 @@ static void extract_roles(struct extractor *extractor, const struct yaml_tree_no
     struct url realm;
 
     info->has_roles = true;
+    registry_cors_extract(&extractor->validator, info->cors_headers, sizeof(info->cors_headers));
     copy_path(info->token_realm, registry_option_get_string(options, "realm"));
     if (url_parse(info->token_realm, &realm) == URL_OK &&
         strcmp(url_split(info->token_realm).path_and_query, ISSUER_TOKEN_PATH) == 0 &&

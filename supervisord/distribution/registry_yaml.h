@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/net/issuer_names.h"
 #include "registry-launcher/params.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/distribution/registry_storage.h"
@@ -98,6 +99,7 @@ struct registry_config_info {
     char token_realm[REGISTRY_PATH_BYTES];
     char signing_key_path[REGISTRY_PATH_BYTES];          /* auth.token.signingkey. */
     char signing_certificates_path[REGISTRY_PATH_BYTES]; /* auth.token.rootcertbundle. */
+    char cors_headers[ISSUER_CORS_HEADERS_BYTES];        /* Only with roles; see registry_cors.h. */
     uint16_t warnings_bytes;
     /* Warnings about settings that are valid but unwise. */
     char warnings[REGISTRY_STRING_LIST_BYTES];

@@ -17,6 +17,7 @@
 
 #define CHEAP_COST              "04$" /* That of generated passwords; about as slow as a fork. */
 #define NICENESS_AFTER_FAILURES 10
+#define WORKER_AFTER_FAILURES   0 /* The only one for addresses with recent failures. */
 #define TIMEOUT_NS              (10 * NS_PER_S)
 
 static bool is_full(const struct monotime *bucket, int failures_max, int64_t interval_ns,
@@ -30,23 +31,16 @@ static void add_failure(struct monotime *bucket, int64_t interval_ns, struct mon
     *bucket = monotime_add(monotime_max(*bucket, now), interval_ns);
 }
 
-static uint8_t *get_cache_entry(struct issuer_logins *logins, const struct issuer_login *login)
-{
-    const unsigned index = (unsigned)login->digest[0] << 8 | login->digest[1];
-
-    return logins->accepted_digests[index % ISSUER_LOGIN_CACHE_ENTRIES];
-}
-
 /* `texts` ends with NULL. */
 static void compute_digest(const struct issuer_logins *logins, const char *const *texts,
-                           uint8_t digest[ISSUER_LOGIN_DIGEST_BYTES])
+                           uint8_t digest[ISSUER_DIGEST_BYTES])
 {
     crypto_generichash_state state;
 
-    crypto_generichash_init(&state, logins->key, sizeof(logins->key), ISSUER_LOGIN_DIGEST_BYTES);
+    crypto_generichash_init(&state, logins->key, sizeof(logins->key), ISSUER_DIGEST_BYTES);
     for (; *texts; texts++)
         crypto_generichash_update(&state, (const uint8_t *)*texts, strlen(*texts) + 1);
-    crypto_generichash_final(&state, digest, ISSUER_LOGIN_DIGEST_BYTES);
+    crypto_generichash_final(&state, digest, ISSUER_DIGEST_BYTES);
     sodium_memzero(&state, sizeof(state));
 }
 
@@ -54,7 +48,7 @@ static size_t find_bucket(const struct issuer_logins *logins, const struct addre
                           const char *name)
 {
     char text[ADDRESS_TEXT_BYTES];
-    uint8_t digest[ISSUER_LOGIN_DIGEST_BYTES];
+    uint8_t digest[ISSUER_DIGEST_BYTES];
 
     compute_digest(logins, (const char *[]){address_format_host(address, text), name, NULL},
                    digest);
@@ -76,7 +70,7 @@ static void prepare(struct issuer_logins *logins, struct issuer_login *login, co
     compute_digest(logins,
                    (const char *[]){login->name, login->password, login->hash,
                                     login->is_known_user ? "known" : "", NULL},
-                   login->digest);
+                   login->digest.bytes);
     login->address_bucket = &logins->address_buckets[find_bucket(logins, &login->address, "")];
     login->user_bucket = &logins->user_buckets[find_bucket(logins, &login->address, login->name)];
 }
@@ -92,41 +86,78 @@ static enum issuer_login_result verify_password(const struct issuer_login *login
     return is_correct && login->is_known_user ? ISSUER_LOGIN_ACCEPTED : ISSUER_LOGIN_REJECTED;
 }
 
-static void record_result(struct issuer_logins *logins, const struct issuer_login *login,
-                          struct monotime now)
+/* A probe retries every 20 ms, and gets its new password shortly before the issuer does. */
+static bool is_local_probe(const struct issuer_login *login)
+{
+    return address_is_loopback(&login->address) && strcmp(login->name, HTPASSWD_PROBE_USER) == 0;
+}
+
+static void log_failure(const struct issuer_login *login, struct log_limit *limit,
+                        int64_t interval_ns, struct monotime now)
 {
     char address[ADDRESS_TEXT_BYTES], name[128];
 
-    if (login->result == ISSUER_LOGIN_ACCEPTED)
-        memcpy(get_cache_entry(logins, login), login->digest, sizeof(login->digest));
-    /* A probe retries every 20 ms, and gets its new password shortly before the issuer does. */
-    if (login->result != ISSUER_LOGIN_REJECTED ||
-        (address_is_loopback(&login->address) && strcmp(login->name, HTPASSWD_PROBE_USER) == 0))
-        return;
-    add_failure(login->address_bucket, ADDRESS_FAILURE_INTERVAL_NS, now);
-    add_failure(login->user_bucket, USER_FAILURE_INTERVAL_NS, now);
     /* An unknown name is often a password in the wrong field. */
-    log_limited(LOG_LEVEL_WARNING, &logins->failure_log_limit, NS_PER_S, now, "a login failed",
+    log_limited(LOG_LEVEL_WARNING, limit, interval_ns, now, "a login failed",
                 "user=\"%s\" address=%s",
                 login->is_known_user ? log_quote(login->name, name, sizeof(name)) : "",
                 address_format_host(&login->address, address));
 }
 
-/* Returns ISSUER_LOGIN_PENDING if the password has to be hashed. */
+static void record_result(struct issuer_logins *logins, const struct issuer_login *login,
+                          struct monotime now)
+{
+    if (login->result == ISSUER_LOGIN_ACCEPTED)
+        issuer_digest_cache_add(&logins->accepted, &login->digest);
+    if (login->result != ISSUER_LOGIN_REJECTED || is_local_probe(login))
+        return;
+    issuer_digest_cache_add(&logins->rejected, &login->digest);
+    add_failure(login->address_bucket, ADDRESS_FAILURE_INTERVAL_NS, now);
+    add_failure(login->user_bucket, USER_FAILURE_INTERVAL_NS, now);
+    log_failure(login, &logins->failure_log_limit, NS_PER_S, now);
+}
+
+/* The cache would have accepted the right password, so an attempt of a limited address is a guess. */
+static void count_unverified_guess(struct issuer_logins *logins, const struct issuer_login *login,
+                                   struct monotime now)
+{
+    if (!login->is_known_user || issuer_digest_cache_look_up(&logins->unverified, &login->digest))
+        return;
+    issuer_digest_cache_add(&logins->unverified, &login->digest);
+    add_failure(login->user_bucket, USER_FAILURE_INTERVAL_NS, now);
+}
+
+/* If a cached result overtook the queue, a burst of guesses would be answered before it is counted. */
+static enum issuer_login_result answer_in_turn(const struct issuer_logins *logins,
+                                               const struct issuer_login *login,
+                                               enum issuer_login_result cached_result)
+{
+    for (const struct issuer_login *earlier = TAILQ_FIRST(&logins->pending);
+         earlier && earlier != login; earlier = TAILQ_NEXT(earlier, link))
+        if (earlier->user_bucket == login->user_bucket)
+            return ISSUER_LOGIN_PENDING;
+    return cached_result;
+}
+
+/*
+ * Returns ISSUER_LOGIN_PENDING if the login has to wait for a hash. Both limits come before the cache
+ * of rejected passwords, or else a limited client could search it for former passwords.
+ */
 static enum issuer_login_result check_without_hash(struct issuer_logins *logins,
                                                    const struct issuer_login *login,
                                                    struct monotime now)
 {
     if (is_full(login->user_bucket, USER_FAILURES_MAX, USER_FAILURE_INTERVAL_NS, now))
         return ISSUER_LOGIN_LIMITED;
-    if (sodium_memcmp(get_cache_entry(logins, login), login->digest, sizeof(login->digest)) == 0)
-        return ISSUER_LOGIN_ACCEPTED;
-    if (!is_full(login->address_bucket, ADDRESS_FAILURES_MAX, ADDRESS_FAILURE_INTERVAL_NS, now))
-        return ISSUER_LOGIN_PENDING;
-    /* The cache would have accepted the right password, so this was a guess too. */
-    if (login->is_known_user)
-        add_failure(login->user_bucket, USER_FAILURE_INTERVAL_NS, now);
-    return ISSUER_LOGIN_LIMITED;
+    if (issuer_digest_cache_look_up(&logins->accepted, &login->digest))
+        return answer_in_turn(logins, login, ISSUER_LOGIN_ACCEPTED);
+    if (is_full(login->address_bucket, ADDRESS_FAILURES_MAX, ADDRESS_FAILURE_INTERVAL_NS, now)) {
+        count_unverified_guess(logins, login, now);
+        return ISSUER_LOGIN_LIMITED;
+    }
+    if (issuer_digest_cache_look_up(&logins->rejected, &login->digest))
+        return answer_in_turn(logins, login, ISSUER_LOGIN_REPEATED);
+    return ISSUER_LOGIN_PENDING;
 }
 
 static void finish(struct issuer_logins *logins, struct issuer_login *login,
@@ -152,36 +183,46 @@ static bool is_address_being_served(const struct issuer_logins *logins,
     return false;
 }
 
+static bool has_fewer_failures(const struct issuer_login *login, const struct issuer_login *other,
+                               struct monotime now)
+{
+    return has_recent_failures(other, now) && login->address_bucket->ns < other->address_bucket->ns;
+}
+
 /* Selects the oldest login of the addresses with the fewest recent failures. */
 static struct issuer_login *select_login(const struct issuer_logins *logins, struct monotime now)
 {
     struct issuer_login *selected = NULL;
 
     for (struct issuer_login *login = TAILQ_FIRST(&logins->pending); login;
-         login = TAILQ_NEXT(login, link))
-        if (!is_address_being_served(logins, login) &&
-            (!selected ||
-             monotime_max(*login->address_bucket, now).ns < selected->address_bucket->ns))
+         login = TAILQ_NEXT(login, link)) {
+        if (is_address_being_served(logins, login))
+            continue;
+        if (!selected || has_fewer_failures(login, selected, now))
             selected = login;
+    }
     return selected;
 }
 
-/* Addresses with recent failures get only the first worker. */
 static void start_workers(struct issuer_logins *logins, struct monotime now)
 {
     for (size_t i = ISSUER_LOGIN_WORKERS; i-- > 0;) {
         struct issuer_login_worker *worker = &logins->workers[i];
-        struct issuer_login *login =
-            child_job_is_busy(&worker->job) ? NULL : select_login(logins, now);
 
-        if (!login || (i > 0 && has_recent_failures(login, now)))
+        if (child_job_is_busy(&worker->job))
+            continue;
+        const struct issuer_login *login = select_login(logins, now);
+        if (!login)
+            return;
+        if (has_recent_failures(login, now) && i != WORKER_AFTER_FAILURES)
             continue;
         worker->login = *login;
         if (child_job_start(&worker->job, now) < 0)
-            worker->job.on_done(worker, -1, now);
+            worker->job.on_done(worker, ISSUER_LOGIN_UNAVAILABLE, now);
     }
 }
 
+/* The exit status of the child is an enum issuer_login_result. */
 static int run_worker(void *argument)
 {
     const struct issuer_login_worker *worker = argument;
@@ -193,28 +234,47 @@ static int run_worker(void *argument)
     return (int)verify_password(&worker->login);
 }
 
+static enum issuer_login_result get_worker_result(int status)
+{
+    if (status == ISSUER_LOGIN_ACCEPTED || status == ISSUER_LOGIN_REJECTED)
+        return (enum issuer_login_result)status;
+    return ISSUER_LOGIN_UNAVAILABLE;
+}
+
+static bool is_same_attempt(const struct issuer_login *a, const struct issuer_login *b)
+{
+    return a->address_bucket == b->address_bucket &&
+           memcmp(&a->digest, &b->digest, sizeof(a->digest)) == 0;
+}
+
 static void handle_worker_done(void *argument, int status, struct monotime now)
 {
     struct issuer_login_worker *worker = argument;
     struct issuer_logins *logins = worker->logins;
     struct issuer_login *done = &worker->login;
 
-    done->result = status == ISSUER_LOGIN_ACCEPTED || status == ISSUER_LOGIN_REJECTED
-                       ? (enum issuer_login_result)status
-                       : ISSUER_LOGIN_UNAVAILABLE;
+    done->result = get_worker_result(status);
     record_result(logins, done, now);
     sodium_memzero(done->password, sizeof(done->password));
+    enum issuer_login_result result = done->result;
     for (struct issuer_login *login = TAILQ_FIRST(&logins->pending), *next; login; login = next) {
         next = TAILQ_NEXT(login, link);
-        if (memcmp(login->digest, done->digest, sizeof(done->digest)) == 0 &&
-            login->address_bucket == done->address_bucket)
-            finish(logins, login, done->result);
-        else if (monotime_is_deadline_reached(login->deadline, now))
+        if (is_same_attempt(login, done)) {
+            finish(logins, login, result);
+            if (result == ISSUER_LOGIN_REJECTED)
+                result = ISSUER_LOGIN_REPEATED;
+        } else if (monotime_is_deadline_reached(login->deadline, now)) {
             finish(logins, login, ISSUER_LOGIN_UNAVAILABLE);
-        else if (check_without_hash(logins, login, now) != ISSUER_LOGIN_PENDING)
+        } else if (check_without_hash(logins, login, now) != ISSUER_LOGIN_PENDING) {
             finish(logins, login, ISSUER_LOGIN_UNCHECKED);
+        }
     }
     (void)loop_timer_set(logins->loop, &logins->start_timer, now);
+}
+
+static bool is_cheap_to_verify(const char *hash)
+{
+    return hash[0] == '\0' || memcmp(hash + strlen("$2y$"), CHEAP_COST, strlen(CHEAP_COST)) == 0;
 }
 
 void issuer_login_check(struct issuer_logins *logins, struct issuer_login *login, const char *users,
@@ -224,9 +284,11 @@ void issuer_login_check(struct issuer_logins *logins, struct issuer_login *login
         return;
     prepare(logins, login, users);
     login->result = check_without_hash(logins, login, now);
+    if (login->result == ISSUER_LOGIN_REPEATED)
+        log_failure(login, &logins->repetition_log_limit, NS_PER_MINUTE, now);
     if (login->result != ISSUER_LOGIN_PENDING)
         return;
-    if (login->hash[0] == '\0' || memcmp(login->hash + strlen("$2y$"), CHEAP_COST, 3) == 0) {
+    if (is_cheap_to_verify(login->hash)) {
         login->result = verify_password(login);
         record_result(logins, login, now);
         return;

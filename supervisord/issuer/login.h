@@ -2,11 +2,11 @@
 /*
  * login - checks passwords, without letting one client delay the others.
  *
- * A password that was correct before needs no bcrypt computation. Other ones are hashed in child
+ * A password that was checked before needs no bcrypt computation. Other ones are hashed in child
  * processes, one at a time for each address, unless the hash is cheap.
  *
- * Failed logins have a rate limit per address and user, and a higher one per address. One client
- * with an outdated password therefore does not lock out the other users behind its NAT.
+ * Failed logins have a rate limit per address and user, and a higher one per address. A wrong
+ * password counts only once, so clients that repeat an outdated one lock out nobody behind their NAT.
  */
 #ifndef SUPERVISORD_ISSUER_LOGIN_H
 #define SUPERVISORD_ISSUER_LOGIN_H
@@ -17,11 +17,10 @@
 #include "base/net/address.h"
 #include "base/os/child_job.h"
 #include "base/text/htpasswd.h"
+#include "supervisord/issuer/digest_cache.h"
 
 #define ISSUER_LOGIN_WORKERS       2
 #define ISSUER_LOGIN_BUCKETS       16384
-#define ISSUER_LOGIN_CACHE_ENTRIES 4096
-#define ISSUER_LOGIN_DIGEST_BYTES  32
 #define ISSUER_LOGIN_RETRY_AFTER_S 6 /* After this time a limited client has another attempt. */
 
 enum issuer_login_result {
@@ -29,6 +28,7 @@ enum issuer_login_result {
     ISSUER_LOGIN_PENDING,
     ISSUER_LOGIN_ACCEPTED,
     ISSUER_LOGIN_REJECTED,
+    ISSUER_LOGIN_REPEATED,    /* The same password was rejected before. */
     ISSUER_LOGIN_LIMITED,     /* Too many failures; the password was not checked. */
     ISSUER_LOGIN_UNAVAILABLE, /* The hash could not be computed in time. */
 };
@@ -46,7 +46,7 @@ struct issuer_login {
     /* Private. */
     bool is_known_user;
     char hash[HTPASSWD_HASH_LENGTH + 1];
-    uint8_t digest[ISSUER_LOGIN_DIGEST_BYTES]; /* Of the name, the password and the hash. */
+    struct issuer_digest digest; /* Of the name, the password and the hash. */
     struct monotime *address_bucket, *user_bucket, deadline;
     TAILQ_ENTRY(issuer_login) link;
 };
@@ -57,17 +57,18 @@ struct issuer_logins {
     struct loop *loop;
     struct loop_timer
         start_timer; /* Starts the workers, after the caller has suspended a request. */
-    uint8_t key[ISSUER_LOGIN_DIGEST_BYTES]; /* Random, so that clients cannot aim at a bucket. */
+    uint8_t key[ISSUER_DIGEST_BYTES]; /* Random, so that clients cannot aim at a bucket. */
     /* Leaky buckets of failures, each as the time at which it is empty. Collisions share one. */
     struct monotime address_buckets[ISSUER_LOGIN_BUCKETS], user_buckets[ISSUER_LOGIN_BUCKETS];
-    uint8_t accepted_digests[ISSUER_LOGIN_CACHE_ENTRIES][ISSUER_LOGIN_DIGEST_BYTES];
+    struct issuer_digest_cache accepted, rejected;
+    struct issuer_digest_cache unverified; /* Counted as guesses while their address was limited. */
     struct issuer_login_queue pending;
     struct issuer_login_worker {
         struct issuer_logins *logins;
         struct child_job job;
         struct issuer_login login; /* A copy, because the request may end first. */
     } workers[ISSUER_LOGIN_WORKERS];
-    struct log_limit failure_log_limit;
+    struct log_limit failure_log_limit, repetition_log_limit;
 };
 
 /* `logins` must be all zero. */

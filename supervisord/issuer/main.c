@@ -26,7 +26,8 @@ struct issuer {
     struct log_limit error_log_limit;
     struct channel_server *server;
     struct issuer_push_report push_report;
-    bool is_push_report_wanted;
+    struct issuer_statistics statistics;
+    bool is_push_report_wanted, are_counters_wanted;
 };
 
 static void send_sockets(const struct issuer *issuer, struct channel_peer *peer)
@@ -45,6 +46,7 @@ static void handle_connection(void *owner, struct channel_peer *peer)
     struct issuer *issuer = owner;
 
     issuer->is_push_report_wanted = false;
+    issuer->are_counters_wanted = false;
     send_sockets(issuer, peer);
 }
 
@@ -52,6 +54,22 @@ static void send_push_report(const struct issuer *issuer)
 {
     if (issuer->is_push_report_wanted)
         channel_broadcast(issuer->server, &issuer_message_push_report_layout, &issuer->push_report);
+}
+
+static void send_counters(const struct issuer *issuer)
+{
+    if (issuer->are_counters_wanted)
+        channel_broadcast(issuer->server, &issuer_message_counters_layout,
+                          &issuer->statistics.counters);
+}
+
+static void handle_report_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct issuer *issuer = timer->owner;
+
+    (void)now;
+    issuer->statistics.has_unreported_change = false;
+    send_counters(issuer);
 }
 
 static void handle_push_grant(void *owner, uint32_t token_lifetime_s)
@@ -116,6 +134,7 @@ static void apply_message(struct issuer *issuer, const struct channel_desired_st
     struct err err;
 
     issuer->is_push_report_wanted = desired->wants_push_report;
+    issuer->are_counters_wanted = desired->wants_counters;
     if (service)
         take_regha_conf_settings(&service->context.settings, desired);
     const bool keeps_its_files = desired->files_bytes == 0 || (service && desired->is_unconfirmed);
@@ -147,6 +166,7 @@ static void handle_desired_state(void *owner, struct channel_peer *peer,
     (void)channel_send(peer, &issuer_message_socket_layout, &(struct issuer_socket){0}, -1);
     send_sockets(issuer, peer);
     send_push_report(issuer);
+    send_counters(issuer);
 }
 
 static void handle_signal(void *loop, int signal_number, struct monotime now)
@@ -179,16 +199,20 @@ static int serve(struct issuer *issuer, struct loop *loop, struct err *err)
     if (r < 0)
         return r;
     issuer_login_init(&issuer->logins, loop);
-    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++) {
-        issuer->services[i].context.logins = &issuer->logins;
-        issuer->services[i].context.observer =
-            (struct issuer_push_observer){handle_push_grant, issuer};
-    }
+    issuer->statistics.loop = loop;
+    loop_timer_init(&issuer->statistics.report_timer, "counters", handle_report_timer, issuer);
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        issuer->services[i].context.shared =
+            (struct issuer_shared){.logins = &issuer->logins,
+                                   .statistics = &issuer->statistics,
+                                   .on_push_granted = handle_push_grant,
+                                   .owner = issuer};
     systemd_notify_init(&issuer->systemd_notifier, loop);
     systemd_notify_ready(&issuer->systemd_notifier);
     (void)loop_run(loop);
     for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
         issuer_service_close(&issuer->services[i]);
+    loop_timer_cancel(loop, &issuer->statistics.report_timer);
     channel_server_close(issuer->server);
     issuer_login_fini(&issuer->logins);
     return 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/issuer/message.h"
 
-enum { MESSAGE_DESIRED_STATE = 32, MESSAGE_SOCKET, MESSAGE_PUSH_REPORT };
+enum { MESSAGE_DESIRED_STATE = 32, MESSAGE_SOCKET, MESSAGE_PUSH_REPORT, MESSAGE_COUNTERS };
 
 static const struct wire_field desired_state_fields[] = {
     WIRE_TEXT_FIELD(issuer_desired_state, name),
@@ -13,6 +13,8 @@ static const struct wire_field desired_state_fields[] = {
     WIRE_TEXT_FIELD(issuer_desired_state, probe_repositories),
     WIRE_BOOL_FIELD(issuer_desired_state, wants_push_report),
     WIRE_TEXT_FIELD(issuer_desired_state, anonymous_repositories),
+    WIRE_BOOL_FIELD(issuer_desired_state, wants_counters),
+    WIRE_TEXT_FIELD(issuer_desired_state, cors_headers),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -26,6 +28,21 @@ static const struct wire_field push_report_fields[] = {
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
+static const struct wire_field counters_fields[] = {
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_ACCEPTED]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_ANONYMOUS]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_NO_CREDENTIALS]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_REJECTED]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_REPEATED]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_LIMITED]),
+    WIRE_INT_FIELD(issuer_counters, outcomes[ISSUER_OUTCOME_UNAVAILABLE]),
+    WIRE_INT_FIELD(issuer_counters, limits[ISSUER_LIMIT_CONNECTIONS]),
+    WIRE_INT_FIELD(issuer_counters, limits[ISSUER_LIMIT_ADDRESS_CONNECTIONS]),
+    WIRE_INT_FIELD(issuer_counters, limits[ISSUER_LIMIT_TIME]),
+    WIRE_INT_FIELD(issuer_counters, limits[ISSUER_LIMIT_SCOPES]),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
 const struct wire_layout issuer_message_desired_state_layout = {
     MESSAGE_DESIRED_STATE, 1, sizeof(struct issuer_desired_state), desired_state_fields,
     "issuer goal"};
@@ -34,3 +51,32 @@ const struct wire_layout issuer_message_socket_layout = {
 const struct wire_layout issuer_message_push_report_layout = {
     MESSAGE_PUSH_REPORT, 1, sizeof(struct issuer_push_report), push_report_fields,
     "issuer push report"};
+const struct wire_layout issuer_message_counters_layout = {
+    MESSAGE_COUNTERS, 1, sizeof(struct issuer_counters), counters_fields, "issuer counters"};
+
+const char *issuer_message_get_outcome_name(int outcome)
+{
+    static const char *const names[ISSUER_OUTCOME_COUNT] = {
+        [ISSUER_OUTCOME_ACCEPTED] = "accepted",
+        [ISSUER_OUTCOME_ANONYMOUS] = "anonymous",
+        [ISSUER_OUTCOME_NO_CREDENTIALS] = "no_credentials",
+        [ISSUER_OUTCOME_REJECTED] = "rejected",
+        [ISSUER_OUTCOME_REPEATED] = "repeated",
+        [ISSUER_OUTCOME_LIMITED] = "limited",
+        [ISSUER_OUTCOME_UNAVAILABLE] = "unavailable",
+    };
+
+    return names[outcome];
+}
+
+const char *issuer_message_get_limit_name(int limit)
+{
+    static const char *const names[ISSUER_LIMIT_COUNT] = {
+        [ISSUER_LIMIT_CONNECTIONS] = "connections",
+        [ISSUER_LIMIT_ADDRESS_CONNECTIONS] = "address_connections",
+        [ISSUER_LIMIT_TIME] = "time",
+        [ISSUER_LIMIT_SCOPES] = "scopes",
+    };
+
+    return names[limit];
+}

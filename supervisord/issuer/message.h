@@ -35,6 +35,8 @@ struct issuer_desired_state {
     char probe_repositories[2048];     /* What the probes may pull, separated by commas. */
     bool wants_push_report;            /* An older reghad would reject an issuer_push_report. */
     char anonymous_repositories[1024]; /* Patterns that anyone may pull, separated by commas. */
+    bool wants_counters;
+    char cors_headers[ISSUER_CORS_HEADERS_BYTES]; /* Lines of the form "NAME:VALUE". */
 };
 
 /* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */
@@ -47,7 +49,37 @@ struct issuer_push_report {
     int64_t valid_until_ns; /* Monotonic time until which a token permits pushes; 0 if none has. */
 };
 
+/* How a request for a token has ended. */
+enum issuer_outcome {
+    ISSUER_OUTCOME_ACCEPTED,
+    ISSUER_OUTCOME_ANONYMOUS,
+    ISSUER_OUTCOME_NO_CREDENTIALS,
+    ISSUER_OUTCOME_REJECTED,
+    ISSUER_OUTCOME_REPEATED,
+    ISSUER_OUTCOME_LIMITED,
+    ISSUER_OUTCOME_UNAVAILABLE,
+    ISSUER_OUTCOME_COUNT,
+};
+
+/* The limits that the client cannot recognize by an HTTP status. */
+enum issuer_limit {
+    ISSUER_LIMIT_CONNECTIONS,
+    ISSUER_LIMIT_ADDRESS_CONNECTIONS,
+    ISSUER_LIMIT_TIME,
+    ISSUER_LIMIT_SCOPES,
+    ISSUER_LIMIT_COUNT,
+};
+
+/* For all registries, since the issuer started. Sent after each desired state and after changes. */
+struct issuer_counters {
+    uint64_t outcomes[ISSUER_OUTCOME_COUNT];
+    uint64_t limits[ISSUER_LIMIT_COUNT];
+};
+
+const char *issuer_message_get_outcome_name(int outcome);
+const char *issuer_message_get_limit_name(int limit);
+
 extern const struct wire_layout issuer_message_desired_state_layout, issuer_message_socket_layout,
-    issuer_message_push_report_layout;
+    issuer_message_push_report_layout, issuer_message_counters_layout;
 
 #endif

@@ -3,22 +3,43 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
 #include "supervisord/issuer/grant.h"
 
-#define CONNECTIONS_MAX            2048
-#define CONNECTIONS_PER_CLIENT_MAX 256 /* All hosts behind a NAT may pull at the same moment. */
-#define REQUEST_BYTES_MAX          16384
+#define CONNECTIONS_MAX 4096
+/* Each of 200 hosts behind a NAT may pull five images at the same moment. */
+#define CONNECTIONS_PER_CLIENT_MAX 1024
+#define URL_LENGTH_MAX             16384
+#define QUERY_ARGUMENTS_MAX        256
+#define CONNECTION_MEMORY_BYTES    32768 /* For such a URL, its arguments and the headers. */
 #define REQUEST_TIMEOUT_NS         (10 * NS_PER_S)
 
 struct request {
+    const struct issuer_request_context *context;
+    struct MHD_Connection *connection;
     struct issuer_login login;
-    size_t body_bytes;
 };
 
-static enum MHD_Result respond(struct MHD_Connection *connection, unsigned status, char *body)
+/* Like the registry, this sends the same headers to every origin, and the browser enforces them. */
+static void add_cors_headers(const struct issuer_desired_state *settings,
+                             struct MHD_Response *response)
+{
+    char lines[sizeof(settings->cors_headers)], *rest = lines;
+
+    memcpy(lines, settings->cors_headers, sizeof(lines));
+    while (rest) {
+        char *value = strsep(&rest, "\n");
+        const char *name = strsep(&value, ":");
+
+        if (value)
+            (void)MHD_add_response_header(response, name, value);
+    }
+}
+
+static enum MHD_Result respond(const struct request *request, unsigned status, char *body)
 {
     struct MHD_Response *response =
         MHD_create_response_from_buffer(strlen(body), body, MHD_RESPMEM_MUST_COPY);
@@ -35,20 +56,21 @@ static enum MHD_Result respond(struct MHD_Connection *connection, unsigned statu
         (void)MHD_add_response_header(response, "WWW-Authenticate", "Basic realm=\"registry\"");
     if (status == MHD_HTTP_TOO_MANY_REQUESTS)
         (void)MHD_add_response_header(response, "Retry-After", seconds);
-    const enum MHD_Result result = MHD_queue_response(connection, status, response);
+    add_cors_headers(&request->context->settings, response);
+    const enum MHD_Result result = MHD_queue_response(request->connection, status, response);
     MHD_destroy_response(response);
     return result;
 }
 
 /* Clients show the message of an error in the registry's format. */
-static enum MHD_Result refuse(struct MHD_Connection *connection, unsigned status, const char *code,
+static enum MHD_Result refuse(const struct request *request, unsigned status, const char *code,
                               const char *message)
 {
     char body[256];
 
     snprintf(body, sizeof(body), "{\"errors\":[{\"code\":\"%s\",\"message\":\"%s\"}]}\n", code,
              message);
-    return respond(connection, status, body);
+    return respond(request, status, body);
 }
 
 static enum MHD_Result add_scopes(void *scopes, enum MHD_ValueKind kind, const char *name,
@@ -76,51 +98,62 @@ static void log_write_access(const struct issuer_request_context *context,
                  actions, address_format_host(&login->address, address));
 }
 
-/* A token without access is no error: `docker login` requests one, and the registry reports denials. */
-static enum MHD_Result issue(const struct issuer_request_context *context,
-                             struct MHD_Connection *connection, const struct issuer_login *login)
+/* Surplus scopes are no error, because a long-running client may repeat all that it ever needed. */
+static void grant_scopes(const struct request *request, struct issuer_scopes *scopes)
 {
-    const uint32_t lifetime_s = context->settings.token_lifetime_s;
-    struct issuer_scopes scopes = {.count = 0};
+    const struct issuer_request_context *context = request->context;
+    const struct issuer_login *login = &request->login;
     struct htpasswd_entry user;
     const bool has_user =
         login->result == ISSUER_LOGIN_ACCEPTED && htpasswd_find(context->users, login->name, &user);
-    char *body;
 
-    MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, add_scopes, &scopes);
-    for (struct issuer_scope *scope = scopes.items; scope < scopes.items + scopes.count; scope++) {
+    MHD_get_connection_values_n(request->connection, MHD_GET_ARGUMENT_KIND, add_scopes, scopes);
+    if (scopes->is_truncated)
+        issuer_statistics_count_limit(context->shared.statistics, ISSUER_LIMIT_SCOPES,
+                                      &login->address);
+    for (size_t i = 0; i < scopes->count; i++) {
+        struct issuer_scope *scope = &scopes->items[i];
+
         scope->actions = issuer_grant_decide(&context->settings, has_user ? &user : NULL, scope);
         log_write_access(context, login, scope);
         if (scope->actions & ISSUER_ACTION_PUSH)
-            context->observer.on_push_granted(context->observer.owner, lifetime_s);
+            context->shared.on_push_granted(context->shared.owner,
+                                            context->settings.token_lifetime_s);
     }
-    CLEANUP(cleanup_free_string)
-    char *token = issuer_token_sign(&context->signer, login->name, &scopes, lifetime_s);
-    if (!token || asprintf(&body, "{\"token\":\"%s\",\"access_token\":\"%s\",\"expires_in\":%u}\n",
-                           token, token, (unsigned)lifetime_s) < 0)
-        return refuse(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
-                      "cannot sign a token");
-    const enum MHD_Result result = respond(connection, MHD_HTTP_OK, body);
-    free(body);
-    return result;
 }
 
-static struct address get_client_address(struct MHD_Connection *connection)
+/* Returns the allocated body of the response, or NULL. */
+static char *format_token_response(const char *token, uint32_t lifetime_s)
 {
-    const struct sockaddr *peer =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
-    struct sockaddr_in6 ipv6;
-    struct sockaddr_in ipv4;
+    const time_t now_s = time(NULL);
+    char issued_at[32], *body;
+    struct tm utc;
 
-    if (peer->sa_family == AF_INET) {
-        memcpy(&ipv4, peer, sizeof(ipv4));
-        return address_from_ipv4(ipv4.sin_addr);
-    }
-    memcpy(&ipv6, peer, sizeof(ipv6));
-    const uint8_t *bytes = ipv6.sin6_addr.s6_addr;
-    return IN6_IS_ADDR_V4MAPPED(&ipv6.sin6_addr)
-               ? address_from_bytes(AF_INET, bytes + ADDRESS_IPV6_BYTES - ADDRESS_IPV4_BYTES)
-               : address_from_bytes(AF_INET6, bytes);
+    if (!gmtime_r(&now_s, &utc) ||
+        strftime(issued_at, sizeof(issued_at), "%Y-%m-%dT%H:%M:%SZ", &utc) == 0)
+        return NULL;
+    const int length = asprintf(
+        &body,
+        "{\"token\":\"%s\",\"access_token\":\"%s\",\"expires_in\":%u,\"issued_at\":\"%s\"}\n",
+        token, token, (unsigned)lifetime_s, issued_at);
+    return length < 0 ? NULL : body;
+}
+
+/* A token without access is no error: `docker login` requests one, and the registry reports denials. */
+static enum MHD_Result issue(const struct request *request)
+{
+    const uint32_t lifetime_s = request->context->settings.token_lifetime_s;
+    struct issuer_scopes scopes = {.count = 0};
+
+    grant_scopes(request, &scopes);
+    CLEANUP(cleanup_free_string)
+    char *token =
+        issuer_token_sign(&request->context->signer, request->login.name, &scopes, lifetime_s);
+    CLEANUP(cleanup_free_string)
+    char *body = token ? format_token_response(token, lifetime_s) : NULL;
+    if (!body)
+        return refuse(request, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE", "cannot sign a token");
+    return respond(request, MHD_HTTP_OK, body);
 }
 
 static void resume(void *connection)
@@ -129,14 +162,17 @@ static void resume(void *connection)
 }
 
 /* A client without credentials, or with an empty name, is anonymous. */
-static struct request *new_request(struct MHD_Connection *connection)
+static struct request *new_request(const struct issuer_request_context *context,
+                                   struct MHD_Connection *connection)
 {
     struct request *request = malloc(sizeof(*request));
     char *password = NULL;
 
     if (!request)
         return NULL;
-    *request = (struct request){.login = {.address = get_client_address(connection),
+    *request = (struct request){.context = context,
+                                .connection = connection,
+                                .login = {.address = http_listener_get_client_address(connection),
                                           .on_done = resume,
                                           .owner = connection}};
     char *name = MHD_basic_auth_get_username_password(connection, &password);
@@ -156,42 +192,72 @@ static void free_request(void *request)
     free(request);
 }
 
-static enum MHD_Result handle_token_request(const struct issuer_request_context *context,
-                                            struct MHD_Connection *connection,
-                                            struct issuer_login *login)
+static enum issuer_outcome get_outcome(const struct request *request)
 {
-    if (login->name[0] != '\0')
-        issuer_login_check(context->logins, login, context->users, monotime_now());
-    else if (issuer_grant_serves_anonymous_clients(&context->settings))
-        return issue(context, connection, login);
-    switch (login->result) {
-    case ISSUER_LOGIN_PENDING:
-        MHD_suspend_connection(connection);
-        return MHD_YES;
-    case ISSUER_LOGIN_ACCEPTED:
-        return issue(context, connection, login);
-    case ISSUER_LOGIN_REJECTED:
-        return refuse(connection, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED",
-                      "wrong user name or password");
-    case ISSUER_LOGIN_LIMITED:
-        return refuse(connection, MHD_HTTP_TOO_MANY_REQUESTS, "TOOMANYREQUESTS",
-                      "too many failed logins from this address");
-    case ISSUER_LOGIN_UNAVAILABLE:
-        return refuse(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
-                      "cannot check the password in time");
+    switch (request->login.result) {
     case ISSUER_LOGIN_UNCHECKED:
+        return issuer_grant_serves_anonymous_clients(&request->context->settings)
+                   ? ISSUER_OUTCOME_ANONYMOUS
+                   : ISSUER_OUTCOME_NO_CREDENTIALS;
+    case ISSUER_LOGIN_ACCEPTED:
+        return ISSUER_OUTCOME_ACCEPTED;
+    case ISSUER_LOGIN_REJECTED:
+        return ISSUER_OUTCOME_REJECTED;
+    case ISSUER_LOGIN_REPEATED:
+        return ISSUER_OUTCOME_REPEATED;
+    case ISSUER_LOGIN_LIMITED:
+        return ISSUER_OUTCOME_LIMITED;
+    case ISSUER_LOGIN_PENDING:
+    case ISSUER_LOGIN_UNAVAILABLE:
         break;
     }
-    return refuse(connection, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED", "authentication required");
+    return ISSUER_OUTCOME_UNAVAILABLE;
 }
 
-static enum MHD_Result report_health(const struct issuer_request_context *context,
-                                     struct MHD_Connection *connection)
+static enum MHD_Result answer_login(const struct request *request, enum issuer_outcome outcome)
 {
-    if (context->is_outdated)
-        return refuse(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
+    switch (outcome) {
+    case ISSUER_OUTCOME_ACCEPTED:
+    case ISSUER_OUTCOME_ANONYMOUS:
+        return issue(request);
+    case ISSUER_OUTCOME_NO_CREDENTIALS:
+        return refuse(request, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED", "authentication required");
+    case ISSUER_OUTCOME_REJECTED:
+    case ISSUER_OUTCOME_REPEATED:
+        return refuse(request, MHD_HTTP_UNAUTHORIZED, "UNAUTHORIZED",
+                      "wrong user name or password");
+    case ISSUER_OUTCOME_LIMITED:
+        return refuse(request, MHD_HTTP_TOO_MANY_REQUESTS, "TOOMANYREQUESTS",
+                      "too many failed logins from this address");
+    case ISSUER_OUTCOME_UNAVAILABLE:
+    case ISSUER_OUTCOME_COUNT:
+        break;
+    }
+    return refuse(request, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
+                  "cannot check the password in time");
+}
+
+static enum MHD_Result handle_token_request(struct request *request)
+{
+    const struct issuer_request_context *context = request->context;
+
+    if (request->login.name[0] != '\0')
+        issuer_login_check(context->shared.logins, &request->login, context->users, monotime_now());
+    if (request->login.result == ISSUER_LOGIN_PENDING) {
+        http_listener_suspend(request->connection);
+        return MHD_YES;
+    }
+    const enum issuer_outcome outcome = get_outcome(request);
+    issuer_statistics_count_outcome(context->shared.statistics, outcome);
+    return answer_login(request, outcome);
+}
+
+static enum MHD_Result report_health(const struct request *request)
+{
+    if (request->context->is_outdated)
+        return refuse(request, MHD_HTTP_SERVICE_UNAVAILABLE, "UNAVAILABLE",
                       "the current files are unusable; see the log of " ISSUER_NAME);
-    return respond(connection, ISSUER_HEALTH_STATUS, (char[]){""});
+    return respond(request, ISSUER_HEALTH_STATUS, (char[]){""});
 }
 
 /* Called after the headers, for each part of the body, at its end, and after a suspension. */
@@ -205,20 +271,36 @@ static enum MHD_Result handle_request(void *context, struct MHD_Connection *conn
     (void)http_version;
     (void)body;
     if (!request) {
-        *state = new_request(connection);
+        *state = new_request(context, connection);
         return *state ? MHD_YES : MHD_NO;
     }
     if (*body_bytes > 0) {
-        request->body_bytes += *body_bytes;
-        *body_bytes = 0;
-        return request->body_bytes <= REQUEST_BYTES_MAX ? MHD_YES : MHD_NO;
+        *body_bytes = 0; /* Discards the body. The timeout limits its length. */
+        return MHD_YES;
     }
     if (is_get && strcmp(url, ISSUER_HEALTH_PATH) == 0)
-        return report_health(context, connection);
+        return report_health(request);
     if (is_get && strcmp(url, ISSUER_TOKEN_PATH) == 0)
-        return handle_token_request(context, connection, &request->login);
+        return handle_token_request(request);
+    /* A browser sends this CORS preflight before a request with a password. */
+    if (strcmp(method, "OPTIONS") == 0 && strcmp(url, ISSUER_TOKEN_PATH) == 0)
+        return respond(request, MHD_HTTP_NO_CONTENT, (char[]){""});
     /* containerd begins with OAuth's POST, and falls back to GET after a 404. */
-    return refuse(connection, MHD_HTTP_NOT_FOUND, "UNSUPPORTED", "use GET " ISSUER_TOKEN_PATH);
+    return refuse(request, MHD_HTTP_NOT_FOUND, "UNSUPPORTED", "use GET " ISSUER_TOKEN_PATH);
+}
+
+static void handle_listener_limit(void *owner, enum http_listener_limit limit,
+                                  const struct address *client)
+{
+    static const enum issuer_limit limits[] = {
+        [HTTP_LISTENER_LIMIT_CONNECTIONS] = ISSUER_LIMIT_CONNECTIONS,
+        [HTTP_LISTENER_LIMIT_CLIENT_CONNECTIONS] = ISSUER_LIMIT_ADDRESS_CONNECTIONS,
+        [HTTP_LISTENER_LIMIT_TIME] = ISSUER_LIMIT_TIME,
+        [HTTP_LISTENER_LIMIT_URL] = ISSUER_LIMIT_SCOPES,
+    };
+    const struct issuer_request_context *context = owner;
+
+    issuer_statistics_count_limit(context->shared.statistics, limits[limit], client);
 }
 
 struct http_listener_params
@@ -226,9 +308,12 @@ issuer_request_get_listener_params(struct issuer_request_context *context)
 {
     return (struct http_listener_params){.connections_max = CONNECTIONS_MAX,
                                          .connections_per_client_max = CONNECTIONS_PER_CLIENT_MAX,
-                                         .connection_memory_bytes = REQUEST_BYTES_MAX,
+                                         .connection_memory_bytes = CONNECTION_MEMORY_BYTES,
+                                         .url_length_max = URL_LENGTH_MAX,
+                                         .query_arguments_max = QUERY_ARGUMENTS_MAX,
                                          .request_timeout_ns = REQUEST_TIMEOUT_NS,
                                          .free_request = free_request,
                                          .handle_request = handle_request,
+                                         .on_limit = handle_listener_limit,
                                          .owner = context};
 }

@@ -9,9 +9,13 @@
 #include "base/net/http_listener.h"
 #include "supervisord/issuer/login.h"
 #include "supervisord/issuer/message.h"
+#include "supervisord/issuer/statistics.h"
 #include "supervisord/issuer/token.h"
 
-struct issuer_push_observer {
+/* What the services of all registries have in common. */
+struct issuer_shared {
+    struct issuer_logins *logins;
+    struct issuer_statistics *statistics;
     void (*on_push_granted)(void *owner, uint32_t token_lifetime_s);
     void *owner;
 };
@@ -21,8 +25,7 @@ struct issuer_request_context {
     struct issuer_desired_state settings;
     const char *users;
     struct issuer_signer signer;
-    struct issuer_logins *logins;
-    struct issuer_push_observer observer;
+    struct issuer_shared shared;
     bool is_outdated; /* Newer files were unusable, so the users may be former ones. */
 };
 

@@ -91,8 +91,8 @@ static bool parse_scope(struct span text, struct issuer_scope *ret_scope)
     }
     const struct span type = take_until(&text, ':');
     const char *colon = memrchr(text.start, ':', (size_t)(text.end - text.start));
-    if (!(equals(type, "repository") || equals(type, "repository(plugin)")) || !colon ||
-        !is_repository_name((struct span){text.start, colon}))
+    const bool is_repository = equals(type, "repository") || equals(type, "repository(plugin)");
+    if (!is_repository || !colon || !is_repository_name((struct span){text.start, colon}))
         return false;
     *ret_scope =
         (struct issuer_scope){.actions = parse_actions((struct span){colon + 1, text.end})};
@@ -100,10 +100,33 @@ static bool parse_scope(struct span text, struct issuer_scope *ret_scope)
     return ret_scope->actions != 0;
 }
 
+/* A repository can have the name "catalog" too. */
+static bool is_same_resource(const struct issuer_scope *a, const struct issuer_scope *b)
+{
+    return (a->actions & ISSUER_ACTION_CATALOG) == (b->actions & ISSUER_ACTION_CATALOG) &&
+           strcmp(a->name, b->name) == 0;
+}
+
+static void add_scope(struct issuer_scopes *scopes, const struct issuer_scope *scope)
+{
+    for (size_t i = 0; i < scopes->count; i++) {
+        if (is_same_resource(&scopes->items[i], scope)) {
+            scopes->items[i].actions |= scope->actions;
+            return;
+        }
+    }
+    if (scopes->count < ISSUER_SCOPES_MAX)
+        scopes->items[scopes->count++] = *scope;
+    else
+        scopes->is_truncated = true;
+}
+
 void issuer_scope_parse(const char *text, size_t length, struct issuer_scopes *scopes)
 {
     struct span rest = {text, text + length};
+    struct issuer_scope scope;
 
-    while (rest.start < rest.end && scopes->count < ISSUER_SCOPES_MAX)
-        scopes->count += parse_scope(take_until(&rest, ' '), &scopes->items[scopes->count]);
+    while (rest.start < rest.end)
+        if (parse_scope(take_until(&rest, ' '), &scope))
+            add_scope(scopes, &scope);
 }

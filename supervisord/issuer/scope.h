@@ -8,9 +8,11 @@
 #ifndef SUPERVISORD_ISSUER_SCOPE_H
 #define SUPERVISORD_ISSUER_SCOPE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
-#define ISSUER_SCOPES_MAX       32
+/* A push can mount each of the 127 layers that docker allows from another repository. */
+#define ISSUER_SCOPES_MAX       128
 #define ISSUER_SCOPE_NAME_BYTES 256
 
 enum issuer_action {
@@ -28,9 +30,10 @@ struct issuer_scope {
 struct issuer_scopes {
     size_t count;
     struct issuer_scope items[ISSUER_SCOPES_MAX];
+    bool is_truncated; /* A valid scope had no room. */
 };
 
-/* Adds the scopes of one `scope` parameter, which spaces separate, as long as there is room. */
+/* Adds the scopes of one `scope` parameter, which spaces separate. Those of one name are merged. */
 void issuer_scope_parse(const char *text, size_t length, struct issuer_scopes *scopes);
 
 /* Returns the name of a single action, as it appears in a token. */

@@ -22,12 +22,16 @@ static int load_files(struct issuer_service *service, int fd, struct err *err)
 {
     const size_t length = service->context.settings.files_bytes;
     const char *texts[ISSUER_FILE_COUNT];
+    size_t offset = 0;
 
     service->files = sealed_memfd_is_valid(fd, length) ? sealed_memfd_map(fd, length) : NULL;
-    for (size_t i = 0, offset = 0; i < ISSUER_FILE_COUNT; offset += strlen(texts[i++]) + 1) {
-        if (!service->files || !memchr(service->files + offset, '\0', length - offset))
-            return err_set(err, EPROTO, "the files from reghad are incomplete");
+    if (!service->files)
+        return err_set(err, EPROTO, "cannot map the files from reghad");
+    for (size_t i = 0; i < ISSUER_FILE_COUNT; i++) {
         texts[i] = service->files + offset;
+        if (!memchr(texts[i], '\0', length - offset))
+            return err_set(err, EPROTO, "the files from reghad are incomplete");
+        offset += strlen(texts[i]) + 1;
     }
     service->context.users = texts[ISSUER_FILE_USERS];
     service->tls_certificate = texts[ISSUER_FILE_TLS_CERTIFICATE];
@@ -57,7 +61,7 @@ static int replace_listener(struct issuer_service *service, struct issuer_servic
                             int socket_fd, struct err *err)
 {
     struct http_listener_params params = issuer_request_get_listener_params(&service->context);
-    struct issuer_logins *logins = service->context.logins;
+    struct issuer_logins *logins = service->context.shared.logins;
     const uint16_t port = next->context.settings.port;
     CLEANUP(cleanup_close) int fd = socket_fd >= 0 ? duplicate(socket_fd) : open_socket(port);
     const int listener_fd = fd < 0 ? fd : duplicate(fd);
@@ -81,35 +85,43 @@ static int replace_listener(struct issuer_service *service, struct issuer_servic
     return 0;
 }
 
+static bool has_same_tls_files(const struct issuer_service *a, const struct issuer_service *b)
+{
+    return strcmp(a->tls_certificate, b->tls_certificate) == 0 &&
+           strcmp(a->tls_key, b->tls_key) == 0;
+}
+
 int issuer_service_apply(struct issuer_service *service, const struct issuer_desired_state *desired,
                          int files_fd, int socket_fd, struct err *err)
 {
     const bool has_port = service->listener && service->context.settings.port == desired->port;
     struct issuer_service next = *service;
 
-    next.context = (struct issuer_request_context){.settings = *desired,
-                                                   .logins = service->context.logins,
-                                                   .observer = service->context.observer};
+    next.context =
+        (struct issuer_request_context){.settings = *desired, .shared = service->context.shared};
     int r = load_files(&next, files_fd, err);
-    if (r == 0 && (!has_port || strcmp(next.tls_certificate, service->tls_certificate) != 0 ||
-                   strcmp(next.tls_key, service->tls_key) != 0))
-        r = replace_listener(service, &next, has_port ? service->socket_fd : socket_fd, err);
-    free_files(r < 0 ? &next : service);
-    if (r == 0)
-        *service = next;
-    service->context.is_outdated = r < 0;
-    return r;
+    if (r == 0 && !has_port)
+        r = replace_listener(service, &next, socket_fd, err);
+    else if (r == 0 && !has_same_tls_files(service, &next))
+        r = replace_listener(service, &next, service->socket_fd, err);
+    if (r < 0) {
+        free_files(&next);
+        service->context.is_outdated = true;
+        return r;
+    }
+    free_files(service);
+    *service = next;
+    return 0;
 }
 
 void issuer_service_close(struct issuer_service *service)
 {
     if (!service->listener)
         return;
-    issuer_login_release_pending(service->context.logins);
+    issuer_login_release_pending(service->context.shared.logins);
     http_listener_free(service->former_listener);
     http_listener_free(service->listener);
     close(service->socket_fd);
     free_files(service);
-    *service = (struct issuer_service){.context.logins = service->context.logins,
-                                       .context.observer = service->context.observer};
+    *service = (struct issuer_service){.context.shared = service->context.shared};
 }

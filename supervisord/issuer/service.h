@@ -5,7 +5,7 @@
 
 #include "supervisord/issuer/request.h"
 
-/* Initially all zero, except for `context.logins` and `context.observer`. */
+/* Initially all zero, except for `context.shared`. */
 struct issuer_service {
     struct issuer_request_context context;
     char *files; /* Mapped; see enum issuer_file. */

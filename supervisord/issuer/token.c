@@ -48,6 +48,12 @@ static char *encode_header(X509 *certificate)
     return header;
 }
 
+static bool is_p256_key_of(EVP_PKEY *key, X509 *certificate)
+{
+    return EVP_PKEY_base_id(key) == EVP_PKEY_EC && EVP_PKEY_bits(key) == 8 * COORDINATE_BYTES &&
+           X509_check_private_key(certificate, key) == 1;
+}
+
 int issuer_token_load_signer(const char *pem, struct issuer_signer *ret_signer, struct err *err)
 {
     char no_password[] = ""; /* Keeps OpenSSL from prompting for one. */
@@ -55,17 +61,17 @@ int issuer_token_load_signer(const char *pem, struct issuer_signer *ret_signer, 
     EVP_PKEY *key = bio ? PEM_read_bio_PrivateKey(bio, NULL, NULL, no_password) : NULL;
     X509 *certificate =
         key && BIO_reset(bio) > 0 ? PEM_read_bio_X509(bio, NULL, NULL, no_password) : NULL;
-    const bool is_usable = certificate && X509_check_private_key(certificate, key) == 1 &&
-                           EVP_PKEY_base_id(key) == EVP_PKEY_EC &&
-                           EVP_PKEY_bits(key) == 8 * COORDINATE_BYTES;
 
-    *ret_signer = (struct issuer_signer){key, is_usable ? encode_header(certificate) : NULL};
+    *ret_signer = (struct issuer_signer){.key = key};
+    if (certificate && is_p256_key_of(key, certificate))
+        ret_signer->header = encode_header(certificate);
     X509_free(certificate);
     BIO_free(bio);
-    return ret_signer->header ? 0
-                              : err_set(err, ENOKEY,
-                                        "auth.token.signingkey must hold a P-256 key and its "
-                                        "certificate; run reghactl user rotate-key");
+    if (!ret_signer->header)
+        return err_set(err, ENOKEY,
+                       "auth.token.signingkey must hold a P-256 key and its "
+                       "certificate; run reghactl user rotate-key");
+    return 0;
 }
 
 void issuer_token_free_signer(struct issuer_signer *signer)

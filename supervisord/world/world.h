@@ -14,6 +14,7 @@
 #include "probes/message.h"
 #include "registry-launcher/message.h"
 #include "supervisord/cluster/retired.h"
+#include "supervisord/issuer/message.h"
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
@@ -279,6 +280,8 @@ struct world {
         struct monotime seen_at, informed_at;
     } removed_sender;
     struct world_reload_stats reload_stats;
+    bool has_issuer_counters; /* A registry has roles, and regha-issuer has reported. */
+    struct issuer_counters issuer_counters;
     /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];
     uint64_t command_result_counts[WORLD_COMMANDS_MAX][WORLD_COMMAND_RESULT_COUNT];

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -20,6 +21,7 @@
 struct client {
     struct http_listener *listener;
     int fd; /* -1 if the slot is free. */
+    struct address address;
     struct monotime deadline;
 };
 
@@ -31,6 +33,7 @@ struct http_listener {
     struct loop_timer timer;
     /* Current time, saved before libmicrohttpd runs so that its callbacks can use it. */
     struct monotime now;
+    unsigned slot_count; /* The later slots have never been used, and take no memory yet. */
     struct client clients[];
 };
 
@@ -40,6 +43,79 @@ static int get_connection_fd(struct MHD_Connection *connection)
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD);
 
     return info ? info->connect_fd : -1;
+}
+
+static struct client *get_client(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+
+    return info ? info->socket_context : NULL;
+}
+
+static struct address get_peer_address(const struct sockaddr *peer)
+{
+    struct sockaddr_in6 ipv6;
+    struct sockaddr_in ipv4;
+
+    if (peer->sa_family == AF_INET) {
+        memcpy(&ipv4, peer, sizeof(ipv4));
+        return address_from_ipv4(ipv4.sin_addr);
+    }
+    memcpy(&ipv6, peer, sizeof(ipv6));
+    const uint8_t *bytes = ipv6.sin6_addr.s6_addr;
+    return IN6_IS_ADDR_V4MAPPED(&ipv6.sin6_addr)
+               ? address_from_bytes(AF_INET, bytes + ADDRESS_IPV6_BYTES - ADDRESS_IPV4_BYTES)
+               : address_from_bytes(AF_INET6, bytes);
+}
+
+struct address http_listener_get_client_address(struct MHD_Connection *connection)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+
+    return get_peer_address(info->client_addr);
+}
+
+static void report_limit(const struct http_listener *listener, enum http_listener_limit limit,
+                         const struct address *address)
+{
+    if (listener->params.on_limit)
+        listener->params.on_limit(listener->params.owner, limit, address);
+}
+
+/* libmicrohttpd has a limit per address too, but does not report when it applies. */
+static enum MHD_Result admit_connection(void *owner, const struct sockaddr *peer,
+                                        socklen_t peer_bytes)
+{
+    const struct http_listener *listener = owner;
+    const struct address address = get_peer_address(peer);
+    unsigned total_count = 0, own_count = 0;
+
+    (void)peer_bytes;
+    for (unsigned i = 0; i < listener->slot_count; i++) {
+        if (listener->clients[i].fd < 0)
+            continue;
+        total_count++;
+        own_count += address_is_same(&listener->clients[i].address, &address);
+    }
+    if (own_count >= listener->params.connections_per_client_max) {
+        report_limit(listener, HTTP_LISTENER_LIMIT_CLIENT_CONNECTIONS, &address);
+        return MHD_NO;
+    }
+    if (total_count + 1 == listener->params.connections_max)
+        report_limit(listener, HTTP_LISTENER_LIMIT_CONNECTIONS, &address);
+    return MHD_YES;
+}
+
+static struct client *take_free_slot(struct http_listener *listener)
+{
+    for (unsigned i = 0; i < listener->slot_count; i++)
+        if (listener->clients[i].fd < 0)
+            return &listener->clients[i];
+    if (listener->slot_count == listener->params.connections_max)
+        return NULL;
+    return &listener->clients[listener->slot_count++];
 }
 
 /* Called when a connection is opened or closed. */
@@ -54,15 +130,14 @@ static void handle_connection_event(void *owner, struct MHD_Connection *connecti
             client->fd = -1;
         return;
     }
-    for (unsigned i = 0; i < listener->params.connections_max; i++) {
-        client = &listener->clients[i];
-        if (client->fd >= 0)
-            continue;
-        client->fd = get_connection_fd(connection);
-        client->deadline = monotime_add(listener->now, listener->params.request_timeout_ns);
-        *context = client;
-        return;
-    }
+    client = take_free_slot(listener);
+    if (client)
+        *client = (struct client){
+            .listener = listener,
+            .fd = get_connection_fd(connection),
+            .address = http_listener_get_client_address(connection),
+            .deadline = monotime_add(listener->now, listener->params.request_timeout_ns)};
+    *context = client;
 }
 
 /* Restarts the timeout for the next request on the connection. */
@@ -70,9 +145,7 @@ static void handle_request_completed(void *owner, struct MHD_Connection *connect
                                      enum MHD_RequestTerminationCode termination_code)
 {
     struct http_listener *listener = owner;
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-    struct client *client = info ? info->socket_context : NULL;
+    struct client *client = get_client(connection);
 
     (void)termination_code;
     if (*state && listener->params.free_request)
@@ -92,25 +165,46 @@ log_microhttpd_message(void *owner, const char *format, va_list args)
               log_quote(text, quoted_text, sizeof(quoted_text)));
 }
 
+/* libmicrohttpd owns the socket, and closes it when it sees the EOF. */
+static void shut_down(struct client *client, enum http_listener_limit limit)
+{
+    (void)shutdown(client->fd, SHUT_RDWR);
+    client->deadline = MONOTIME_NEVER;
+    report_limit(client->listener, limit, &client->address);
+}
+
+/*
+ * libmicrohttpd 0.9.75 never answers if the arguments exhaust the connection's memory, and no
+ * response can be queued this early. Returns the initial state of the request.
+ */
+static void *check_url(void *owner, const char *url, struct MHD_Connection *connection)
+{
+    const struct http_listener_params *params = &((const struct http_listener *)owner)->params;
+    struct client *client = get_client(connection);
+    size_t argument_count = 1;
+
+    if (!client || !url || params->url_length_max == 0)
+        return NULL;
+    for (const char *p = url; *p != '\0'; p++)
+        argument_count += *p == '&';
+    if (strlen(url) > params->url_length_max || argument_count > params->query_arguments_max)
+        shut_down(client, HTTP_LISTENER_LIMIT_URL);
+    return NULL;
+}
+
 /* Shuts down the connections that have timed out. Returns the next deadline. */
 static struct monotime shut_down_expired_connections(struct http_listener *listener,
                                                      struct monotime now)
 {
     struct monotime next_deadline = MONOTIME_NEVER;
 
-    for (unsigned i = 0; i < listener->params.connections_max; i++) {
+    for (unsigned i = 0; i < listener->slot_count; i++) {
         struct client *client = &listener->clients[i];
 
         if (client->fd < 0)
             continue;
-        if (monotime_is_deadline_reached(client->deadline, now)) {
-            /*
-             * Only shut the socket down, because libmicrohttpd owns it. The library sees EOF and
-             * closes it.
-             */
-            (void)shutdown(client->fd, SHUT_RDWR);
-            client->deadline = MONOTIME_NEVER;
-        }
+        if (monotime_is_deadline_reached(client->deadline, now))
+            shut_down(client, HTTP_LISTENER_LIMIT_TIME);
         next_deadline = monotime_min(next_deadline, client->deadline);
     }
     return next_deadline;
@@ -156,14 +250,16 @@ static struct MHD_Daemon *start_microhttpd(struct http_listener *listener, int f
                            (params->free_request ? (unsigned)MHD_ALLOW_SUSPEND_RESUME : 0);
 
     /* clang-format off */
-    return MHD_start_daemon(flags, 0, NULL, NULL, params->handle_request, params->owner,
+    return MHD_start_daemon(flags, 0, admit_connection, listener,
+        params->handle_request, params->owner,
         MHD_OPTION_EXTERNAL_LOGGER, log_microhttpd_message, NULL,
         MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, params->connections_max,
-        MHD_OPTION_PER_IP_CONNECTION_LIMIT, params->connections_per_client_max,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, params->connection_memory_bytes,
-        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(params->request_timeout_ns / NS_PER_S),
+        /* Later than the deadline of the request, whose expiry is reported. */
+        MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(params->request_timeout_ns / NS_PER_S) + 1,
         MHD_OPTION_NOTIFY_CONNECTION, handle_connection_event, listener,
+        MHD_OPTION_URI_LOG_CALLBACK, check_url, listener,
         MHD_OPTION_NOTIFY_COMPLETED, handle_request_completed, listener,
         /* Without TLS, the list ends here. */
         params->certificate ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, params->certificate,
@@ -205,8 +301,6 @@ int http_listener_new(struct loop *loop, const struct http_listener_params *para
     listener->loop = loop;
     listener->params = *params;
     loop_timer_init(&listener->timer, "http", handle_microhttpd_timer, listener);
-    for (unsigned i = 0; i < params->connections_max; i++)
-        listener->clients[i] = (struct client){.listener = listener, .fd = -1};
     listener->daemon = start_microhttpd(listener, fd);
     if (!listener->daemon)
         close(fd);
@@ -240,15 +334,25 @@ void http_listener_stop_accepting(struct http_listener *listener)
         close(fd);
 }
 
+void http_listener_suspend(struct MHD_Connection *connection)
+{
+    struct client *client = get_client(connection);
+
+    MHD_suspend_connection(connection);
+    if (client)
+        client->deadline = MONOTIME_NEVER;
+}
+
 void http_listener_resume(struct MHD_Connection *connection)
 {
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
-    const struct client *client = info ? info->socket_context : NULL;
+    struct client *client = get_client(connection);
+    const struct monotime now = monotime_now();
 
     MHD_resume_connection(connection);
-    if (client)
-        (void)loop_timer_set(client->listener->loop, &client->listener->timer, monotime_now());
+    if (!client)
+        return;
+    client->deadline = monotime_add(now, client->listener->params.request_timeout_ns);
+    (void)loop_timer_set(client->listener->loop, &client->listener->timer, now);
 }
 
 void http_listener_set_timeout(struct http_listener *listener, int64_t request_timeout_ns)

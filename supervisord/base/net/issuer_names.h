@@ -13,6 +13,8 @@
 
 #define ISSUER_TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
 
+#define ISSUER_CORS_HEADERS_BYTES 768
+
 /* What a probe reads by default. The probes may always pull it. */
 #define ISSUER_PROBE_REPOSITORY "regha/probe"
 

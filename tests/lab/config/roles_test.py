@@ -21,7 +21,7 @@ from cluster import REGISTRY
 from lab import VIP
 from machine import wait_for
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, REGISTRY_CONFIG, SharedCluster, edit, path_of, run
-from token_client import TokenClient, claims_of
+from token_client import TokenClient, claims_of, digest_of
 
 PASSWORD = "chosen password"
 ISSUER = "regha-issuer"
@@ -35,6 +35,7 @@ ROLES = {
     "team": (("--role", "push", "--repository", "base", "--repository", "team/*"), "yyy---"),
     "lead": (("--role", "admin", "--repository", "team/*"), "yyy-y-"),
     "guest": (("--role", "admin", "--repository", "other/*"), "------"),
+    "ci": (("--role", "pull", "--repository", "*", "--role", "push", "--repository", "team/*", "--catalog"), "yyyy-y"),
 }
 
 
@@ -94,6 +95,7 @@ class OneNode(LoginCluster):
             super().__init__(nodes=("n1",))
 
     def prepare(self, node):
+        edit(node, registry.PATH, "", "  headers:\n    Access-Control-Allow-Origin: ['https://ui.test']\n")
         super().prepare(node)
         node.run(ADMIN, "user", "enable-roles")
         for name, (options, _) in ROLES.items():
@@ -137,11 +139,22 @@ def check_roles(cluster, process):
     probe = cluster.user(*path_of(node, "/etc/regha/credentials/registry-probe").read_text().strip().split(":"))
     assert (try_all(cluster, probe), probe.pull("regha/probe"), probe.push("regha/probe")) == ("------", 404, 401)
     assert try_all(cluster, cluster.user(None)) == "------"
-    edit(node, REGHA_CONF, "config = ", "anonymous_pull = true; config = ")
+    patterns = 'anonymous_repositories = ( "public", "other/*" );'
+    edit(node, REGHA_CONF, "config = ", f"{patterns} config = ")
+    node.ctl("reload")
+    wait_for("the anonymous patterns", lambda: cluster.user(None).pull("other/app") == 200, 30)
+    assert try_all(cluster, cluster.user(None)) == "------"
+    edit(node, REGHA_CONF, patterns, "anonymous_pull = true;")
     node.ctl("reload")
     wait_for("anonymous pull", lambda: cluster.user(None).pull("team/app") == 200, 30)
     assert try_all(cluster, cluster.user(None)) == "y-----"
     assert cluster.user("reader", "wrong").ask("repository:team/app:pull").status == 401
+    assert cluster.user("reader", "wrong").ask().getheader("Access-Control-Allow-Origin") == "https://ui.test"
+    wait_for("the metric", lambda: node.metric("regha_logins_total", result="repeated") == 1, 30)
+    manifest = cluster.user("reader").get_manifest("other/app")
+    (image,) = node.ctl_json("images", "other/*:l*")["images"]
+    assert (image["digest"], image["bytes"]) == (digest_of(manifest.body), len(manifest.body) + len("{}"))
+    assert re.search(r"^team/app +latest +sha256:", node.ctl("images").stdout, re.M)
     log = node.log_text()
     assert 'user="lead" repository=team/app actions=push,delete address=' in log
     assert 'user="reader" repository' not in log and PASSWORD not in log
@@ -227,7 +240,7 @@ def test_users_change_on_all_nodes(cluster):
     n1, n2, n3 = cluster.nodes
     pids = [node.registry_pid() for node in cluster.nodes]
     with load(cluster, push_and_pull) as results:
-        add_user(n1, "bob", "--role", "push")
+        add_user(n1, "bob", "--role", "pull", "--repository", "*", "--role", "push", "--repository", "base")
         assert granted() == [["pull", "push"]] * 3
         assert "up to 62 s" in run(n2, "user", "add", "bob", "--role", "pull", "--repository", "b*")
         assert granted() == [["pull"]] * 3
@@ -243,14 +256,13 @@ def test_odd_requests(cluster):
     client = cluster.user("alice")
     odd = ("repository:../a:pull", "repository:a\0b:pull", 'repository:a"b:pull', "repository:*:*", "registry:x:*", "")
     assert claims_of(client.token(*odd))["access"] == []
-    assert len(claims_of(client.token(*(f"repository:r{i}:pull" for i in range(100))))["access"]) == 32
+    assert len(claims_of(client.token(*(f"repository:r{i}:pull" for i in range(150))))["access"]) == 128
     assert client.send("POST", client.realm, body="grant_type=password").status == 404
     for header in ("Basic", "Basic !!!", "Basic Og==", "Bearer x"):
         assert client.send("GET", client.realm, {"Authorization": header}).status == 401
     with contextlib.suppress(ConnectionError, OSError):
         assert client.ask("x" * 100_000).status in (414, 431)
-    guesser = cluster.user("mallory")
-    wait_for("the limit", lambda: guesser.ask().status == 429, 60, every=0)
+    wait_for("the limit", lambda: cluster.user("mallory", str(time.monotonic_ns())).ask().status == 429, 60, every=0)
     assert client.ask().status == 200
 
 
@@ -449,3 +461,19 @@ def test_older_node_blocks_roles(cluster):
     wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-issuer").stdout == "n3\n", 30)
     assert "node n3 runs an older release" in run(n1, "user", "enable-roles", status=6)
     assert not cluster.user("alice").realm
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=LoginCluster, fresh=True)
+def test_older_node_blocks_extended_grants(cluster):
+    n1, _, n3 = cluster.nodes
+    change(n1, "user", "enable-roles")
+    former = upgrade.build(os.environ.get("REGHA_FORMER", "5e29ecbc"))
+    shutil.copy(former / "bin/reghad", cluster.shared / "former-reghad")
+    n3.run("mount", "--bind", "/media/former-reghad", "/usr/local/sbin/reghad")
+    n3.kill("reghad")
+    wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-grants").stdout == "n3\n", 30)
+    assert "node n3 is down or runs an older" in run(n1, "user", "add", "ui", "--role", "pull", "--catalog", status=6)
+    edit(n1, REGHA_CONF, "config = ", 'anonymous_repositories = ( "public" ); config = ')
+    assert "node n3 is down or runs an older" in run(n1, "apply", status=6)
+    assert cluster.user("alice").ask(address=n3.address).status == 200

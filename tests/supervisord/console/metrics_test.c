@@ -200,6 +200,9 @@ DEFINE_CHANGE(rejected, fixture.peers[2].rejected_heartbeat_counts[VRRP_HEARTBEA
 DEFINE_CHANGE(reload, fixture.world.reload_stats.last_succeeded = false)
 DEFINE_CHANGE(refused, fixture.world.reload_stats.failure_count++)
 DEFINE_CHANGE(event, (void)world_fixture_event(&fixture, WORLD_EVENT_PROBE, "p", "t"))
+DEFINE_CHANGE(issuer, fixture.world.has_issuer_counters = true;
+              fixture.world.issuer_counters.outcomes[ISSUER_OUTCOME_REPEATED] = 3;
+              fixture.world.issuer_counters.limits[ISSUER_LIMIT_SCOPES] = 2)
 DEFINE_CHANGE(command, fixture.world.command_result_counts[1][WORLD_COMMAND_DENIED]++)
 DEFINE_CHANGE(
     unknown_command,
@@ -499,6 +502,9 @@ static const struct {
     {"regha_requests_rejected_total", change_request_rejected,
      "regha_requests_rejected_total{reason=\"seal\"} 4",
      "regha_requests_rejected_total{reason=\"seal\"} 5"},
+    {"regha_logins_total", change_issuer, NULL, "regha_logins_total{result=\"repeated\"} 3"},
+    {"regha_issuer_limits_reached_total", change_issuer, NULL,
+     "regha_issuer_limits_reached_total{limit=\"scopes\"} 2"},
     {"regha_reload_success", change_reload, "regha_reload_success 1", "regha_reload_success 0"},
     {"regha_reload_failures_total", change_refused, "regha_reload_failures_total 0",
      "regha_reload_failures_total 1"},

@@ -310,9 +310,36 @@ static void test_accepts_alternative_notations(void **state)
     assert_int_equal(facts.referenced_files_bytes, 0);
 }
 
+#define WITH_ROLES_AND_HEADERS                                                                                             \
+    VERSION_LINE S3_LINE                                                                                                   \
+        "auth: {token: {realm: 'http://a:5002/token', service: regha-issuer, issuer: regha-issuer, rootcertbundle: /a}}\n" \
+        "http:\n  addr: :5000\n  headers:\n"
+
+static void test_extracts_only_usable_cors_headers(void **state)
+{
+    char text[2048];
+    struct registry_config_info info = parse_valid(
+        WITH_ROLES_AND_HEADERS "    X-Content-Type-Options: [nosniff]\n"
+                               "    Access-Control-Allow-Origin: ['*']\n"
+                               "    Access-Control-Allow-Origin: ['https://ui:8443']\n"
+                               "    Access-Control-Max-Age: []\n"
+                               "    access-control-allow-headers: [Authorization, Accept]\n");
+
+    (void)state;
+    assert_string_equal(info.cors_headers, "Access-Control-Allow-Origin:https://ui:8443\n"
+                                           "access-control-allow-headers:Authorization,Accept\n");
+    info = parse_valid(WITH_ROLES_AND_HEADERS "    Access-Control-A: [\"a\\nOther: b\"]\n");
+    assert_string_equal(info.cors_headers, "");
+    snprintf(text, sizeof(text), WITH_ROLES_AND_HEADERS "    Access-Control-A: [a%0800d]\n", 0);
+    info = parse_valid(text);
+    assert_string_equal(info.cors_headers, "");
+    assert_non_null(memmem(info.warnings, info.warnings_bytes, "browsers", strlen("browsers")));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_extracts_only_usable_cors_headers),
         cmocka_unit_test(test_reports_invalid_configs),
         cmocka_unit_test(test_limits_size_depth_and_alias_expansion),
         cmocka_unit_test(test_parses_distribution_2_config),

@@ -196,6 +196,16 @@ static void test_number_of_scopes_is_limited(void **state)
     (void)state;
     for (int i = 0; i < ISSUER_SCOPES_MAX; i++)
         issuer_scope_parse(ALL, strlen(ALL), &scopes);
+    assert_int_equal(scopes.count, 2);
+    for (int i = 2; i <= ISSUER_SCOPES_MAX; i++) {
+        char scope[64];
+
+        assert_false(scopes.is_truncated);
+        snprintf(scope, sizeof(scope), "repository:r%d:pull repository:r2:push", i);
+        issuer_scope_parse(scope, strlen(scope), &scopes);
+    }
+    assert_true(scopes.is_truncated);
+    assert_int_equal(scopes.items[2].actions, ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH);
     assert_int_equal(scopes.count, ISSUER_SCOPES_MAX);
 }
 

@@ -75,6 +75,15 @@ static enum issuer_login_result check(const char *address, const char *name, con
     return login.result;
 }
 
+static const char *new_guess(void)
+{
+    static char text[32];
+    static unsigned count;
+
+    snprintf(text, sizeof(text), "guess%u", count++);
+    return text;
+}
+
 static void test_only_the_right_password_of_a_known_user_is_accepted(void **state)
 {
     (void)state;
@@ -103,7 +112,7 @@ static void test_failures_limit_one_user_at_one_address(void **state)
     (void)state;
     assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
     for (int i = 0; i < 10; i++)
-        assert_int_equal(check("192.0.2.1", "alice", "guess"), ISSUER_LOGIN_REJECTED);
+        assert_int_equal(check("192.0.2.1", "alice", new_guess()), ISSUER_LOGIN_REJECTED);
     for (int i = 0; i < 100; i++)
         assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_LIMITED);
     assert_int_equal(check("192.0.2.1", "bob", "secret"), ISSUER_LOGIN_ACCEPTED);
@@ -120,13 +129,81 @@ static void test_limited_address_cannot_guess_from_the_cache(void **state)
     assert_int_equal(check("192.0.2.2", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
     for (int i = 0; i < 30; i++) {
         snprintf(name, sizeof(name), "user%d", i);
-        assert_int_equal(check("192.0.2.1", name, "guess"), ISSUER_LOGIN_REJECTED);
+        assert_int_equal(check("192.0.2.1", name, new_guess()), ISSUER_LOGIN_REJECTED);
     }
     assert_int_equal(check("192.0.2.1", "bob", "secret"), ISSUER_LOGIN_LIMITED);
     assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
     for (int i = 0; i < 10; i++)
-        assert_int_equal(check("192.0.2.1", "alice", "guess"), ISSUER_LOGIN_LIMITED);
+        assert_int_equal(check("192.0.2.1", "alice", new_guess()), ISSUER_LOGIN_LIMITED);
     assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_LIMITED);
+}
+
+static void test_repeated_password_counts_once(void **state)
+{
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "alice", "former"), ISSUER_LOGIN_REJECTED);
+    for (int i = 0; i < 200; i++)
+        assert_int_equal(check("192.0.2.1", "alice", "former"), ISSUER_LOGIN_REPEATED);
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (int i = 0; i < 9; i++)
+        assert_int_equal(check("192.0.2.1", "alice", new_guess()), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "alice", new_guess()), ISSUER_LOGIN_LIMITED);
+    assert_int_equal(check("192.0.2.1", "alice", "former"), ISSUER_LOGIN_LIMITED);
+}
+
+static void test_repeated_password_counts_once_at_a_limited_address(void **state)
+{
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (int i = 0; i < 30; i++)
+        assert_int_equal(check("192.0.2.1", new_guess(), "x"), ISSUER_LOGIN_REJECTED);
+    for (int i = 0; i < 200; i++)
+        assert_int_equal(check("192.0.2.1", "alice", "former"), ISSUER_LOGIN_LIMITED);
+    assert_int_equal(check("192.0.2.1", "alice", "secret"), ISSUER_LOGIN_ACCEPTED);
+}
+
+static void test_burst_of_guesses_cannot_use_the_cache(void **state)
+{
+    static struct issuer_login burst[20];
+    struct issuer_login *last = &burst[ARRAY_SIZE(burst) - 1];
+
+    (void)state;
+    assert_int_equal(check("192.0.2.2", "carol", "secret"), ISSUER_LOGIN_ACCEPTED);
+    for (struct issuer_login *login = burst; login <= last; login++) {
+        *login = make_login("192.0.2.1", "carol", login == last ? "secret" : new_guess());
+        issuer_login_check(logins, login, USERS, now);
+    }
+    assert_int_equal(last->result, ISSUER_LOGIN_PENDING);
+    assert_int_equal(check("192.0.2.2", "carol", "secret"), ISSUER_LOGIN_ACCEPTED);
+    pending_count = ARRAY_SIZE(burst);
+    loop_run(loop);
+    issuer_login_check(logins, last, USERS, now);
+    /* On a busy machine, the wait in the queue can end first. */
+    assert_true(last->result == ISSUER_LOGIN_LIMITED || last->result == ISSUER_LOGIN_UNAVAILABLE);
+}
+
+static void test_rejection_ends_when_the_user_is_added(void **state)
+{
+    struct issuer_login login = make_login("192.0.2.1", "dave", "secret");
+
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "dave", "secret"), ISSUER_LOGIN_REJECTED);
+    issuer_login_check(logins, &login, USERS "dave:" CHEAP, now);
+    assert_int_equal(login.result, ISSUER_LOGIN_ACCEPTED);
+}
+
+static void test_cache_evicts_only_unused_digests(void **state)
+{
+    const struct issuer_digest used = {{7, 1}}, unused = {{7, 2}};
+
+    (void)state;
+    issuer_digest_cache_add(&logins->rejected, &used);
+    issuer_digest_cache_add(&logins->rejected, &unused);
+    for (uint8_t i = 0; i < 2 * ISSUER_DIGEST_CACHE_ROW_ENTRIES; i++) {
+        issuer_digest_cache_add(&logins->rejected, &(struct issuer_digest){{7, 3, i}});
+        assert_true(issuer_digest_cache_look_up(&logins->rejected, &used));
+    }
+    assert_false(issuer_digest_cache_look_up(&logins->rejected, &unused));
 }
 
 static void test_valid_login_does_not_wait_behind_guesses(void **state)
@@ -139,8 +216,8 @@ static void test_valid_login_does_not_wait_behind_guesses(void **state)
     now = monotime_add(now, 50 * NS_PER_S); /* The failures stay recent on a slow machine. */
     for (size_t i = 0; i < ARRAY_SIZE(guesses); i++) {
         snprintf(text, sizeof(text), "192.0.2.%zu", i + 10);
-        assert_int_equal(check(text, "alice", "guess"), ISSUER_LOGIN_REJECTED);
-        guesses[i] = make_login(text, "carol", "guess");
+        assert_int_equal(check(text, "alice", new_guess()), ISSUER_LOGIN_REJECTED);
+        guesses[i] = make_login(text, "carol", new_guess());
         issuer_login_check(logins, &guesses[i], USERS, started_at);
     }
     struct issuer_login valid = make_login("192.0.2.1", "carol", "secret");
@@ -162,6 +239,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_failures_limit_one_user_at_one_address, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_limited_address_cannot_guess_from_the_cache, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_repeated_password_counts_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_repeated_password_counts_once_at_a_limited_address,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_rejection_ends_when_the_user_is_added, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_cache_evicts_only_unused_digests, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_burst_of_guesses_cannot_use_the_cache, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_valid_login_does_not_wait_behind_guesses, set_up,
                                         tear_down),

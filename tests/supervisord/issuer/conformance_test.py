@@ -1,0 +1,55 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The OCI conformance suite has the results of a bare registry, with TLS and roles. Usage, as root: BIN [TEST]."""
+
+import collections
+import subprocess
+import xml.etree.ElementTree as ET
+
+from loopback import CA, PASSWORD, REGISTRY_PORT, VIP, Case, main, real
+
+# isort: split
+
+import garage
+import golang
+from registry import DISTRIBUTION
+
+SOURCE = "github.com/opencontainers/distribution-spec/conformance@v0.0.0-20260831232431-97274622c111"
+# These need the network, which main() leaves.
+SUITE = golang.cached("conformance") or golang.build("conformance", SOURCE)
+HAS_PROGRAMS = SUITE and garage.find() and (golang.cached("registry") or golang.build("registry", DISTRIBUTION))
+
+
+class OnGarage(Case):
+    def run_suite(self, name, **environment):
+        """Counts the results of each test, because the names are not unique."""
+        results = self.directory / name
+        environment["OCI_RESULTS_DIR"] = results
+        subprocess.run([SUITE], env=environment, cwd=self.directory, capture_output=True, check=False)
+        tests = [(test.get("name"), test.get("status")) for test in ET.parse(results / "junit.xml").iter("testcase")]
+        totals = collections.Counter(status for _, status in tests)
+        print(f"{self.id()}, {name}: {dict(totals)}", flush=True)
+        self.assertGreater(totals["passed"], 500)
+        return collections.Counter(tests)
+
+    def compare(self, version):
+        self.assertTrue(HAS_PROGRAMS, "needs Go 1.24 and Garage")
+        new_bucket = self.enterContext(real.stores_of("garage"))
+        self.configure(storage=new_bucket().yaml)
+        self.add_user("ci", "--role pull --repository base/* --role admin --repository conformance/*")
+        self.start_issuer()
+        self.start_registry(version)
+        login = {"OCI_USERNAME": "ci", "OCI_PASSWORD": PASSWORD, "SSL_CERT_FILE": CA}
+        with_roles = self.run_suite("roles", OCI_REGISTRY=f"{VIP}:{REGISTRY_PORT}", **login)
+        with real.Registry(version, new_bucket().yaml, self.directory) as registry:
+            bare = self.run_suite("bare", OCI_REGISTRY=f"127.0.0.1:{registry.port}", OCI_TLS="disabled")
+        self.assertFalse(with_roles != bare, f"only with roles: {with_roles - bare}; only bare: {bare - with_roles}")
+
+    def test_distribution_2(self):
+        self.compare(2)
+
+    def test_distribution_3(self):
+        self.compare(3)
+
+
+main()
