@@ -155,9 +155,31 @@ int gc_precondition_check_schedule(const struct world *world, const struct world
     return gc_precondition_check_replicas(world, registry, now, err);
 }
 
-static int check_storage_peers_answer(const struct world *world, struct err *err)
+static bool has_recent_reply(const struct breaker_view_peer *peer, struct monotime now)
 {
-    if (world->breakers.has_recent_peer_failure || world->breakers.open_breaker_count > 0)
+    return peer->last_reply_at.ns != 0 &&
+           monotime_since(peer->last_reply_at, now) <= PEER_REPLY_AGE_MAX_NS;
+}
+
+/* One late reply makes a busy peer suspect. That peer still gets the deletions. */
+static bool has_silent_peer(const struct breaker_view *breakers, struct monotime now)
+{
+    for (size_t i = 0; i < breakers->peer_count; i++) {
+        const struct breaker_view_peer *peer = &breakers->peers[i];
+        const bool is_only_slow =
+            peer->verdict.state == BREAKER_CLOSED && has_recent_reply(peer, now);
+
+        if (peer->verdict.is_suspect && !is_only_slow)
+            return true;
+    }
+    return false;
+}
+
+static int check_storage_peers_answer(const struct world *world, struct monotime now,
+                                      struct err *err)
+{
+    if (world->breakers.open_breaker_count > 0 ||
+        (world->breakers.has_recent_peer_failure && has_silent_peer(&world->breakers, now)))
         return err_set(err, EAGAIN, "a storage node does not answer; see reghactl show breakers");
     for (size_t i = 0; i < world->breakers.peer_count; i++)
         if (world->breakers.peers[i].is_refusing_connections)
@@ -233,7 +255,7 @@ int gc_precondition_check_replicas(const struct world *world, const struct world
             !is_storage_peer(world, node))
             return err_set(err, EAGAIN, "node %s is unreachable", node->settings.name);
     }
-    const int r = check_storage_peers_answer(world, err);
+    const int r = check_storage_peers_answer(world, now, err);
     return r < 0 ? r : check_replicas_take_deletions(world, registry, now, err);
 }
 
@@ -262,8 +284,7 @@ int gc_precondition_check_storage_nodes(const struct world *world,
     for (size_t i = 0; i < world->breakers.peer_count; i++) {
         const struct breaker_view_peer *peer = &world->breakers.peers[i];
 
-        if (peer->is_refusing_connections || peer->is_warming_up || peer->last_reply_at.ns == 0 ||
-            monotime_since(peer->last_reply_at, now) > PEER_REPLY_AGE_MAX_NS)
+        if (peer->is_refusing_connections || peer->is_warming_up || !has_recent_reply(peer, now))
             return err_set(err, EAGAIN, "storage node %s is down or has only just returned",
                            peer->label);
     }
@@ -272,7 +293,7 @@ int gc_precondition_check_storage_nodes(const struct world *world,
                        garage->text);
     int r = check_storage_is_usable(world, err);
     if (r == 0)
-        r = check_storage_peers_answer(world, err);
+        r = check_storage_peers_answer(world, now, err);
     if (r == 0)
         r = check_replicas_take_deletions(world, registry, now, err);
     if (r < 0 || garage || store->is_directory)

@@ -468,6 +468,11 @@ static void replica_counts_as_down_if_its_breaker_or_its_node_fails(void **state
     registry->settings.store.is_on_nodes = true;
     assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), 0);
     world->breakers.has_recent_peer_failure = true;
+    world->breakers.peer_count = 1;
+    world->breakers.peers[0] = (struct breaker_view_peer){
+        .verdict.is_suspect = true, .last_reply_at = monotime_add(now, -NS_PER_S / 2)};
+    assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), 0);
+    world->breakers.peers[0].last_reply_at = monotime_add(now, -3 * NS_PER_S);
     assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), -EAGAIN);
     world->breakers.has_recent_peer_failure = false;
     world->nodes[2]->is_reachable = false;
@@ -591,7 +596,7 @@ static void lose_replica_during_run(int64_t wall_ns)
     keeps_collector_fd = true;
     assert_string_equal(tick_at(wall_ns), "");
     assert_true(registry->gc.is_running);
-    EXPECT_WITH_VALUE(world->breakers.has_recent_peer_failure, true,
+    EXPECT_WITH_VALUE(world->breakers.open_breaker_count, 1,
                       send_last_request(GC_REQUEST_CHECK_REPLICAS), "does not answer");
 }
 
