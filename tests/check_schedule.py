@@ -13,15 +13,13 @@ LANES, HEAVY_LANES = 3, 2
 # Approximate seconds. A scenario that is not listed counts as light, with DEFAULT_S.
 DEFAULT_S = 25
 HEAVY_S = {
+    "boot/package": 320,
     "boot/system": 230,
     "boot/own_garage": 170,
     "lab/gc/gc": 150,
-    "boot/package": 120,
     "boot/units": 120,
     "sanitized lab/failover/kill": 110,
     "boot/operate": 100,
-    "boot/first_pull": 90,
-    "boot/first_pull_garage": 90,
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
@@ -65,10 +63,11 @@ def next_job(waiting, running):
     return light[0] if light else None
 
 
-def run_in_lanes(summary, jobs):
-    waiting, running = dict(jobs), {}
+def run_in_lanes(summary, jobs, builds=None):
+    """`builds` has a future for the name of each job that must wait for a build."""
+    waiting, running, builds = dict(jobs), {}, builds or {}
     while waiting or running:
-        while name := next_job(waiting, running):
+        while name := next_job([each for each in waiting if each not in builds or builds[each].done()], running):
             running[name] = Aside(name, waiting.pop(name))
         for name in [name for name, job in running.items() if job.has_ended()]:
             running.pop(name).join(summary)

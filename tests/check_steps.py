@@ -155,8 +155,8 @@ def build_package(summary, package):
 
 
 def packaged(**environment):
-    """Without REGHA_PACKAGE, each of these builds the package."""
-    return [check_pytest.job(path, 1800, "-m", "not long", **environment) for path in PACKAGED]
+    """One process runs them, because they change the same cached system."""
+    return check_pytest.job(PACKAGED[0], 1800, *PACKAGED[1:], "-m", "not long", **environment)
 
 
 def boot():
@@ -188,12 +188,6 @@ def sanitized_lab():
     return [check_pytest.job(path, 900, "-m", "not long", label="sanitized ",
                              REGHA_BUILD=str(ROOT / "build-asan"), REGHA_LAB_SECONDS="15")
             for path in SANITIZED]
-
-
-def after_build(is_built, job):
-    """The job waits for this future, and is left out if the build has failed."""
-    name, steps = job
-    return name, lambda summary: steps(summary) if is_built.result() else None
 
 
 def snapshot():
@@ -272,9 +266,9 @@ def whole(summary, package):
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
-        installed = (after_build(with_package, job) for job in packaged(REGHA_PACKAGE=str(package)))
-        sanitized = (after_build(with_sanitizers, job) for job in sanitized_lab())
-        run_in_lanes(summary, longest_first([*boot(), *installed, *lab(), *distribution_lab(), *sanitized]))
+        installed, sanitized = packaged(REGHA_PACKAGE=str(package)), sanitized_lab()
+        builds = {installed[0]: with_package} | {name: with_sanitizers for name, _ in sanitized}
+        run_in_lanes(summary, longest_first([*boot(), installed, *lab(), *distribution_lab(), *sanitized]), builds)
     else:
         summary.skip("lab and boot", "needs root")
     with summary.timed("wait for build-asan"):
@@ -296,7 +290,7 @@ def main_scenarios(summary):
 
 def some(summary, word):
     """The scenarios with this word in their name, one after the other: somebody is looking for something."""
-    plain = [job for job in [*boot(), *packaged(), *lab(), *distribution_lab()] if word in job[0]]
+    plain = [job for job in [*boot(), packaged(), *lab(), *distribution_lab()] if word in job[0]]
     sanitized = [job for job in sanitized_lab() if word in job[0]]
     if not plain and not sanitized:
         summary.fail("--only", f"no scenario has {word} in its name")
