@@ -6,7 +6,7 @@
  * processes, one at a time for each address, unless the hash is cheap.
  *
  * Failed logins have a rate limit per address and user, and a higher one per address. A wrong
- * password counts only once, so clients that repeat an outdated one lock out nobody behind their NAT.
+ * password counts only once, however many clients behind a NAT repeat it.
  */
 #ifndef SUPERVISORD_ISSUER_LOGIN_H
 #define SUPERVISORD_ISSUER_LOGIN_H

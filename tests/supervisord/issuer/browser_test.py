@@ -94,7 +94,7 @@ class Origins(Case):
         other = self.serve_page()
         allowed = self.serve_page(next_page=other.origin)
         headers = HEADERS.replace("https://ui.example.org", allowed.origin)
-        self.configure(http=re.sub("(?m)^ ", "", headers))
+        self.configure(http=f"  headers:\n{headers}")
         admin = self.add_user("admin")
         self.add_user("ui", "--role pull --catalog")
         self.start_issuer(

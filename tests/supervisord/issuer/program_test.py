@@ -9,6 +9,7 @@ import pathlib
 import re
 import resource
 import socket
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -65,7 +66,6 @@ class Grants(Case):
             ("--role pull --repository a --role push", 1, "must be followed"),
             ("--role pull --repository admin=a", 1, "is not a repository"),
             ("--catalog", 1, "--catalog needs --role"),
-            (f"--role pull --repository {VIP}/team/*", 1, f"omit {VIP}/"),
             ("--role pull --repository registry.example.org/team/*", 0, "if registry.example.org is this"),
             ("--force", 0, "this adds an admin"),
         ):
@@ -139,6 +139,17 @@ class Load(WithUser):
         self.connect("0.0.0.0", 800)
         with ThreadPoolExecutor(200) as pool:
             self.assertEqual(list(pool.map(lambda _: self.ci.ask().status, range(200))), [200] * 200)
+
+    def test_200_machines_request_five_tokens_at_once(self):
+        """Needs enough CPU for 1,000 TLS handshakes within the issuer's 10 s."""
+        start = threading.Barrier(1000)
+
+        def ask(_):
+            start.wait(120)
+            return self.ci.ask("repository:app:pull").status
+
+        with ThreadPoolExecutor(start.parties) as pool:
+            self.assertEqual(set(pool.map(ask, range(start.parties))), {200})
 
     def test_connection_limits_are_reported(self):
         self.connect("127.0.0.2", 1025)

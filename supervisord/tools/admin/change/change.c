@@ -204,10 +204,11 @@ static int check_paths(const struct admin_change *change, const struct settings 
 static int check_grants(const struct admin_change *change, const struct settings *settings,
                         struct err *err)
 {
-    const bool is_first_use = admin_grant_check_is_extended(&change->files, settings) &&
-                              !admin_grant_check_is_extended(&change->base, change->settings);
+    unsigned new_features = admin_grant_check_find_features(&change->files, settings);
 
-    return is_first_use ? admin_grant_check_nodes(settings, err) : 0;
+    if (new_features != 0)
+        new_features &= ~admin_grant_check_find_features(&change->base, change->settings);
+    return new_features != 0 ? admin_grant_check_nodes(settings, err) : 0;
 }
 
 /* The record is one of the changed files, so a rollback also restores it. */

@@ -27,17 +27,18 @@ static bool has_user_with_extended_grants(const struct admin_snapshot *files,
     return false;
 }
 
-bool admin_grant_check_is_extended(const struct admin_snapshot *files,
-                                   const struct settings *settings)
+unsigned admin_grant_check_find_features(const struct admin_snapshot *files,
+                                         const struct settings *settings)
 {
-    for (size_t i = 0; settings && i < settings->registry_count; i++) {
-        const struct settings_registry *registry = &settings->registries[i];
+    unsigned features = 0;
 
-        if (registry->anonymous_repositories_bytes > 0 ||
-            has_user_with_extended_grants(files, registry))
-            return true;
+    for (size_t i = 0; settings && i < settings->registry_count; i++) {
+        if (has_user_with_extended_grants(files, &settings->registries[i]))
+            features |= ADMIN_GRANT_FEATURE_USERS;
+        if (settings->registries[i].anonymous_repositories_bytes > 0)
+            features |= ADMIN_GRANT_FEATURE_ANONYMOUS;
     }
-    return false;
+    return features;
 }
 
 int admin_grant_check_nodes(const struct settings *settings, struct err *err)

@@ -12,9 +12,14 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
-/* `settings` are those of `files`, or NULL if there are none. */
-bool admin_grant_check_is_extended(const struct admin_snapshot *files,
-                                   const struct settings *settings);
+enum admin_grant_feature {
+    ADMIN_GRANT_FEATURE_USERS = 1 << 0,
+    ADMIN_GRANT_FEATURE_ANONYMOUS = 1 << 1,
+};
+
+/* Returns a mask of the features in use. `settings` are those of `files`, or NULL. */
+unsigned admin_grant_check_find_features(const struct admin_snapshot *files,
+                                         const struct settings *settings);
 
 /* Returns -EPERM unless each node has reported its support, or reghad is not running. */
 int admin_grant_check_nodes(const struct settings *settings, struct err *err);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
@@ -104,16 +103,7 @@ int admin_rights_take_options(int *argc, char **argv, struct admin_rights *ret_r
     return 0;
 }
 
-static bool is_host_of(const char *url_text, const char *name, size_t length)
-{
-    struct url url;
-
-    return url_parse(url_text, &url) == URL_OK && strlen(url.host) == length &&
-           strncasecmp(url.host, name, length) == 0;
-}
-
-int admin_rights_check_hosts(const struct htpasswd_rights *rights, const char *realm, FILE *out,
-                             struct err *err)
+void admin_rights_warn_of_hosts(const struct htpasswd_rights *rights, FILE *out)
 {
     struct htpasswd_grant grant;
 
@@ -121,17 +111,10 @@ int admin_rights_check_hosts(const struct htpasswd_rights *rights, const char *r
         const char *slash = memchr(grant.pattern, '/', grant.pattern_length);
         const size_t length = slash ? (size_t)(slash - grant.pattern) : 0;
 
-        if (!memchr(grant.pattern, '.', length))
-            continue;
-        if (is_host_of(realm, grant.pattern, length))
-            return err_set(
-                err, EINVAL,
-                "omit %.*s/ from --repository: the registry's host is not part of a repository's name",
-                (int)length, grant.pattern);
-        fprintf(out, "Warning: if %.*s is this registry's host, omit it from --repository.\n",
-                (int)length, grant.pattern);
+        if (memchr(grant.pattern, '.', length))
+            fprintf(out, "Warning: if %.*s is this registry's host, omit it from --repository.\n",
+                    (int)length, grant.pattern);
     }
-    return 0;
 }
 
 void admin_rights_print(const struct htpasswd_rights *rights, FILE *out)

@@ -20,12 +20,8 @@ struct admin_rights {
 int admin_rights_take_options(int *argc, char **argv, struct admin_rights *ret_rights,
                               struct err *err);
 
-/*
- * Returns -EINVAL if a pattern begins with the host of the URL `realm`. Any other host gets only a
- * warning, because copies of images are often stored under names such as docker.io/library/debian.
- */
-int admin_rights_check_hosts(const struct htpasswd_rights *rights, const char *realm, FILE *out,
-                             struct err *err);
+/* A host in a pattern is no error, because copies have names such as docker.io/library/debian. */
+void admin_rights_warn_of_hosts(const struct htpasswd_rights *rights, FILE *out);
 
 /* Prints text such as "push on app,tools; pull on base; catalog". */
 void admin_rights_print(const struct htpasswd_rights *rights, FILE *out);

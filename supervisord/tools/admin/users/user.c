@@ -153,12 +153,11 @@ static int run_add(struct admin_target *target, const void *argument, struct err
     const bool was_open = target->info.auth_backend[0] == '\0';
     struct htpasswd_entry entry;
     const bool had_tokens = find_user(target, user.name, &entry);
-    int r = admin_rights_check_hosts(&user.rights.value, target->info.token_realm, call->out, err);
+    int r = add_user(target, &user, call->is_forced, err);
 
-    if (r == 0)
-        r = add_user(target, &user, call->is_forced, err);
     if (r < 0)
         return r;
+    admin_rights_warn_of_hosts(&user.rights.value, call->out);
     r = admin_change_commit(target->change, err);
     /* After a timeout the change may still take effect, and the password cannot be shown later. */
     if (user.password.is_generated && !call->is_dry_run && (r == 0 || r == -ETIMEDOUT))
