@@ -3,6 +3,8 @@
 import subprocess
 import time
 
+import pytest
+
 import kernel
 from images import pull_words, push_words, repeat, verify
 from machine import wait_for
