@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <openssl/md5.h>
+#include <openssl/sha.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -228,6 +229,23 @@ static bool is_step_of_multipart_upload(const struct s3_request *request)
     return false;
 }
 
+static size_t get_body_length(const struct s3_request *request)
+{
+    return request->body && request->body_bytes == 0 ? strlen(request->body) : request->body_bytes;
+}
+
+/* A body can be large, and libsodium does not use the processor's SHA instructions. */
+static void hash_body(const struct s3_request *request, char ret_hex[DIGEST_TEXT_BYTES])
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+    SHA256_CTX state;
+
+    SHA256_Init(&state);
+    SHA256_Update(&state, request->body ? request->body : "", get_body_length(request));
+    SHA256_Final(hash, &state);
+    sodium_bin2hex(ret_hex, DIGEST_TEXT_BYTES, hash, sizeof(hash));
+}
+
 /*
  * Adds the headers of a write request. A bucket policy can require each of them, and a bucket with
  * default retention requires Content-MD5.
@@ -240,7 +258,7 @@ static void add_write_headers(struct message *message)
     uint8_t md5[MD5_DIGEST_LENGTH];
 
     /* This is only a checksum. EVP_Digest() would refuse MD5 in FIPS mode. */
-    MD5((const uint8_t *)body, strlen(body), md5);
+    MD5((const uint8_t *)body, get_body_length(message->request), md5);
     md5[0] ^= message->request->is_dry_run_write;
     sodium_bin2base64(message->content_md5, sizeof(message->content_md5), md5, sizeof(md5),
                       sodium_base64_VARIANT_ORIGINAL);
@@ -295,7 +313,6 @@ static void collect_headers(struct message *message)
 {
     const struct s3_request *const request = message->request;
     const struct target *const target = &message->target;
-    const char *const body = request->body ? request->body : "";
     struct fields *const headers = &message->headers;
     struct strbuf buf = strbuf_from_buffer(message->authority, sizeof(message->authority));
 
@@ -308,7 +325,7 @@ static void collect_headers(struct message *message)
     if (request->extra_header && request->extra_header[0])
         add_extra_header(message, request->extra_header);
     if (request->presigned_lifetime_s == 0) {
-        digest_compute(body, strlen(body), message->payload_hash);
+        hash_body(request, message->payload_hash);
         insert_sorted_field(headers, "x-amz-content-sha256", message->payload_hash);
         insert_sorted_field(headers, "x-amz-date", message->timestamp);
         insert_sorted_field(headers, "x-amz-security-token",
@@ -516,7 +533,7 @@ static bool set_method(CURL *easy, const struct s3_request *request)
     if (strcmp(request->method, "HEAD") == 0)
         curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
     if (has_body(request)) {
-        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)strlen(body));
+        curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)get_body_length(request));
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body);
     }
     return curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method) == CURLE_OK;

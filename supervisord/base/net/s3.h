@@ -99,6 +99,7 @@ struct s3_request {
      * `signing_time_s`.
      */
     unsigned presigned_lifetime_s;
+    size_t body_bytes; /* The length of a binary `body`; 0 if it is a string. */
 };
 
 struct curl_slist;

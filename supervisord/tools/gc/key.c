@@ -179,10 +179,15 @@ static bool is_valid_repository_name(const char *name)
     return true;
 }
 
-bool gc_key_is_valid_name(const char *repository, const char *tag)
+bool gc_key_is_valid_repository(const char *repository)
 {
     return strlen(repository) <= REPOSITORY_LENGTH_MAX && !strstr(repository, "/_") &&
-           is_valid_repository_name(repository) && is_valid_tag(tag, strlen(tag));
+           is_valid_repository_name(repository);
+}
+
+bool gc_key_is_valid_name(const char *repository, const char *tag)
+{
+    return gc_key_is_valid_repository(repository) && is_valid_tag(tag, strlen(tag));
 }
 
 struct gc_parsed_key gc_key_parse(const char *key)

@@ -50,7 +50,8 @@ struct gc_parsed_key gc_key_parse(const char *key);
  */
 bool gc_key_parse_digest(const char *bytes, size_t length, char ret_digest[GC_KEY_DIGEST_BYTES]);
 
-/* Returns true if Distribution accepts both names. */
+/* These return true if Distribution accepts the names. */
+bool gc_key_is_valid_repository(const char *repository);
 bool gc_key_is_valid_name(const char *repository, const char *tag);
 
 bool gc_key_is_sha256(const char *digest);

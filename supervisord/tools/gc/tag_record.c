@@ -189,7 +189,7 @@ static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
     return 0;
 }
 
-int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
+int gc_tag_record_read(struct gc_tag_record *record)
 {
     int r = gc_store_read_file(record->mark->store, RECORD_KEY, gc_tag_record_parse, record);
 
@@ -198,6 +198,13 @@ int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
         r = gc_store_read_file(record->mark->store, BACKUP_KEY, gc_tag_record_parse, record);
     gc_graph_destroy_tree(record->tree);
     record->tree = NULL;
+    return r;
+}
+
+int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns)
+{
+    int r = gc_tag_record_read(record);
+
     record->now_ns = now_ns;
     for (struct gc_tag_entry *entry = record->entries; entry; entry = entry->next) {
         struct gc_tag *tag = gc_tag_record_find_tag(record, entry);
@@ -273,7 +280,8 @@ static void write_entries(const void *owner, FILE *out)
     }
 }
 
-int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns)
+static int write_record(const struct gc_tag_record *record, const char *key,
+                        int64_t keep_deleted_ns)
 {
     struct gc_store *store = record->mark->store;
     struct gc_tag_entry **entries = calloc(record->entry_count + 1, sizeof(struct gc_tag_entry *));
@@ -285,9 +293,29 @@ int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_
         if (has_valid_names(entry))
             entries[count++] = entry;
     qsort(entries, count, sizeof(struct gc_tag_entry *), compare_by_importance);
-    int r = gc_store_write_file(store, RECORD_KEY, write_entries,
-                                &(struct sorted_record){record, keep_deleted_ns, entries});
+    const int r = gc_store_write_file(store, key, write_entries,
+                                      &(struct sorted_record){record, keep_deleted_ns, entries});
     free(entries);
+    return r;
+}
+
+int gc_tag_record_add_restored(struct gc_mark_state *mark, const struct gc_tag_entry *entries)
+{
+    struct gc_tag_record record = {.mark = mark, .is_reading_backup = true};
+    int r = gc_store_read_file(mark->store, BACKUP_KEY, gc_tag_record_parse, &record);
+
+    for (const struct gc_tag_entry *entry = entries; entry && r == 0; entry = entry->next)
+        if (!tfind(entry, &record.tree, compare_names) && !add_entry(&record, entry))
+            r = gc_graph_fail_no_memory(mark);
+    gc_graph_destroy_tree(record.tree);
+    return r < 0 ? r : write_record(&record, BACKUP_KEY, 0);
+}
+
+int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns)
+{
+    struct gc_store *store = record->mark->store;
+    const int r = write_record(record, RECORD_KEY, keep_deleted_ns);
+
     if (r < 0 || !record->has_backup)
         return gc_store_is_out_of_space(r) ? 0 : r;
     return gc_store_run_request(store, GC_STORE_DELETE, BACKUP_KEY, NULL);

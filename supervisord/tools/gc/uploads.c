@@ -48,7 +48,7 @@ static int remove_upload(struct gc_run *gc_run, const struct gc_upload *upload)
     const int r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, upload->prefix, &handlers);
 
     if (r == 0 && store->driver->prune)
-        store->driver->prune(upload->prefix, false);
+        store->driver->prune(store, upload->prefix, false);
     return r;
 }
 

@@ -50,7 +50,7 @@ static int announce(struct gc_run *gc_run, const struct gc_journal *journal)
     return r;
 }
 
-static void prune_directories(const struct gc_store *store, const struct gc_repository *repository)
+static void prune_directories(struct gc_store *store, const struct gc_repository *repository)
 {
     static const char *const names[] = {GC_KEY_MANIFESTS_DIR, GC_KEY_LAYERS_DIR,
                                         GC_KEY_UPLOADS_DIR};
@@ -59,7 +59,7 @@ static void prune_directories(const struct gc_store *store, const struct gc_repo
         char directory[GC_KEY_BYTES + sizeof(GC_KEY_MANIFESTS_DIR)];
 
         snprintf(directory, sizeof(directory), "%s%s", repository->prefix, names[i]);
-        store->driver->prune(directory, true);
+        store->driver->prune(store, directory, true);
     }
 }
 

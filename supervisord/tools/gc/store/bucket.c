@@ -89,11 +89,9 @@ static enum gc_http_listing_kind get_listing_kind(const struct request_slot *slo
 static const char *format_range_header(const struct gc_store_request *request,
                                        char ret_header[RANGE_HEADER_BYTES])
 {
-    const uint64_t length =
-        request->verb == GC_STORE_READ_CHUNK ? GC_STORE_CHUNK_BYTES : GC_STORE_PARTIAL_READ_BYTES;
+    const uint64_t length = gc_store_get_range_length(request);
 
-    if (request->verb != GC_STORE_READ_CHUNK && request->verb != GC_STORE_READ_FIRST_BYTES &&
-        request->verb != GC_STORE_LOOKUP_EXACT_KEY)
+    if (length == 0)
         return NULL;
     snprintf(ret_header, RANGE_HEADER_BYTES, "Range: bytes=%" PRIu64 "-%" PRIu64, request->offset,
              request->offset + length - 1);
@@ -102,17 +100,17 @@ static const char *format_range_header(const struct gc_store_request *request,
 
 static const char *get_method(enum gc_store_operation operation)
 {
-    if (operation == GC_STORE_WRITE)
+    if (operation == GC_STORE_WRITE || operation == GC_STORE_WRITE_PART)
         return "PUT";
     return operation == GC_STORE_DELETE ? "DELETE" : "GET";
 }
 
 static int send_request_in_slot(struct request_slot *slot)
 {
-    char range_header[RANGE_HEADER_BYTES];
+    char range_header[RANGE_HEADER_BYTES], part_number[24];
     struct gc_store *store = &slot->bucket->store;
     const enum gc_store_operation operation = slot->request->verb;
-    const struct gc_http_request request = {
+    struct gc_http_request request = {
         .method = get_method(operation),
         .key = slot->request->key,
         .body = slot->request->content,
@@ -121,8 +119,18 @@ static int send_request_in_slot(struct request_slot *slot)
         .cursor = &slot->cursor,
         .extra_header = format_range_header(slot->request, range_header),
         .expires_at_storage_deadline = operation == GC_STORE_DELETE,
+        .buffer = slot->request->buffer,
+        .data_bytes = slot->request->length,
     };
 
+    if (operation == GC_STORE_WRITE_PART) {
+        const struct gc_store_upload *upload = slot->request->context;
+
+        snprintf(part_number, sizeof(part_number), "%" PRIu64,
+                 slot->request->offset / GC_STORE_PART_BYTES + 1);
+        request.query_parameter = (struct s3_parameter){"uploadId", upload->id};
+        request.more_parameters[0] = (struct s3_parameter){"partNumber", part_number};
+    }
     int r = gc_store_begin_request(store);
     if (r == 0)
         r = gc_http_prepare(&slot->http, &request);
@@ -233,22 +241,36 @@ static int handle_read_error(struct request_slot *slot)
                                       gc_http_set_error(&slot->http, slot->request->key, "read"));
 }
 
+static int handle_write_response(const struct request_slot *slot)
+{
+    const struct gc_store_request *request = slot->request;
+    const struct gc_http_response *response = &slot->http.response;
+
+    if (response->status != 200)
+        return gc_http_set_error(&slot->http, request->key, "written");
+    if (request->verb == GC_STORE_WRITE_PART) {
+        struct gc_store_upload *upload = request->context;
+
+        memcpy(upload->etags[request->offset / GC_STORE_PART_BYTES], response->etag,
+               sizeof(response->etag));
+    }
+    return 0;
+}
+
 static int handle_response(struct request_slot *slot)
 {
     const struct gc_store_handlers *handlers = slot->bucket->handlers;
     const struct gc_store_request *request = slot->request;
     const struct gc_http_response *response = &slot->http.response;
     const bool is_missing = gc_http_is_not_found(&slot->http),
-               is_partial_read = request->verb == GC_STORE_READ_FIRST_BYTES ||
-                                 request->verb == GC_STORE_READ_CHUNK;
+               is_partial_read = gc_store_get_range_length(request) > 0;
 
     if (request->verb == GC_STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
                    ? 0
                    : gc_http_set_error(&slot->http, request->key, "deleted");
-    if (request->verb == GC_STORE_WRITE)
-        return response->status == 200 ? 0
-                                       : gc_http_set_error(&slot->http, request->key, "written");
+    if (request->verb == GC_STORE_WRITE || request->verb == GC_STORE_WRITE_PART)
+        return handle_write_response(slot);
     if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
         return handle_listing_page(slot);
     if (request->verb == GC_STORE_LOOKUP_EXACT_KEY)
@@ -260,6 +282,9 @@ static int handle_response(struct request_slot *slot)
     if (!(response->status == 200 && request->offset == 0) && !is_missing &&
         !(is_partial_read && response->status == 206))
         return handle_read_error(slot);
+    if (request->buffer && !is_missing)
+        return gc_store_handle_read(&slot->bucket->store, handlers, request, request->buffer,
+                                    response->buffered_bytes);
     return gc_store_handle_read(&slot->bucket->store, handlers, request,
                                 is_missing ? NULL : response->body, response->body_bytes);
 }
@@ -545,6 +570,29 @@ static int copy_object(struct gc_store *store, const char *source_key, const cha
     return gc_copy_object(&((struct bucket *)store)->copy_http, source_key, target_key, size_bytes);
 }
 
+static int begin_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    return gc_copy_begin_upload(&((struct bucket *)store)->copy_http, upload);
+}
+
+static int complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    return gc_copy_complete_upload(&((struct bucket *)store)->copy_http, upload,
+                                   (uint64_t)upload->part_count * GC_STORE_PART_BYTES);
+}
+
+static void abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    gc_copy_abort_upload(&((struct bucket *)store)->copy_http, upload);
+}
+
+/* S3 acknowledges only durable writes. */
+static int skip_flush(struct gc_store *store)
+{
+    (void)store;
+    return 0;
+}
+
 /*
  * Deletes the test objects (see check_listing_consistency()) that a crashed regha-gc may have left.
  */
@@ -610,6 +658,13 @@ static int identify_s3_product(struct bucket *bucket)
     return r;
 }
 
+static bool is_wrong_key_or_bucket(const struct gc_http_response *response)
+{
+    return s3_response_has_code(response->body, "SignatureDoesNotMatch") ||
+           s3_response_has_code(response->body, "InvalidAccessKeyId") ||
+           s3_response_has_code(response->body, "NoSuchBucket");
+}
+
 /*
  * Switches to listing object versions if S3 delete markers could hide directories from a plain
  * listing. If the server refuses a version listing, that is an error for MinIO, which allows it to
@@ -626,6 +681,8 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
         return MIN(r, 0);
     if (!bucket->store.is_minio)
         return 0;
+    if (is_wrong_key_or_bucket(&bucket->blocking_http.response))
+        return gc_http_set_error(&bucket->blocking_http, "the bucket", "listed");
     return err_set(bucket->store.err, EACCES,
                    "cannot list object versions (status %ld), so a delete marker could hide "
                    "images on %s; grant s3:ListBucket and s3:ListBucketVersions to the "
@@ -733,7 +790,7 @@ static bool uses_listing_lock(const struct bucket *bucket)
 {
     const enum store_conditional_writes support = store_kind_get(bucket->kind)->conditional_writes;
 
-    return support == STORE_CONDITIONAL_WRITES_IGNORED ||
+    return bucket->store.is_backup || support == STORE_CONDITIONAL_WRITES_IGNORED ||
            (support == STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED &&
             bucket->may_have_versions);
 }
@@ -744,7 +801,7 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
     const struct gc_http_response *response = &bucket->blocking_http.response;
     int r = request_bucket_setting(bucket, "replication");
 
-    if (r == 0 && response->status == 200 && strstr(response->body, "<Rule>"))
+    if (r == 0 && !store->is_backup && response->status == 200 && strstr(response->body, "<Rule>"))
         return err_set(
             store->err, ENOTSUP,
             "the bucket is replicated, and gc cannot see pushes to the other bucket in time");
@@ -812,7 +869,11 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
                                                   close_bucket,
                                                   NULL,
                                                   copy_object,
-                                                  purge_versions};
+                                                  purge_versions,
+                                                  begin_upload,
+                                                  complete_upload,
+                                                  abort_upload,
+                                                  skip_flush};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||

@@ -13,7 +13,7 @@
 
 #define PART_BYTES_MIN       ((uint64_t)32 * 1024 * 1024)
 #define PARTS_MAX            1024 /* S3 allows objects of 5 TiB, and parts of 5 GiB. */
-#define PART_LIST_BYTES      ((size_t)PARTS_MAX * (GC_STORE_HEADER_VALUE_BYTES + 64))
+#define PART_ELEMENT_BYTES   (GC_STORE_HEADER_VALUE_BYTES + 64)
 #define COPY_BYTES_PER_S_MIN (1024 * 1024)
 #define EXTRA_TIMEOUT_MAX_S  86400
 
@@ -38,69 +38,90 @@ static int read_element(const struct gc_http_client *http, const char *name, cha
                          name);
 }
 
-/* Copies each part, and appends its element of the CompleteMultipartUpload request to `list`. */
-static int copy_parts(struct gc_http_client *http, struct gc_http_request request,
-                      uint64_t size_bytes, struct strbuf *list)
+static int64_t get_extra_timeout_ns(uint64_t size_bytes)
+{
+    return (int64_t)MIN(size_bytes / COPY_BYTES_PER_S_MIN + 1, (uint64_t)EXTRA_TIMEOUT_MAX_S) *
+           NS_PER_S;
+}
+
+int gc_copy_begin_upload(struct gc_http_client *http, struct gc_store_upload *upload)
+{
+    const struct gc_http_request request = {"POST", upload->key, .query_parameter = {"uploads", ""},
+                                            .body = ""};
+    const int r = send_request(http, &request);
+
+    return r < 0 ? r : read_element(http, "UploadId", upload->id, sizeof(upload->id));
+}
+
+int gc_copy_complete_upload(struct gc_http_client *http, const struct gc_store_upload *upload,
+                            uint64_t size_bytes)
+{
+    const size_t list_bytes = (upload->part_count + 1) * PART_ELEMENT_BYTES;
+    CLEANUP(cleanup_free_string) char *body = malloc(list_bytes);
+
+    if (!body)
+        return err_set(http->store->err, ENOMEM, "out of memory");
+    struct strbuf list = strbuf_from_buffer(body, list_bytes);
+    strbuf_add(&list, "<CompleteMultipartUpload>");
+    for (size_t i = 0; i < upload->part_count; i++)
+        strbuf_format(&list, "<Part><PartNumber>%zu</PartNumber><ETag>%s</ETag></Part>", i + 1,
+                      upload->etags[i]);
+    strbuf_add(&list, "</CompleteMultipartUpload>");
+    const struct gc_http_request request = {
+        "POST", upload->key, .query_parameter = {"uploadId", upload->id}, .body = body,
+        .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
+    return send_request(http, &request);
+}
+
+void gc_copy_abort_upload(struct gc_http_client *http, const struct gc_store_upload *upload)
+{
+    const struct gc_http_request request = {"DELETE", upload->key,
+                                            .query_parameter = {"uploadId", upload->id}};
+    const struct err cause = *http->store->err;
+
+    (void)gc_http_perform(http, &request);
+    *http->store->err = cause;
+}
+
+static int fill_upload(struct gc_http_client *http, struct gc_http_request request,
+                       uint64_t size_bytes, struct gc_store_upload *upload)
 {
     const uint64_t part_bytes = MAX(PART_BYTES_MIN, (size_bytes + PARTS_MAX - 1) / PARTS_MAX);
-    char range[80], number[24], etag[GC_STORE_HEADER_VALUE_BYTES];
+    char range[80], number[24];
 
     request.extra_header = range;
+    request.query_parameter = (struct s3_parameter){"uploadId", upload->id};
     request.more_parameters[0] = (struct s3_parameter){"partNumber", number};
     for (uint64_t offset = 0; offset < size_bytes; offset += part_bytes) {
-        snprintf(number, sizeof(number), "%" PRIu64, offset / part_bytes + 1);
+        snprintf(number, sizeof(number), "%zu", upload->part_count + 1);
         snprintf(range, sizeof(range), "x-amz-copy-source-range: bytes=%" PRIu64 "-%" PRIu64,
                  offset, MIN(offset + part_bytes, size_bytes) - 1);
         int r = send_request(http, &request);
         if (r == 0)
-            r = read_element(http, "ETag", etag, sizeof(etag));
+            r = read_element(http, "ETag", upload->etags[upload->part_count++],
+                             sizeof(upload->etags[0]));
         if (r < 0)
             return r;
-        strbuf_format(list, "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag></Part>", number,
-                      etag);
     }
-    return 0;
-}
-
-static int fill_upload(struct gc_http_client *http, struct gc_http_request request,
-                       uint64_t size_bytes)
-{
-    CLEANUP(cleanup_free_string) char *body = malloc(PART_LIST_BYTES);
-
-    if (!body)
-        return err_set(http->store->err, ENOMEM, "out of memory");
-    struct strbuf list = strbuf_from_buffer(body, PART_LIST_BYTES);
-    strbuf_add(&list, "<CompleteMultipartUpload>");
-    int r = copy_parts(http, request, size_bytes, &list);
-    strbuf_add(&list, "</CompleteMultipartUpload>");
-    request.method = "POST";
-    request.body = body;
-    request.copy_source = NULL;
-    return r < 0 ? r : send_request(http, &request);
+    return gc_copy_complete_upload(http, upload, size_bytes);
 }
 
 static int copy_in_parts(struct gc_http_client *http, struct gc_http_request request,
                          uint64_t size_bytes)
 {
-    char id[GC_PAGE_UPLOAD_ID_BYTES];
-    int r = send_request(http,
-                         &(struct gc_http_request){"POST", request.key,
-                                                   .query_parameter = {"uploads", ""}, .body = ""});
+    struct gc_store_upload *upload =
+        calloc(1, sizeof(*upload) + PARTS_MAX * sizeof(upload->etags[0]));
 
-    if (r == 0)
-        r = read_element(http, "UploadId", id, sizeof(id));
-    if (r < 0)
-        return r;
-    request.query_parameter = (struct s3_parameter){"uploadId", id};
-    r = fill_upload(http, request, size_bytes);
-    if (r < 0) { /* The parts take space until the upload is aborted. */
-        const struct err cause = *http->store->err;
-
-        (void)gc_http_perform(
-            http, &(struct gc_http_request){"DELETE", request.key,
-                                            .query_parameter = request.query_parameter});
-        *http->store->err = cause;
+    if (!upload)
+        return err_set(http->store->err, ENOMEM, "out of memory");
+    snprintf(upload->key, sizeof(upload->key), "%s", request.key);
+    int r = gc_copy_begin_upload(http, upload);
+    if (r == 0) {
+        r = fill_upload(http, request, size_bytes, upload);
+        if (r < 0) /* The parts take space until the upload is aborted. */
+            gc_copy_abort_upload(http, upload);
     }
+    free(upload);
     return r;
 }
 
@@ -116,10 +137,8 @@ int gc_copy_object(struct gc_http_client *http, const char *source_key, const ch
 {
     char path[S3_NAME_BYTES + 2 * GC_KEY_BYTES], source[3 * sizeof(path)];
     struct strbuf encoded = strbuf_from_buffer(source, sizeof(source));
-    const int64_t extra_s =
-        (int64_t)MIN(size_bytes / COPY_BYTES_PER_S_MIN + 1, (uint64_t)EXTRA_TIMEOUT_MAX_S);
     const struct gc_http_request request = {"PUT", target_key, .body = "", .copy_source = source,
-                                            .extra_timeout_ns = extra_s * NS_PER_S};
+                                            .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
 
     if (strbuf_format_exact(path, sizeof(path), "/%s/%s%s", http->store->bucket,
                             http->store->prefix, source_key) < 0)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <sys/sendfile.h>
 
 #include "base/cleanup.h"
@@ -21,10 +22,57 @@
 
 struct directory_store {
     struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
+    int tree_fd;
+    uid_t uid;
+    gid_t gid;
     int lock_fd;
     int clock_fd; /* The root directory, if there was no space for the lock file; else -1. */
     char chunk[GC_STORE_CHUNK_BYTES];
 };
+
+/*
+ * During a call of the driver, the working directory is the store's tree, and root accesses files as
+ * the store's user. A callback can call another store's driver, so each call restores what it found.
+ */
+struct scope {
+    int result; /* A negative errno if the tree could not be entered. */
+    int former_directory_fd;
+    uid_t former_uid;
+    gid_t former_gid;
+};
+
+static struct scope enter_user(uid_t uid, gid_t gid)
+{
+    struct scope scope = {.former_directory_fd = open(".", O_PATH | O_CLOEXEC)};
+
+    if (geteuid() == 0) {
+        scope.former_gid = (gid_t)setfsgid(gid);
+        scope.former_uid = (uid_t)setfsuid(uid);
+    }
+    return scope;
+}
+
+static struct scope enter_tree(struct gc_store *store)
+{
+    const struct directory_store *directory_store = (struct directory_store *)store;
+    struct scope scope = enter_user(directory_store->uid, directory_store->gid);
+
+    if (fchdir(directory_store->tree_fd) < 0)
+        scope.result = err_set_from_errno(store->err, "cannot enter the storage's directory");
+    return scope;
+}
+
+static void leave_scope(const struct scope *scope)
+{
+    if (geteuid() == 0) {
+        (void)setfsuid(scope->former_uid);
+        (void)setfsgid(scope->former_gid);
+    }
+    /* An outer call must not go on in this store's tree. */
+    if (scope->former_directory_fd >= 0 && fchdir(scope->former_directory_fd) < 0)
+        abort();
+    cleanup_close(&scope->former_directory_fd);
+}
 
 static int64_t get_timestamp_ns(struct timespec timestamp)
 {
@@ -154,9 +202,8 @@ static int read_part_of_file(struct gc_store *store, const struct gc_store_reque
                              const struct gc_store_handlers *handlers)
 {
     const int parent_fd = open_dir_uncached(request->key);
-    char *bytes = ((struct directory_store *)store)->chunk;
-    const size_t size_bytes =
-        request->verb == GC_STORE_READ_CHUNK ? GC_STORE_CHUNK_BYTES : GC_STORE_PARTIAL_READ_BYTES;
+    char *bytes = request->buffer ? request->buffer : ((struct directory_store *)store)->chunk;
+    const size_t size_bytes = gc_store_get_range_length(request);
 
     cleanup_close(&parent_fd);
     CLEANUP(cleanup_close)
@@ -220,11 +267,13 @@ static int remove_if_empty_directory(const char *path, const struct stat *file_s
 }
 
 /* Errors are ignored: rmdir() cannot lose data, and a leftover empty directory is harmless. */
-static void prune(const char *directory, bool include_parents)
+static void prune(struct gc_store *store, const char *directory, bool include_parents)
 {
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
     char path[GC_KEY_BYTES];
 
-    if (strbuf_format_exact(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory) < 0)
+    if (scope.result < 0 ||
+        strbuf_format_exact(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory) < 0)
         return;
     (void)nftw(path, remove_if_empty_directory, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     for (char *slash = strrchr(path, '/'); include_parents && slash != strchr(path, '/');
@@ -267,8 +316,9 @@ static int set_write_error(struct gc_store *store, const char *key, int error)
                    strerror(-error));
 }
 
-static int write_queued_file(struct gc_store *store, const char *key, const char *content)
+static int write_queued_file(struct gc_store *store, const struct gc_store_request *request)
 {
+    const char *key = request->key;
     struct file_replace_params params = {.path = key,
                                          .temporary_path = TEMPORARY_FILE_PATH,
                                          .mode = 0666,
@@ -279,7 +329,7 @@ static int write_queued_file(struct gc_store *store, const char *key, const char
         if (i > 0) /* regha/ is missing or on another file system, or a parent was just removed. */
             params.temporary_path = NULL;
         if ((r = file_make_parent_dirs(key)) == 0)
-            r = file_replace(AT_FDCWD, &params, content, strlen(content));
+            r = file_replace(AT_FDCWD, &params, request->content, request->length);
     }
     return r < 0 ? set_write_error(store, key, r) : 0;
 }
@@ -301,8 +351,9 @@ static int copy_content(struct gc_store *store, int source_fd, const char *path)
 static int copy_file(struct gc_store *store, const char *source_key, const char *target_key,
                      uint64_t size_bytes)
 {
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
     char path[GC_KEY_BYTES + sizeof(".new")];
-    int r = gc_store_begin_request(store);
+    int r = scope.result < 0 ? scope.result : gc_store_begin_request(store);
 
     (void)size_bytes;
     if (r < 0)
@@ -324,9 +375,82 @@ static int copy_file(struct gc_store *store, const char *source_key, const char 
     return r;
 }
 
+struct upload_path {
+    char text[GC_KEY_BYTES + sizeof(GC_STORE_UPLOAD_SUFFIX)];
+};
+
+static struct upload_path get_upload_path(const struct gc_store_upload *upload)
+{
+    struct upload_path path;
+
+    snprintf(path.text, sizeof(path.text), "%s" GC_STORE_UPLOAD_SUFFIX, upload->key);
+    return path;
+}
+
+static int begin_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+    const struct upload_path path = get_upload_path(upload);
+    const int r = scope.result < 0 ? scope.result : file_make_parent_dirs(path.text);
+
+    if (r < 0)
+        return set_write_error(store, upload->key, r);
+    (void)unlink(path.text);
+    upload->fd = open(path.text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    return upload->fd < 0 ? set_write_error(store, upload->key, -errno) : 0;
+}
+
+static int write_part(struct gc_store *store, const struct gc_store_request *request)
+{
+    const struct gc_store_upload *upload = request->context;
+    const off_t offset = (off_t)request->offset;
+    const int r = lseek(upload->fd, offset, SEEK_SET) < 0
+                      ? -errno
+                      : file_write_all(upload->fd, request->content, request->length);
+
+    if (r < 0)
+        return set_write_error(store, request->key, r);
+    /* The disk then works while the next parts are read. */
+    (void)sync_file_range(upload->fd, offset, (off_t)request->length, SYNC_FILE_RANGE_WRITE);
+    return 0;
+}
+
+static int complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+
+    if (scope.result < 0)
+        return scope.result;
+    if (fsync(upload->fd) < 0 || rename(get_upload_path(upload).text, upload->key) < 0)
+        return set_write_error(store, upload->key, -errno);
+    close(upload->fd);
+    return 0;
+}
+
+static void abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    const struct err cause = *store->err;
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+    struct upload_path path = get_upload_path(upload);
+
+    close(upload->fd);
+    if (scope.result == 0 && unlink(path.text) == 0)
+        remove_empty_directories(path.text);
+    *store->err = cause;
+}
+
+/* Each file was flushed before it got its name, but the directories were not. */
+static int flush(struct gc_store *store)
+{
+    return syncfs(((struct directory_store *)store)->tree_fd) < 0
+               ? err_set_from_errno(store->err, "cannot flush the storage's file system")
+               : 0;
+}
+
 static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
 {
-    int r = 0;
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+    int r = scope.result;
 
     while (r == 0 && store->queue && (r = gc_store_begin_request(store)) == 0) {
         struct gc_store_request *request = gc_store_dequeue(store);
@@ -334,10 +458,12 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
         if (request->verb == GC_STORE_DELETE)
             r = delete_file(store, request->key);
         else if (request->verb == GC_STORE_WRITE)
-            r = write_queued_file(store, request->key, request->content);
+            r = write_queued_file(store, request);
+        else if (request->verb == GC_STORE_WRITE_PART)
+            r = write_part(store, request);
         else if (request->verb == GC_STORE_READ)
             r = read_file(store, request, handlers);
-        else if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_READ_CHUNK)
+        else if (gc_store_get_range_length(request) > 0)
             r = read_part_of_file(store, request, handlers);
         else
             r = list_directory(store, request, handlers);
@@ -352,6 +478,10 @@ static int write_file(struct gc_store *store, const char *key, const char *conte
                                                .temporary_path = TEMPORARY_FILE_PATH,
                                                .mode = 0644,
                                                .flags = FILE_REPLACE_FSYNC_FILE};
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+
+    if (scope.result < 0)
+        return scope.result;
     const int r = ((struct directory_store *)store)->lock_fd < 0
                       ? -ENOSPC
                       : file_replace(AT_FDCWD, &target, content, strlen(content));
@@ -405,15 +535,18 @@ static int continue_without_lock_file(struct directory_store *directory_store, i
 static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
 {
     struct directory_store *directory_store = (struct directory_store *)store;
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
     (void)holder;
     (void)lifetime_ns;
+    if (scope.result < 0)
+        return scope.result;
     if (mkdir("regha", 0755) == 0 || errno == EEXIST)
         directory_store->lock_fd =
             open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
     if (directory_store->lock_fd < 0 && gc_store_is_out_of_space(-errno))
         return continue_without_lock_file(directory_store, errno);
-    if (directory_store->lock_fd < 0 && errno == EROFS)
+    if (directory_store->lock_fd < 0 && errno == EROFS && !store->is_backup)
         return err_set(
             store->err, EROFS,
             "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
@@ -432,6 +565,10 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
 
 static int renew_lock(struct gc_store *store)
 {
+    CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
+
+    if (scope.result < 0)
+        return scope.result;
     return ((struct directory_store *)store)->lock_fd >= 0 ? touch_lock(store)
                                                            : acquire_lock(store, NULL, 0);
 }
@@ -452,10 +589,34 @@ static void close_directory(struct gc_store *store)
 
     cleanup_close(&directory_store->lock_fd);
     cleanup_close(&directory_store->clock_fd);
+    cleanup_close(&directory_store->tree_fd);
     free(directory_store);
 }
 
-int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
+/* Returns the descriptor, or a negative errno. */
+static int open_tree(const struct gc_directory_params *params)
+{
+    CLEANUP(leave_scope)
+    __attribute__((unused)) const struct scope scope = enter_user(params->uid, params->gid);
+    char path[GC_KEY_BYTES], *rest = path;
+
+    if (chdir(params->root) < 0)
+        return -errno;
+    snprintf(path, sizeof(path), "%s", params->tree);
+    while (rest) {
+        const char *name = strsep(&rest, "/");
+
+        if (params->create_mode != 0 && mkdir(name, params->create_mode) < 0 && errno != EEXIST)
+            return -errno;
+        if (chdir(name) < 0)
+            return -errno;
+    }
+    const int fd = open(".", O_RDONLY | O_CLOEXEC);
+    return fd < 0 ? -errno : fd;
+}
+
+int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_store **ret_store,
+                           struct err *err)
 {
     static const struct gc_store_driver driver = {skip_s3_only_step,
                                                   run_requests,
@@ -467,10 +628,16 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
                                                   close_directory,
                                                   prune,
                                                   copy_file,
-                                                  NULL};
+                                                  NULL,
+                                                  begin_upload,
+                                                  complete_upload,
+                                                  abort_upload,
+                                                  flush};
+    CLEANUP(cleanup_close) int fd = open_tree(params);
 
-    if (chdir(root) < 0 || chdir("docker/registry/v2") < 0)
-        return err_set_from_errno(err, "cannot open the directory %s/docker/registry/v2", root);
+    if (fd < 0)
+        return err_set(err, -fd, "cannot open the directory %s/%s: %s", params->root, params->tree,
+                       strerror(-fd));
     struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
     if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");
@@ -478,7 +645,18 @@ int gc_directory_open(const char *root, struct gc_store **ret_store, struct err 
                                                .err = err,
                                                .deadline = MONOTIME_NEVER,
                                                .kind = store_kind_get(STORE_KIND_DIRECTORY)};
+    directory_store->tree_fd = cleanup_take_fd(&fd);
+    directory_store->uid = params->uid;
+    directory_store->gid = params->gid;
     directory_store->lock_fd = directory_store->clock_fd = -1;
     *ret_store = &directory_store->store;
     return 0;
+}
+
+int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
+{
+    const struct gc_directory_params params = {root, GC_DIRECTORY_TREE, .uid = geteuid(),
+                                               .gid = getegid()};
+
+    return gc_directory_open_tree(&params, ret_store, err);
 }

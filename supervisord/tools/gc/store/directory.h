@@ -9,12 +9,26 @@
 #ifndef SUPERVISORD_GC_STORE_DIRECTORY_H
 #define SUPERVISORD_GC_STORE_DIRECTORY_H
 
+#include <sys/types.h>
+
 #include "supervisord/tools/gc/store/store.h"
 
-/*
- * Creates the driver and changes the working directory to `root`/docker/registry/v2. `err` must
- * outlive `*ret_store`.
- */
+#define GC_DIRECTORY_TREE "docker/registry/v2"
+
+struct gc_directory_params {
+    const char *root;
+    const char *tree;   /* The directory below `root` to which the keys are relative. */
+    mode_t create_mode; /* Unless it is 0, a missing tree is created. `root` must exist. */
+    /* If root runs the process, it accesses the files as this user and group. */
+    uid_t uid;
+    gid_t gid;
+};
+
+/* Creates the driver. `err` must outlive `*ret_store`. */
+int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_store **ret_store,
+                           struct err *err);
+
+/* Does that for the existing GC_DIRECTORY_TREE below `root`. */
 int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err);
 
 #endif

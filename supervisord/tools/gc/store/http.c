@@ -13,8 +13,10 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 
-#define REQUEST_TIMEOUT_NS (30 * NS_PER_S)
-#define ATTEMPTS_MAX       4 /* Unless the storage is throttling. */
+#define REQUEST_TIMEOUT_NS   (30 * NS_PER_S)
+#define DATA_BYTES_PER_S_MIN (16 * 1024) /* Extends the timeout of a request with much data. */
+#define RECEIVE_BUFFER_BYTES (256L * 1024)
+#define ATTEMPTS_MAX         4 /* Unless the storage is throttling. */
 /* The lock is not renewed during a blocking request, so this is less than its shortest lifetime. */
 #define BLOCKING_RETRY_TIMEOUT_NS (10 * NS_PER_S)
 /* Longest validity of a presigned request that AWS Signature Version 4 allows. */
@@ -66,6 +68,7 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
                             .query = {request->query_parameter, request->more_parameters[0],
                                       request->more_parameters[1], request->more_parameters[2]},
                             .body = request->body,
+                            .body_bytes = request->body ? request->data_bytes : 0,
                             .extra_header = request->extra_header,
                             .copy_source = request->copy_source};
 
@@ -102,6 +105,22 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
     body[total_bytes] = '\0';
     response->body = body;
     response->body_bytes = total_bytes;
+    return size * count;
+}
+
+static size_t receive_into_buffer(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct gc_http_client *http = owner;
+    struct gc_http_response *response = &http->response;
+    long status = 0;
+
+    curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &status);
+    if (status / 100 != 2)
+        return receive_body(bytes, size, count, response);
+    if (size * count > response->buffer_bytes - response->buffered_bytes)
+        return 0;
+    memcpy(response->buffer + response->buffered_bytes, bytes, size * count);
+    response->buffered_bytes += size * count;
     return size * count;
 }
 
@@ -186,6 +205,20 @@ static void set_transport_options(struct gc_http_client *http, int64_t extra_tim
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, (long)!http->response.is_slow);
 }
 
+static void set_data_options(struct gc_http_client *http, const struct gc_http_request *request)
+{
+    /* A stalled transfer must not use up the time that a slow one gets. */
+    curl_easy_setopt(http->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(http->curl, CURLOPT_LOW_SPEED_TIME, (long)(REQUEST_TIMEOUT_NS / NS_PER_S));
+    if (!request->buffer)
+        return;
+    http->response.buffer = request->buffer;
+    http->response.buffer_bytes = request->data_bytes;
+    curl_easy_setopt(http->curl, CURLOPT_BUFFERSIZE, RECEIVE_BUFFER_BYTES);
+    curl_easy_setopt(http->curl, CURLOPT_WRITEFUNCTION, receive_into_buffer);
+    curl_easy_setopt(http->curl, CURLOPT_WRITEDATA, http);
+}
+
 int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request)
 {
     free(http->response.body);
@@ -194,7 +227,10 @@ int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *r
     if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
     curl_easy_reset(http->curl);
-    set_transport_options(http, request->extra_timeout_ns);
+    const int64_t transfer_ns = (int64_t)(request->data_bytes / DATA_BYTES_PER_S_MIN) * NS_PER_S;
+    set_transport_options(http, request->extra_timeout_ns + transfer_ns);
+    if (request->data_bytes > 0)
+        set_data_options(http, request);
     return set_request_options(http, request);
 }
 

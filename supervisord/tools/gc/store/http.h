@@ -27,6 +27,8 @@ struct gc_http_response {
     int64_t date_header_s, last_modified_s;
     bool is_slow;       /* The request had `extra_timeout_ns`. */
     int progress_error; /* The error with which on_progress() has aborted the request. */
+    char *buffer;       /* See struct gc_http_request. */
+    size_t buffer_bytes, buffered_bytes;
 };
 
 /*
@@ -65,6 +67,8 @@ struct gc_http_request {
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
     bool is_unsigned;
+    char *buffer;      /* If set, it receives the body of a successful response. */
+    size_t data_bytes; /* The size of `buffer`, or of a binary `body`. */
 };
 
 /*

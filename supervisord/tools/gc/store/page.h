@@ -11,7 +11,7 @@
 #include "supervisord/tools/gc/store/store.h"
 
 #define GC_PAGE_TOKEN_BYTES     4096
-#define GC_PAGE_UPLOAD_ID_BYTES 1024
+#define GC_PAGE_UPLOAD_ID_BYTES GC_STORE_UPLOAD_ID_BYTES
 
 /* Where the next page of a listing starts. An empty token means that there is no next page. */
 struct gc_page_cursor {

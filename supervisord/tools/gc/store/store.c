@@ -12,6 +12,8 @@
 #define OUTAGE_SCORE_MAX     1000
 #define TIMEOUT_OUTAGE_SCORE 10
 
+#define UPLOAD_PARTS_MAX 100000 /* Most S3 stores accept only 10,000. */
+
 int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
                      const char *format, ...)
 {
@@ -56,9 +58,65 @@ int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *
 {
     const int r = gc_store_enqueue(store, GC_STORE_WRITE, NULL, "%s", key);
 
-    if (r == 0)
-        store->queue->content = content;
+    if (r < 0)
+        return r;
+    store->queue->content = content;
+    store->queue->length = strlen(content);
+    return 0;
+}
+
+int gc_store_enqueue_range(struct gc_store *store, enum gc_store_operation verb, void *context,
+                           const char *key, struct gc_store_range range)
+{
+    const int r = gc_store_enqueue(store, verb, context, "%s", key);
+
+    if (r < 0)
+        return r;
+    store->queue->offset = range.offset;
+    store->queue->length = range.length;
+    if (verb == GC_STORE_READ_RANGE)
+        store->queue->buffer = range.buffer;
+    else
+        store->queue->content = range.length > 0 ? range.buffer : "";
+    return 0;
+}
+
+int gc_store_begin_upload(struct gc_store *store, const char *key, uint64_t size_bytes,
+                          struct gc_store_upload **ret_upload)
+{
+    const uint64_t part_count = (size_bytes + GC_STORE_PART_BYTES - 1) / GC_STORE_PART_BYTES;
+
+    if (part_count > UPLOAD_PARTS_MAX)
+        return err_set(store->err, EFBIG, "%s is too large for an upload", key);
+    struct gc_store_upload *upload =
+        calloc(1, sizeof(*upload) + (size_t)part_count * sizeof(upload->etags[0]));
+    if (!upload)
+        return err_set(store->err, ENOMEM, "out of memory");
+    snprintf(upload->key, sizeof(upload->key), "%s", key);
+    upload->part_count = (size_t)part_count;
+    const int r = store->driver->begin_upload(store, upload);
+    if (r < 0)
+        free(upload);
+    else
+        *ret_upload = upload;
     return r;
+}
+
+int gc_store_complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    const int r = store->driver->complete_upload(store, upload);
+
+    if (r < 0)
+        store->driver->abort_upload(store, upload);
+    free(upload);
+    return r;
+}
+
+void gc_store_abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+{
+    if (upload)
+        store->driver->abort_upload(store, upload);
+    free(upload);
 }
 
 int gc_store_copy(struct gc_store *store, const char *source_key, const char *target_key,
@@ -95,6 +153,15 @@ int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_han
     if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX)
         return error;
     return handlers->on_read_error(handlers->owner, request, failure);
+}
+
+size_t gc_store_get_range_length(const struct gc_store_request *request)
+{
+    if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_LOOKUP_EXACT_KEY)
+        return GC_STORE_PARTIAL_READ_BYTES;
+    if (request->verb == GC_STORE_READ_CHUNK)
+        return GC_STORE_CHUNK_BYTES;
+    return request->verb == GC_STORE_READ_RANGE ? request->length : 0;
 }
 
 struct gc_store_request *gc_store_dequeue(struct gc_store *store)

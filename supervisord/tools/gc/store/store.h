@@ -21,7 +21,11 @@
 #define GC_STORE_OBJECT_BYTES_MAX   ((size_t)64 * 1024 * 1024)
 #define GC_STORE_PARTIAL_READ_BYTES 64
 #define GC_STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
-#define GC_STORE_HEADER_VALUE_BYTES 128 /* Buffer size for an ETag or an S3 version ID. */
+/* The registry uploads parts of this size, so a range of it covers whole blocks of the store. */
+#define GC_STORE_PART_BYTES         ((size_t)10 * 1024 * 1024)
+#define GC_STORE_UPLOAD_ID_BYTES    1024
+#define GC_STORE_UPLOAD_SUFFIX      ".new" /* Of an unfinished upload in a directory. */
+#define GC_STORE_HEADER_VALUE_BYTES 128    /* Buffer size for an ETag or an S3 version ID. */
 
 enum gc_store_operation {
     GC_STORE_LIST_RECURSIVE, /* List all current objects below a directory, recursively. */
@@ -41,6 +45,24 @@ enum gc_store_operation {
     GC_STORE_READ_CHUNK,       /* Read up to GC_STORE_CHUNK_BYTES, starting at `offset`. */
     GC_STORE_DELETE,
     GC_STORE_WRITE,
+    GC_STORE_READ_RANGE, /* Read up to `length` bytes at `offset` into `buffer`. */
+    GC_STORE_WRITE_PART, /* Write at `offset` of the upload that is the request's `context`. */
+};
+
+/* A part of an object, and its place in memory. */
+struct gc_store_range {
+    uint64_t offset;
+    size_t length;
+    char *buffer;
+};
+
+/* An object that is written in parts of GC_STORE_PART_BYTES. It is invisible until it is completed. */
+struct gc_store_upload {
+    char key[GC_KEY_BYTES];
+    int fd; /* Only in a directory; the other members only in a bucket. */
+    char id[GC_STORE_UPLOAD_ID_BYTES];
+    size_t part_count;
+    char etags[][GC_STORE_HEADER_VALUE_BYTES];
 };
 
 struct gc_store_request {
@@ -48,7 +70,9 @@ struct gc_store_request {
     enum gc_store_operation verb;
     void *context; /* User data for the handlers. */
     uint64_t offset;
-    const char *content; /* Of GC_STORE_WRITE. */
+    const char *content; /* Of a write. */
+    char *buffer;
+    size_t length; /* Of `content` or `buffer`. */
     char key[];
 };
 
@@ -130,10 +154,14 @@ struct gc_store_driver {
      * Removes `directory` and its subdirectories as far as they are empty, and optionally its empty
      * parents. NULL if the storage has no directories.
      */
-    void (*prune)(const char *directory, bool include_parents);
+    void (*prune)(struct gc_store *store, const char *directory, bool include_parents);
     int (*copy)(struct gc_store *store, const char *source_key, const char *target_key,
                 uint64_t size_bytes);
     int (*purge_versions)(struct gc_store *store, const char *prefix); /* NULL for a directory. */
+    int (*begin_upload)(struct gc_store *store, struct gc_store_upload *upload);
+    int (*complete_upload)(struct gc_store *store, struct gc_store_upload *upload);
+    void (*abort_upload)(struct gc_store *store, struct gc_store_upload *upload);
+    int (*flush)(struct gc_store *store); /* Makes all writes and deletions so far durable. */
 };
 
 struct gc_store {
@@ -174,6 +202,8 @@ struct gc_store {
     bool must_list_versions;
     bool is_minio;
     bool is_versioned;
+    /* No registry writes here, so the bucket may be replicated. Its lock needs no conditional writes. */
+    bool is_backup;
 };
 
 __attribute__((format(printf, 4, 5))) int gc_store_enqueue(struct gc_store *store,
@@ -189,6 +219,17 @@ int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const cha
 
 /* Queues an atomic write. `content` must stay valid until gc_store_run_requests() has returned. */
 int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *content);
+
+/* Queues a read or a write of binary data. The buffer must stay valid as `content` does. */
+int gc_store_enqueue_range(struct gc_store *store, enum gc_store_operation verb, void *context,
+                           const char *key, struct gc_store_range range);
+
+int gc_store_begin_upload(struct gc_store *store, const char *key, uint64_t size_bytes,
+                          struct gc_store_upload **ret_upload);
+
+/* Both free the upload. The second accepts NULL, and does not change `store->err`. */
+int gc_store_complete_upload(struct gc_store *store, struct gc_store_upload *upload);
+void gc_store_abort_upload(struct gc_store *store, struct gc_store_upload *upload);
 
 /*
  * Copies an object within the store and replaces the target. It calls on_progress() meanwhile.
@@ -240,6 +281,9 @@ int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers 
 int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
                                const struct gc_store_request *request,
                                const struct gc_store_read_failure *failure, int error);
+
+/* For drivers: returns how many bytes a partial read requests, or 0 for any other request. */
+size_t gc_store_get_range_length(const struct gc_store_request *request);
 
 /* For drivers: dequeues a request, which the caller frees. Returns NULL if the queue is empty. */
 struct gc_store_request *gc_store_dequeue(struct gc_store *store);
