@@ -45,8 +45,11 @@ regha_layer(tools/import keepalived settings)
 regha_program(regha-import tools/import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
+# Copies images between a registry's storage and a backup.
+regha_layer(tools/backup gc PkgConfig::CRYPTO)
+
 # The commands that change the configuration as root.
-regha_layer(tools/admin bundle gc issuer_token PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
+regha_layer(tools/admin backup bundle gc issuer_token PkgConfig::CRYPTO PkgConfig::CRYPT PkgConfig::JSON)
 regha_program(regha-admin tools/admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 

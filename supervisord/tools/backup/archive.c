@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/archive.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/cleanup.h"
+#include "base/macro.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/snapshot.h"
+
+#define MARKER_KEY    "regha/backup"
+#define MARKER_HEADER "regha-backup 1\n"
+#define NAME_FORMAT   "%Y%m%dT%H%M%SZ"
+#define TIME_MAX_S    (INT64_MAX / NS_PER_S / 2)
+
+static struct gc_store *get_store(const struct backup_archive *archive)
+{
+    return archive->job->stores[archive->side];
+}
+
+static const char *get_name(const struct backup_archive *archive)
+{
+    return archive->job->locations[archive->side]->name;
+}
+
+static struct backup_key get_key(const struct backup_archive_snapshot *snapshot)
+{
+    struct backup_key key;
+
+    snprintf(key.text, sizeof(key.text), BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", snapshot->name);
+    return key;
+}
+
+static struct backup_archive_snapshot name_snapshot(time_t time_s, uint64_t list_bytes)
+{
+    struct backup_archive_snapshot snapshot = {.time_ns = time_s * NS_PER_S,
+                                               .list_bytes = list_bytes};
+    struct tm fields = {0};
+
+    gmtime_r(&time_s, &fields);
+    strftime(snapshot.name, sizeof(snapshot.name), NAME_FORMAT, &fields);
+    return snapshot;
+}
+
+static int insert_snapshot(struct backup_archive *archive, struct backup_archive_snapshot snapshot)
+{
+    struct backup_archive_snapshot *snapshots =
+        reallocarray(archive->snapshots, archive->count + 1, sizeof(snapshot));
+    size_t i = archive->count;
+
+    if (!snapshots)
+        return backup_job_fail_no_memory(archive->job);
+    for (; i > 0 && snapshots[i - 1].time_ns < snapshot.time_ns; i--)
+        snapshots[i] = snapshots[i - 1];
+    snapshots[i] = snapshot;
+    archive->snapshots = snapshots;
+    archive->count++;
+    return 0;
+}
+
+static int handle_entry(void *owner, const struct gc_store_request *request,
+                        const struct gc_store_listing_entry *entry)
+{
+    const char *name = entry->key + strlen(BACKUP_ARCHIVE_SNAPSHOTS_DIR);
+    struct tm fields = {0};
+    const time_t time_s = strptime(name, NAME_FORMAT, &fields) ? timegm(&fields) : 0;
+
+    (void)request;
+    if (time_s <= 0 || time_s > TIME_MAX_S)
+        return 0;
+    const struct backup_archive_snapshot snapshot = name_snapshot(time_s, entry->size_bytes);
+    return strcmp(snapshot.name, name) == 0 ? insert_snapshot(owner, snapshot) : 0;
+}
+
+static int parse_marker(void *owner, const char *bytes, size_t length)
+{
+    struct backup_archive *archive = owner;
+    const size_t header_length = strlen(MARKER_HEADER);
+
+    if (length == header_length + DIGEST_TEXT_BYTES &&
+        memcmp(bytes, MARKER_HEADER, header_length) == 0)
+        memcpy(archive->owner, bytes + header_length, DIGEST_TEXT_BYTES - 1);
+    return digest_is_valid(archive->owner)
+               ? 0
+               : err_set(archive->job->err, EPROTO,
+                         MARKER_KEY
+                         " is from a later release of regha, or is damaged and must be deleted");
+}
+
+static int read_marker_and_names(struct backup_archive *archive)
+{
+    const struct gc_store_handlers handlers = {.owner = archive, .on_entry = handle_entry};
+
+    archive->owner[0] = '\0';
+    archive->count = 0;
+    int r = gc_store_run_request(get_store(archive), GC_STORE_LIST_RECURSIVE,
+                                 BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
+    if (r == 0)
+        r = gc_store_read_file(get_store(archive), MARKER_KEY, parse_marker, archive);
+    return r < 0 ? err_set(archive->job->err, -r, "%s: %s", get_name(archive),
+                           archive->job->err->text)
+                 : 0;
+}
+
+int backup_archive_open(struct backup_archive *archive, const struct backup_location *location)
+{
+    int r = backup_job_open(archive->job, archive->side, location);
+
+    if (r == 0)
+        r = read_marker_and_names(archive);
+    /* Snapshots stay readable if the marker is lost. */
+    if (r == -ENOENT || (r == 0 && archive->owner[0] == '\0' && archive->count == 0))
+        return err_set(archive->job->err, ENOENT, "%s has no backup; %s", location->name,
+                       backup_location_is_directory(location)
+                           ? "is its file system mounted?"
+                           : "are the bucket and rootdirectory correct?");
+    return r;
+}
+
+void backup_archive_fini(struct backup_archive *archive)
+{
+    free(archive->snapshots);
+}
+
+static int lock_store(const struct backup_archive *archive)
+{
+    get_store(archive)->is_backup = true;
+    return backup_job_lock(archive->job, archive->side);
+}
+
+int backup_archive_lock(struct backup_archive *archive, const char *owner)
+{
+    int r = lock_store(archive);
+
+    if (r == 0)
+        r = read_marker_and_names(archive);
+    if (r == 0 && strcmp(archive->owner, owner) != 0)
+        return err_set(
+            archive->job->err, EPERM,
+            "the backup in %s belongs to another cluster or key; reghactl backup init --force takes it over",
+            get_name(archive));
+    return r;
+}
+
+static int refuse_entry(void *owner, const struct gc_store_request *request,
+                        const struct gc_store_listing_entry *entry)
+{
+    const struct backup_archive *archive = owner;
+
+    (void)request;
+    (void)entry;
+    return err_set(
+        archive->job->err, EPERM,
+        "%s holds a registry's storage or a copy of it; a backup needs a place of its own",
+        get_name(archive));
+}
+
+int backup_archive_claim(struct backup_archive *archive, const char *owner)
+{
+    const struct gc_store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
+    struct gc_store *store = get_store(archive);
+    char marker[sizeof(MARKER_HEADER) + DIGEST_TEXT_BYTES];
+    int r =
+        gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_REPOSITORIES_DIR, &handlers);
+
+    /* Pruning would delete blobs that were there before. */
+    if (r == 0 && archive->owner[0] == '\0' && archive->count == 0)
+        r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
+    if (r == 0)
+        r = lock_store(archive);
+    if (r < 0 || archive->job->is_dry_run)
+        return r;
+    snprintf(marker, sizeof(marker), MARKER_HEADER "%s\n", owner);
+    r = store->driver->write_object(store, MARKER_KEY, marker);
+    return r < 0 ? r : store->driver->flush(store);
+}
+
+int backup_archive_find(const struct backup_archive *archive, const char *prefix, size_t *ret_index)
+{
+    for (*ret_index = 0; *ret_index < archive->count; ++*ret_index)
+        if (!prefix || string_has_prefix(archive->snapshots[*ret_index].name, prefix))
+            return 0;
+    return err_set(archive->job->err, ENOENT, "%s has no snapshot %s", get_name(archive),
+                   prefix ? prefix : "yet");
+}
+
+static int store_length(void *owner, const struct gc_store_request *request, const char *bytes,
+                        size_t length)
+{
+    (void)request;
+    *(size_t *)owner = bytes ? length : 0;
+    return 0;
+}
+
+static int read_list(const struct backup_archive *archive,
+                     const struct backup_archive_snapshot *snapshot,
+                     struct backup_inventory *inventory)
+{
+    if (snapshot->list_bytes == 0 || snapshot->list_bytes > BACKUP_SNAPSHOT_BYTES_MAX)
+        return -EBADMSG;
+    size_t length = (size_t)snapshot->list_bytes;
+    const struct gc_store_handlers handlers = {.owner = &length, .on_read = store_length};
+    CLEANUP(cleanup_free_string) char *text = malloc(length);
+    if (!text)
+        return -ENOMEM;
+    int r =
+        gc_store_enqueue_range(get_store(archive), GC_STORE_READ_RANGE, NULL,
+                               get_key(snapshot).text, (struct gc_store_range){0, length, text});
+    if (r == 0)
+        r = gc_store_run_requests(get_store(archive), &handlers);
+    return r < 0 ? r : backup_snapshot_parse(text, length, inventory);
+}
+
+int backup_archive_load(const struct backup_archive *archive, size_t index,
+                        struct backup_inventory *inventory)
+{
+    const struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
+
+    backup_inventory_fini(inventory);
+    const int r = read_list(archive, snapshot, inventory);
+    if (r < 0)
+        backup_inventory_fini(inventory);
+    if (r == -EBADMSG)
+        return err_set(archive->job->err, -r, "%s in %s is damaged; delete it",
+                       get_key(snapshot).text, get_name(archive));
+    if (r == -EPROTONOSUPPORT)
+        return err_set(archive->job->err, -r, "snapshot %s is from a later release of regha",
+                       snapshot->name);
+    return r == -ENOMEM ? backup_job_fail_no_memory(archive->job) : r;
+}
+
+int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    struct backup_job *job = archive->job;
+    size_t length;
+
+    if (backup_snapshot_format(&job->inventory, &text, &length) < 0)
+        return backup_job_fail_no_memory(job);
+    if (length > BACKUP_SNAPSHOT_BYTES_MAX)
+        return err_set(job->err, EFBIG, "the registry has too many images for one snapshot");
+    /* Pruning relies on the order of the names, also after a clock was set back. */
+    if (archive->count > 0)
+        time_ns = MAX(time_ns, archive->snapshots[0].time_ns + NS_PER_S);
+    const struct backup_archive_snapshot snapshot =
+        name_snapshot((time_t)(time_ns / NS_PER_S), length);
+    int r = backup_job_flush(job);
+    if (r == 0)
+        r = gc_store_enqueue_range(get_store(archive), GC_STORE_WRITE, NULL,
+                                   get_key(&snapshot).text,
+                                   (struct gc_store_range){0, length, text});
+    if (r == 0)
+        r = gc_store_run_requests(get_store(archive), NULL);
+    if (r == 0)
+        r = backup_job_flush(job);
+    return r < 0 ? r : insert_snapshot(archive, snapshot);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* archive - a backup as it is stored: its marker and its snapshots. README.md has the layout. */
+#ifndef SUPERVISORD_BACKUP_ARCHIVE_H
+#define SUPERVISORD_BACKUP_ARCHIVE_H
+
+#include "supervisord/tools/backup/job.h"
+
+#define BACKUP_ARCHIVE_SNAPSHOTS_DIR "regha/snapshots/"
+#define BACKUP_ARCHIVE_NAME_BYTES    sizeof("20260102T030405Z")
+
+struct backup_archive_snapshot {
+    char name[BACKUP_ARCHIVE_NAME_BYTES];
+    int64_t time_ns;
+    uint64_t list_bytes;
+};
+
+/* To initialize it, zero it and set `job` and `side`. */
+struct backup_archive {
+    struct backup_job *job;
+    enum backup_side side;
+    char owner[DIGEST_TEXT_BYTES]; /* Identifies the key of the cluster that may write. */
+    struct backup_archive_snapshot *snapshots; /* The newest is first. */
+    size_t count;
+};
+
+/* Opens the job's store and lists the snapshots. Returns -ENOENT if there is no backup. */
+int backup_archive_open(struct backup_archive *archive, const struct backup_location *location);
+void backup_archive_fini(struct backup_archive *archive);
+
+/* Takes the lock for changes. Fails unless the backup belongs to `owner`. */
+int backup_archive_lock(struct backup_archive *archive, const char *owner);
+
+/* Makes the store a backup of `owner`. Call after backup_archive_open(), even if that found none. */
+int backup_archive_claim(struct backup_archive *archive, const char *owner);
+
+/* Finds the newest snapshot whose name starts with `prefix`, which may be NULL. */
+int backup_archive_find(const struct backup_archive *archive, const char *prefix,
+                        size_t *ret_index);
+
+/* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged. */
+int backup_archive_load(const struct backup_archive *archive, size_t index,
+                        struct backup_inventory *inventory);
+
+/* Commits the job's complete names as the newest snapshot. */
+int backup_archive_save(struct backup_archive *archive, int64_t time_ns);
+
+#endif

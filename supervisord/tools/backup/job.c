@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/job.h"
+
+#include <errno.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/gc/removal/journal.h"
+
+#define LOCK_LIFETIME_NS    (60 * NS_PER_S)
+#define RENEWAL_INTERVAL_NS (5 * NS_PER_S)
+
+static int renew_lock(struct backup_job *job)
+{
+    if (!job->locked_store)
+        return 0;
+    job->next_renewal_at = MONOTIME_NEVER; /* A renewal can run the periodic tasks. */
+    const int r = job->locked_store->driver->renew_lock(job->locked_store);
+    job->next_renewal_at = monotime_add(monotime_now(), RENEWAL_INTERVAL_NS);
+    return r == -EBUSY
+               ? err_set(job->err, ENOLCK, "the lock has expired, or another process has taken it")
+               : r;
+}
+
+static int run_periodic_tasks(void *owner)
+{
+    struct backup_job *job = owner;
+    const struct monotime now = monotime_now();
+
+    if (job->callbacks.on_progress && monotime_is_deadline_reached(job->next_progress_at, now)) {
+        job->next_progress_at = monotime_add(now, NS_PER_S);
+        job->callbacks.on_progress(job->callbacks.owner, job);
+    }
+    return monotime_is_deadline_reached(job->next_renewal_at, now) ? renew_lock(job) : 0;
+}
+
+int backup_job_open(struct backup_job *job, enum backup_side side,
+                    const struct backup_location *location)
+{
+    int r = backup_location_open(location, &job->stores[side], job->err);
+
+    job->locations[side] = location;
+    job->next_progress_at = monotime_add(monotime_now(), NS_PER_S);
+    if (r < 0)
+        return r;
+    struct gc_store *store = job->stores[side];
+    store->on_progress = run_periodic_tasks;
+    store->owner = job;
+    r = store->driver->detect_properties(store);
+    return r < 0 ? err_set(job->err, -r, "%s: %s", location->name, job->err->text) : 0;
+}
+
+void backup_job_fini(struct backup_job *job)
+{
+    const struct err cause = *job->err;
+
+    job->locked_store = NULL;
+    for (size_t i = 0; i < BACKUP_SIDE_COUNT; i++) {
+        gc_store_close(job->stores[i]);
+        job->stores[i] = NULL;
+    }
+    backup_inventory_fini(&job->inventory);
+    *job->err = cause;
+}
+
+int backup_job_lock(struct backup_job *job, enum backup_side side)
+{
+    struct gc_store *store = job->stores[side];
+    const char *name = job->locations[side]->name;
+
+    if (job->is_dry_run)
+        return 0;
+    const int r = store->driver->acquire_lock(store, job->lock_holder, LOCK_LIFETIME_NS);
+    if (r == -EBUSY || r == -EAGAIN)
+        return err_set(job->err, EBUSY, "%s has the lock on %s",
+                       store->is_backup ? "another backup command" : "gc or another restore", name);
+    if (r < 0)
+        return err_set(job->err, -r, "%s: %s", name, job->err->text);
+    job->locked_store = store;
+    job->next_renewal_at = monotime_add(monotime_now(), RENEWAL_INTERVAL_NS);
+    return 0;
+}
+
+int backup_job_flush(struct backup_job *job)
+{
+    struct gc_store *target = job->stores[BACKUP_TARGET];
+    const int r = job->is_dry_run ? 0 : target->driver->flush(target);
+
+    return r < 0 ? r : renew_lock(job);
+}
+
+int backup_job_find_removal(struct backup_job *job, enum backup_side side, bool *ret_is_deleting)
+{
+    CLEANUP(gc_graph_fini)
+    struct gc_mark_state mark = {.store = job->stores[side], .arena = arena_new()};
+    struct gc_journal_listing listing = {.journals = NULL};
+    const int r = mark.arena ? gc_journal_list(&mark, &listing) : backup_job_fail_no_memory(job);
+
+    *ret_is_deleting = r == 0 && gc_journal_has_unfinished_removal(&listing);
+    return r;
+}
+
+void backup_job_report(struct backup_job *job, enum backup_outcome outcome, const char *subject,
+                       const char *detail)
+{
+    job->outcome_counts[outcome]++;
+    job->callbacks.on_outcome(job->callbacks.owner, outcome, subject, detail);
+}
+
+void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
+                            const struct backup_name *name, const char *detail)
+{
+    char image[GC_KEY_BYTES];
+
+    snprintf(image, sizeof(image), "%s%c%s", name->repository, name->is_tag ? ':' : '@',
+             name->reference);
+    backup_job_report(job, outcome, image, detail);
+}
+
+int backup_job_fail_no_memory(const struct backup_job *job)
+{
+    return err_set(job->err, ENOMEM, "out of memory");
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * job - the state of one backup, restore or check: its two stores, its lock and its progress.
+ *
+ * Functions in this directory block, and return 0 or a negative errno with a message in `job->err`.
+ */
+#ifndef SUPERVISORD_BACKUP_JOB_H
+#define SUPERVISORD_BACKUP_JOB_H
+
+#include "supervisord/tools/backup/inventory.h"
+#include "supervisord/tools/backup/location.h"
+
+enum backup_outcome {
+    BACKUP_OUTCOME_DAMAGED,
+    BACKUP_OUTCOME_RESTORED,
+    BACKUP_OUTCOME_MOVED, /* The tag points to another image in the target, and stays. */
+    BACKUP_OUTCOME_PRUNED,
+    BACKUP_OUTCOME_SKIPPED,
+    BACKUP_OUTCOME_COUNT,
+};
+
+struct backup_job;
+
+struct backup_job_callbacks {
+    void *owner;
+    /* `subject` is an image, a key or a snapshot, and may contain any byte. `detail` may be "". */
+    void (*on_outcome)(void *owner, enum backup_outcome outcome, const char *subject,
+                       const char *detail);
+    void (*on_progress)(void *owner, const struct backup_job *job); /* Once per second. */
+    /* Fails unless the target may take this much more. */
+    int (*check_space)(void *owner, uint64_t size_bytes, struct err *err);
+};
+
+/* To initialize it, zero it and set the first members. A job that only reads a list needs only `err`. */
+struct backup_job {
+    struct err *err;
+    struct backup_job_callbacks callbacks;
+    const char *lock_holder; /* No other running process may have the same name. */
+    bool is_dry_run, is_confirmed;
+
+    struct gc_store *stores[BACKUP_SIDE_COUNT];
+    const struct backup_location *locations[BACKUP_SIDE_COUNT];
+    struct gc_store *locked_store;
+    struct monotime next_renewal_at, next_progress_at;
+    struct backup_inventory inventory;
+    uint64_t outcome_counts[BACKUP_OUTCOME_COUNT];
+    uint64_t bytes_to_read, read_bytes, copied_bytes, freed_bytes, written_link_count;
+};
+
+/* `location` must outlive the job. */
+int backup_job_open(struct backup_job *job, enum backup_side side,
+                    const struct backup_location *location);
+void backup_job_fini(struct backup_job *job); /* Releases the lock. */
+
+/*
+ * Takes the store's gc lock, unless this is a dry run. Requests to either store then renew it.
+ * Returns -EBUSY if another process has it.
+ */
+int backup_job_lock(struct backup_job *job, enum backup_side side);
+
+/* Makes the writes and deletions in the target durable, and verifies that the lock is still held. */
+int backup_job_flush(struct backup_job *job);
+
+/* Sets `*ret_is_deleting` if a removal by gc is running or was interrupted. */
+int backup_job_find_removal(struct backup_job *job, enum backup_side side, bool *ret_is_deleting);
+
+void backup_job_report(struct backup_job *job, enum backup_outcome outcome, const char *subject,
+                       const char *detail);
+void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
+                            const struct backup_name *name, const char *detail);
+
+int backup_job_fail_no_memory(const struct backup_job *job);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/layout.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TAG_FORMAT GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/"
+
+static int get_algorithm_length(const struct backup_blob *blob)
+{
+    return (int)strcspn(blob->digest, ":");
+}
+
+static const char *get_hex(const struct backup_blob *blob)
+{
+    return blob->digest + get_algorithm_length(blob) + 1;
+}
+
+struct backup_key backup_layout_blob(const struct backup_blob *blob, const char *file)
+{
+    struct backup_key key;
+
+    snprintf(key.text, sizeof(key.text), GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/%s",
+             get_algorithm_length(blob), blob->digest, get_hex(blob), get_hex(blob), file);
+    return key;
+}
+
+struct backup_key backup_layout_link(const char *repository, const struct backup_blob *blob,
+                                     bool is_manifest)
+{
+    struct backup_key key;
+
+    snprintf(key.text, sizeof(key.text), GC_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository,
+             is_manifest ? GC_KEY_REVISIONS_DIR : GC_KEY_LAYERS_DIR, get_algorithm_length(blob),
+             blob->digest, get_hex(blob));
+    return key;
+}
+
+struct backup_key backup_layout_tag(const struct backup_name *tag)
+{
+    struct backup_key key;
+
+    snprintf(key.text, sizeof(key.text), TAG_FORMAT "current/link", tag->repository,
+             tag->reference);
+    return key;
+}
+
+struct backup_key backup_layout_tag_history(const struct backup_name *tag)
+{
+    struct backup_key key;
+
+    snprintf(key.text, sizeof(key.text), TAG_FORMAT "index/%.*s/%s/link", tag->repository,
+             tag->reference, get_algorithm_length(tag->manifest), tag->manifest->digest,
+             get_hex(tag->manifest));
+    return key;
+}

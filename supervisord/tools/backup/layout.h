@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* layout - builds the keys that gc/key.h parses, from validated names and digests. */
+#ifndef SUPERVISORD_BACKUP_LAYOUT_H
+#define SUPERVISORD_BACKUP_LAYOUT_H
+
+#include "supervisord/tools/backup/inventory.h"
+
+struct backup_key {
+    char text[GC_KEY_BYTES];
+};
+
+/* `file` is "data", or "" for the blob's directory. */
+struct backup_key backup_layout_blob(const struct backup_blob *blob, const char *file);
+
+/* The revision link of a manifest, or the layer link of another blob. */
+struct backup_key backup_layout_link(const char *repository, const struct backup_blob *blob,
+                                     bool is_manifest);
+
+struct backup_key backup_layout_tag(const struct backup_name *tag);
+struct backup_key backup_layout_tag_history(const struct backup_name *tag);
+
+#endif

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/location.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/strbuf.h"
+#include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/tools/gc/store/bucket.h"
+#include "supervisord/tools/gc/store/directory.h"
+
+bool backup_location_is_directory(const struct backup_location *location)
+{
+    return location->storage.driver == REGISTRY_STORAGE_FILESYSTEM;
+}
+
+int backup_location_from_storage(const struct registry_storage *storage,
+                                 struct backup_location *ret_location, struct err *err)
+{
+    const char *root = storage->s3.root_directory + strspn(storage->s3.root_directory, "/");
+
+    if (storage->inaccessible_reason[0] != '\0')
+        return err_set(err, ENOTSUP, "%s", storage->inaccessible_reason);
+    *ret_location = (struct backup_location){.storage = *storage};
+    if (backup_location_is_directory(ret_location))
+        strbuf_format_message(ret_location->name, sizeof(ret_location->name), "%s",
+                              storage->directory);
+    else
+        strbuf_format_message(ret_location->name, sizeof(ret_location->name), "s3://%s/%s",
+                              storage->s3.bucket, root);
+    return 0;
+}
+
+static bool is_bare_tree(const char *directory)
+{
+    CLEANUP(cleanup_close) const int fd = open(directory, O_PATH | O_CLOEXEC);
+
+    return faccessat(fd, GC_DIRECTORY_TREE, F_OK, 0) < 0 &&
+           faccessat(fd, GC_KEY_REPOSITORIES_DIR, F_OK, 0) == 0;
+}
+
+static int read_storage(const char *path, struct registry_storage *ret_storage, struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *absolute_path = realpath(path, NULL);
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+
+    if (!absolute_path)
+        return errno == ENOENT
+                   ? err_set(err, ENOENT, "%s does not exist; is its file system mounted?", path)
+                   : err_set_from_errno(err, "cannot access %s", path);
+    int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, err);
+    if (r == -EISDIR) {
+        ret_storage->driver = REGISTRY_STORAGE_FILESYSTEM;
+        r = strbuf_format_exact(ret_storage->directory, sizeof(ret_storage->directory), "%s",
+                                absolute_path);
+        return r < 0 ? err_set(err, -r, "the path is too long: %s", path) : 0;
+    }
+    if (r < 0)
+        return err_set(err, -r, "%s %s", path, err->text);
+    const struct registry_config_source source = {file.bytes, file.length_bytes, NULL, 0};
+    r = registry_yaml_parse_with_environment(&source, NULL, ret_storage, err);
+    return r < 0 ? err_set(err, -r, "%s is neither a directory nor a valid config.yml: %s", path,
+                           err->text)
+                 : 0;
+}
+
+int backup_location_from_path(const char *path, struct backup_location *ret_location,
+                              struct err *err)
+{
+    struct registry_storage storage = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
+    int r = read_storage(path, &storage, err);
+
+    if (r == 0)
+        r = backup_location_from_storage(&storage, ret_location, err);
+    if (r == 0 && backup_location_is_directory(ret_location))
+        ret_location->is_bare_tree = is_bare_tree(storage.directory);
+    return r;
+}
+
+int backup_location_open(const struct backup_location *location, struct gc_store **ret_store,
+                         struct err *err)
+{
+    const struct gc_directory_params params = {
+        .root = location->storage.directory,
+        .tree = location->is_bare_tree ? "." : GC_DIRECTORY_TREE,
+        .create_mode = location->create_mode,
+        .uid = location->uid,
+        .gid = location->gid,
+    };
+
+    return backup_location_is_directory(location)
+               ? gc_directory_open_tree(&params, ret_store, err)
+               : gc_bucket_open(&location->storage.s3, ret_store, err);
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/restore.h"
+
+#include <errno.h>
+#include <fnmatch.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/links.h"
+#include "supervisord/tools/backup/scan.h"
+
+static int read_storage(struct backup_job *job, const struct backup_location *source)
+{
+    const int r = job->stores[BACKUP_SOURCE] ? backup_scan_read_names(job) : 0;
+
+    if (r < 0 || job->inventory.names.first)
+        return r;
+    return err_set(job->err, ENOENT,
+                   "%s has neither a backup nor images in docker/registry/v2; is %s?", source->name,
+                   backup_location_is_directory(source) ? "its file system mounted"
+                                                        : "rootdirectory correct");
+}
+
+static int read_source(struct backup_job *job, struct backup_restore *restore)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
+    size_t index;
+    int r = backup_archive_open(&archive, restore->source);
+
+    if (r == -ENOENT && restore->may_import && !restore->snapshot)
+        return read_storage(job, restore->source);
+    if (r == 0)
+        r = backup_archive_find(&archive, restore->snapshot, &index);
+    if (r != 0)
+        return r;
+    memcpy(restore->used_snapshot, archive.snapshots[index].name, sizeof(restore->used_snapshot));
+    return backup_archive_load(&archive, index, &job->inventory);
+}
+
+static bool matches_repository(const char *image, const struct backup_name *name)
+{
+    char pattern[GC_KEY_BYTES];
+
+    snprintf(pattern, sizeof(pattern), "%.*s", (int)strcspn(image, ":@"), image);
+    return fnmatch(pattern, name->repository, 0) == 0;
+}
+
+static bool matches(const char *image, const struct backup_name *name)
+{
+    const char *separator = strpbrk(image, ":@");
+
+    if (!matches_repository(image, name))
+        return false;
+    return !separator ||
+           (name->is_tag == (*separator == ':') && fnmatch(separator + 1, name->reference, 0) == 0);
+}
+
+static int select_names(struct backup_job *job, const struct backup_restore *restore)
+{
+    bool has_match = false;
+
+    for (struct backup_name *name = job->inventory.names.first; name; name = name->next) {
+        if (name->state == BACKUP_NAME_PENDING && !matches(restore->image, name))
+            name->state = BACKUP_NAME_EXCLUDED;
+        has_match |= name->state == BACKUP_NAME_PENDING;
+    }
+    if (has_match)
+        return 0;
+    if (restore->used_snapshot[0] == '\0')
+        return err_set(job->err, ENOENT, "%s has no image %s", restore->source->name,
+                       restore->image);
+    return err_set(job->err, ENOENT,
+                   "snapshot %s has no image %s; --snapshot selects an earlier one",
+                   restore->used_snapshot, restore->image);
+}
+
+/* Selects the signatures and referrers of the complete images. Returns false if none is left. */
+static bool select_signatures(struct backup_inventory *inventory, const char *image)
+{
+    char digest[GC_KEY_DIGEST_BYTES];
+    bool has_selected = false;
+
+    backup_inventory_want_images(inventory, BACKUP_NAME_COMPLETE);
+    for (struct backup_name *name = inventory->names.first; name; name = name->next) {
+        if (name->state != BACKUP_NAME_EXCLUDED || !matches_repository(image, name) ||
+            !gc_key_parse_signature_tag(name->reference, strlen(name->reference), digest))
+            continue;
+        const struct backup_blob *subject = backup_inventory_find_blob(inventory, digest);
+        if (subject && subject->is_wanted) {
+            name->state = BACKUP_NAME_PENDING;
+            has_selected = true;
+        }
+    }
+    return has_selected;
+}
+
+static int exclude_gc(struct backup_job *job)
+{
+    bool is_deleting = false;
+    int r = backup_job_lock(job, BACKUP_TARGET);
+
+    if (r == -ENOLCK || r == -ENOTSUP) /* gc refuses such a storage. */
+        return 0;
+    if (r == 0 && !job->is_dry_run)
+        r = backup_job_find_removal(job, BACKUP_TARGET, &is_deleting);
+    return is_deleting
+               ? err_set(job->err, EBUSY,
+                         "an interrupted garbage collection is not finished; see reghactl show gc")
+               : r;
+}
+
+int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
+{
+    int r = backup_job_open(job, BACKUP_TARGET, restore->target);
+
+    if (r == 0)
+        r = exclude_gc(job);
+    if (r == 0)
+        r = read_source(job, restore);
+    if (r == 0 && restore->image)
+        r = select_names(job, restore);
+    if (r < 0)
+        return r;
+    do
+        r = restore->used_snapshot[0] != '\0' ? backup_copy_images(job)
+                                              : backup_copy_live_images(job);
+    while (r == 0 && restore->image && select_signatures(&job->inventory, restore->image));
+    if (r < 0)
+        return r;
+    backup_copy_report_damage(job);
+    return backup_links_write(job);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * restore - adds images to a registry's storage, from a backup or from another registry's storage.
+ *
+ * It holds the gc lock, because the copied blobs are garbage until their links are written.
+ */
+#ifndef SUPERVISORD_BACKUP_RESTORE_H
+#define SUPERVISORD_BACKUP_RESTORE_H
+
+#include "supervisord/tools/backup/archive.h"
+
+struct backup_restore {
+    const struct backup_location *source, *target;
+    bool may_import;      /* The source may be a registry's storage. */
+    const char *snapshot; /* The start of its name; NULL selects the newest. */
+    /* REPOSITORY, REPOSITORY:TAG or REPOSITORY@DIGEST, with wildcards; NULL selects all. */
+    const char *image;
+    char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* A result; "" after an import. */
+};
+
+/* Damaged images and moved tags are reported, and are no error. */
+int backup_restore_run(struct backup_job *job, struct backup_restore *restore);
+
+#endif

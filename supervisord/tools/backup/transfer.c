@@ -1,0 +1,292 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/transfer.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/evp.h>
+#include <sodium.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/backup/layout.h"
+
+/* For more blobs, one listing of all is likely to be faster. */
+#define SINGLE_LOOKUPS_MAX  100
+#define WINDOW_BYTES        (8 * GC_STORE_PART_BYTES)
+#define WINDOW_SEGMENTS_MAX 256
+
+/* A whole blob, or one part of a large one. */
+struct segment {
+    struct backup_blob *blob;
+    struct gc_store_range range;
+    struct gc_store_upload *upload; /* The last segment of a large blob owns its upload. */
+};
+
+/* The segments of a window are read concurrently, hashed in order, and written concurrently. */
+struct transfer {
+    struct backup_job *job;
+    struct gc_store *target;
+    struct backup_blob *next_blob; /* With `next_offset`, where the next window starts. */
+    uint64_t next_offset;
+    /* These belong to the blob that is being hashed, which can span several windows. */
+    EVP_MD_CTX *hash;
+    struct gc_store_upload *upload;
+    size_t segment_count, window_bytes;
+    struct segment segments[WINDOW_SEGMENTS_MAX];
+    char buffer[WINDOW_BYTES];
+};
+
+struct lookup {
+    struct backup_job *job;
+    enum backup_side side;
+};
+
+static int record_listed_blob(void *owner, const struct gc_store_request *request,
+                              const struct gc_store_listing_entry *entry)
+{
+    const struct lookup *lookup = owner;
+    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
+
+    (void)request;
+    /* A write could follow the link. In the source, the blobs behind a link count as missing. */
+    if (entry->is_special_file && lookup->side == BACKUP_TARGET)
+        return err_set(lookup->job->err, ELOOP, "%s is a symbolic link or a special file",
+                       entry->key);
+    if (entry->is_special_file || parsed.kind != GC_KEY_BLOB_DATA)
+        return 0;
+    struct backup_blob *blob = backup_inventory_add_blob(&lookup->job->inventory, parsed.digest);
+    if (!blob)
+        return backup_job_fail_no_memory(lookup->job);
+    if (blob->in[lookup->side].presence <= BACKUP_PRESENCE_ABSENT) {
+        blob->in[lookup->side].presence = BACKUP_PRESENCE_LISTED;
+        blob->in[lookup->side].size_bytes = entry->size_bytes;
+    }
+    return 0;
+}
+
+int backup_transfer_look_up(struct backup_job *job, enum backup_side side)
+{
+    struct lookup lookup = {job, side};
+    const struct gc_store_handlers handlers = {.owner = &lookup, .on_entry = record_listed_blob};
+    struct gc_store *store = job->stores[side];
+    size_t count = 0;
+    int r = 0;
+
+    for (struct backup_blob *blob = job->inventory.blobs; blob && r == 0; blob = blob->next) {
+        if (!blob->is_wanted || blob->in[side].presence != BACKUP_PRESENCE_UNKNOWN)
+            continue;
+        blob->in[side].presence = BACKUP_PRESENCE_ABSENT;
+        if (++count <= SINGLE_LOOKUPS_MAX)
+            r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s",
+                                 backup_layout_blob(blob, "").text);
+    }
+    if (r == 0 && count > SINGLE_LOOKUPS_MAX) {
+        gc_store_discard_queue(store);
+        r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, GC_KEY_BLOBS_DIR);
+    }
+    if (r == 0)
+        r = gc_store_run_requests(store, &handlers);
+    return r < 0 ? err_set(job->err, -r, "%s: %s", job->locations[side]->name, job->err->text) : 0;
+}
+
+static bool is_to_copy(const struct backup_blob *blob)
+{
+    return blob->is_wanted && blob->in[BACKUP_SOURCE].presence == BACKUP_PRESENCE_LISTED;
+}
+
+static bool is_last(const struct segment *segment)
+{
+    return segment->range.offset + segment->range.length ==
+           segment->blob->in[BACKUP_SOURCE].size_bytes;
+}
+
+static void plan_window(struct transfer *transfer)
+{
+    transfer->segment_count = transfer->window_bytes = 0;
+    while (transfer->next_blob && transfer->segment_count < WINDOW_SEGMENTS_MAX) {
+        struct backup_blob *blob = transfer->next_blob;
+        const uint64_t remaining_bytes = blob->in[BACKUP_SOURCE].size_bytes - transfer->next_offset;
+        const size_t length = (size_t)MIN(remaining_bytes, (uint64_t)GC_STORE_PART_BYTES);
+
+        if (is_to_copy(blob)) {
+            if (length > WINDOW_BYTES - transfer->window_bytes)
+                return;
+            const struct gc_store_range range = {transfer->next_offset, length,
+                                                 transfer->buffer + transfer->window_bytes};
+            transfer->segments[transfer->segment_count++] = (struct segment){blob, range, NULL};
+            transfer->window_bytes += length;
+            transfer->next_offset += length;
+        }
+        if (!is_to_copy(blob) || length == remaining_bytes) {
+            transfer->next_blob = blob->next;
+            transfer->next_offset = 0;
+        }
+    }
+}
+
+static int handle_range(void *owner, const struct gc_store_request *request, const char *bytes,
+                        size_t length)
+{
+    struct backup_job *job = owner;
+    struct backup_blob *blob = request->context;
+
+    if (!bytes || length != request->length)
+        blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_ABSENT;
+    job->read_bytes += request->length;
+    return 0;
+}
+
+int backup_transfer_handle_read_error(void *owner, const struct gc_store_request *request,
+                                      const struct gc_store_read_failure *failure)
+{
+    struct backup_blob *blob = request->context;
+
+    (void)owner;
+    if (failure->kind == GC_STORE_FAILURE_OTHER)
+        return -EIO;
+    blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_UNREADABLE;
+    return 0;
+}
+
+static int read_window(struct transfer *transfer)
+{
+    const struct gc_store_handlers handlers = {.owner = transfer->job,
+                                               .on_read = handle_range,
+                                               .on_read_error = backup_transfer_handle_read_error};
+    struct gc_store *source = transfer->job->stores[BACKUP_SOURCE];
+    int r = 0;
+
+    /* The request that is queued last runs first. */
+    for (size_t i = transfer->segment_count; i > 0 && r == 0; i--) {
+        const struct segment *segment = &transfer->segments[i - 1];
+
+        if (segment->range.length > 0)
+            r = gc_store_enqueue_range(source, GC_STORE_READ_RANGE, segment->blob,
+                                       backup_layout_blob(segment->blob, "data").text,
+                                       segment->range);
+    }
+    return r < 0 ? r : gc_store_run_requests(source, &handlers);
+}
+
+static int hash_segment(const struct transfer *transfer, const struct segment *segment)
+{
+    uint8_t hash[DIGEST_TEXT_BYTES / 2];
+    char hex[DIGEST_TEXT_BYTES];
+
+    if ((segment->range.offset == 0 && !EVP_DigestInit_ex(transfer->hash, EVP_sha256(), NULL)) ||
+        !EVP_DigestUpdate(transfer->hash, segment->range.buffer, segment->range.length) ||
+        (is_last(segment) && !EVP_DigestFinal_ex(transfer->hash, hash, NULL)))
+        return err_set(transfer->job->err, EIO, "OpenSSL cannot compute SHA-256");
+    if (!is_last(segment))
+        return 0;
+    sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
+    if (strcmp(hex, segment->blob->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0)
+        segment->blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
+    return 0;
+}
+
+static int queue_write(struct transfer *transfer, struct segment *segment)
+{
+    const struct backup_key key = backup_layout_blob(segment->blob, "data");
+    const uint64_t size_bytes = segment->blob->in[BACKUP_SOURCE].size_bytes;
+    int r = 0;
+
+    if (!is_to_copy(segment->blob)) {
+        /* The whole window is already hashed, so no part of this upload is in the queue. */
+        gc_store_abort_upload(transfer->target, transfer->upload);
+        transfer->upload = NULL;
+        return 0;
+    }
+    if (size_bytes <= GC_STORE_PART_BYTES)
+        return gc_store_enqueue_range(transfer->target, GC_STORE_WRITE, NULL, key.text,
+                                      segment->range);
+    if (segment->range.offset == 0)
+        r = gc_store_begin_upload(transfer->target, key.text, size_bytes, &transfer->upload);
+    if (r == 0)
+        r = gc_store_enqueue_range(transfer->target, GC_STORE_WRITE_PART, transfer->upload,
+                                   key.text, segment->range);
+    if (is_last(segment)) {
+        segment->upload = transfer->upload;
+        transfer->upload = NULL;
+    }
+    return r;
+}
+
+static void record_copy(struct backup_job *job, struct backup_blob *blob)
+{
+    blob->size_bytes = blob->in[BACKUP_SOURCE].size_bytes;
+    blob->in[BACKUP_TARGET] = blob->in[BACKUP_SOURCE];
+    job->copied_bytes += blob->size_bytes;
+}
+
+static int write_window(struct transfer *transfer)
+{
+    struct backup_job *job = transfer->job;
+    int r = job->callbacks.check_space(job->callbacks.owner, transfer->window_bytes, job->err);
+
+    for (size_t i = 0; i < transfer->segment_count && r == 0; i++)
+        r = queue_write(transfer, &transfer->segments[i]);
+    if (r == 0)
+        r = gc_store_run_requests(transfer->target, NULL);
+    gc_store_discard_queue(transfer->target);
+    for (size_t i = 0; i < transfer->segment_count; i++) {
+        const struct segment *segment = &transfer->segments[i];
+
+        if (r < 0)
+            gc_store_abort_upload(transfer->target, segment->upload);
+        else if (segment->upload)
+            r = gc_store_complete_upload(transfer->target, segment->upload);
+        if (r == 0 && is_last(segment) && is_to_copy(segment->blob))
+            record_copy(job, segment->blob);
+    }
+    return r < 0 ? err_set(job->err, -r, "%s: %s", job->locations[BACKUP_TARGET]->name,
+                           job->err->text)
+                 : 0;
+}
+
+static int copy_window(struct transfer *transfer)
+{
+    plan_window(transfer);
+    int r = read_window(transfer);
+    for (size_t i = 0; i < transfer->segment_count && r == 0; i++)
+        if (is_to_copy(transfer->segments[i].blob))
+            r = hash_segment(transfer, &transfer->segments[i]);
+    return r == 0 && transfer->target && transfer->segment_count > 0 ? write_window(transfer) : r;
+}
+
+static int copy_all(struct backup_job *job)
+{
+    struct transfer *transfer = calloc(1, sizeof(*transfer));
+
+    if (!transfer)
+        return backup_job_fail_no_memory(job);
+    transfer->job = job;
+    transfer->target = job->stores[BACKUP_TARGET];
+    transfer->next_blob = job->inventory.blobs;
+    transfer->hash = EVP_MD_CTX_new();
+    int r = transfer->hash ? 0 : backup_job_fail_no_memory(job);
+    while (r == 0 && transfer->next_blob)
+        r = copy_window(transfer);
+    gc_store_abort_upload(transfer->target, transfer->upload);
+    EVP_MD_CTX_free(transfer->hash);
+    free(transfer);
+    return r;
+}
+
+int backup_transfer_run(struct backup_job *job)
+{
+    bool has_work = false;
+
+    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next) {
+        if (!is_to_copy(blob))
+            continue;
+        if (job->is_dry_run && job->stores[BACKUP_TARGET]) {
+            record_copy(job, blob);
+        } else {
+            job->bytes_to_read += blob->in[BACKUP_SOURCE].size_bytes;
+            has_work = true;
+        }
+    }
+    return has_work ? copy_all(job) : 0;
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/upkeep.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/backup/transfer.h"
+#include "supervisord/tools/gc/store/multipart.h"
+
+/* Adds the blobs of a snapshot to the wanted blobs of the job. */
+static int want_snapshot(const struct backup_archive *archive, size_t index, bool *ret_is_complete)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory snapshot = {.arena = NULL};
+    const int r = backup_archive_load(archive, index, &snapshot);
+
+    *ret_is_complete = snapshot.damaged_count == 0;
+    backup_inventory_want_images(&snapshot, BACKUP_NAME_PENDING);
+    for (const struct backup_blob *each = snapshot.blobs; each; each = each->next) {
+        struct backup_blob *blob =
+            backup_inventory_add_blob(&archive->job->inventory, each->digest);
+
+        if (!blob)
+            return backup_job_fail_no_memory(archive->job);
+        blob->is_wanted |= each->is_wanted;
+    }
+    return r;
+}
+
+static int run_deletions(const struct backup_job *job, struct gc_store *store)
+{
+    if (job->is_dry_run)
+        gc_store_discard_queue(store);
+    return gc_store_run_requests(store, NULL);
+}
+
+static int delete_lists(struct backup_archive *archive, size_t first)
+{
+    struct backup_job *job = archive->job;
+    struct gc_store *store = job->stores[BACKUP_TARGET];
+
+    for (; archive->count > first; archive->count--) {
+        const char *name = archive->snapshots[archive->count - 1].name;
+        int r =
+            gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", name);
+
+        if (r == 0)
+            r = run_deletions(job, store);
+        if (r < 0)
+            return r;
+        backup_job_report(job, BACKUP_OUTCOME_PRUNED, name, "");
+    }
+    return backup_job_flush(job);
+}
+
+static bool is_unfinished_upload(const char *key)
+{
+    const char *suffix = strrchr(key, '.');
+    char blob_key[GC_KEY_BYTES];
+
+    if (!suffix || strcmp(suffix, GC_STORE_UPLOAD_SUFFIX) != 0)
+        return false;
+    snprintf(blob_key, sizeof(blob_key), "%.*s", (int)(suffix - key), key);
+    return gc_key_parse(blob_key).kind == GC_KEY_BLOB_DATA;
+}
+
+static int delete_if_unused(void *owner, const struct gc_store_request *request,
+                            const struct gc_store_listing_entry *entry)
+{
+    struct backup_job *job = owner;
+    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
+    const bool is_unused = parsed.kind == GC_KEY_BLOB_DATA
+                               ? !backup_inventory_find_blob(&job->inventory, parsed.digest)
+                               : is_unfinished_upload(entry->key);
+
+    (void)request;
+    if (!is_unused)
+        return 0;
+    job->freed_bytes += entry->size_bytes;
+    return job->is_dry_run ? 0
+                           : gc_store_enqueue(job->stores[BACKUP_TARGET], GC_STORE_DELETE, NULL,
+                                              "%s", entry->key);
+}
+
+static int abort_upload(void *owner, struct gc_store_listing_entry *entry)
+{
+    const struct gc_multipart_upload upload = {.key = entry->key, .id = entry->upload_id};
+
+    return gc_key_parse(entry->key).kind == GC_KEY_BLOB_DATA ? gc_multipart_abort(owner, &upload)
+                                                             : 0;
+}
+
+/* A killed backup leaves them. The access key may lack the permission, which only costs space. */
+static void abort_multipart_uploads(struct backup_job *job)
+{
+    struct gc_multipart_client lister = {
+        .http = {.store = job->stores[BACKUP_TARGET],
+                 .config = &job->locations[BACKUP_TARGET]->storage.s3}};
+    struct gc_multipart_client aborter = lister;
+
+    if (gc_multipart_list(&lister, "", abort_upload, &aborter) < 0)
+        backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unfinished uploads", job->err->text);
+    gc_http_fini(&lister.http);
+    gc_http_fini(&aborter.http);
+}
+
+int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
+{
+    struct backup_job *job = archive->job;
+    const struct gc_store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
+    struct gc_store *store = job->stores[BACKUP_TARGET];
+    size_t index;
+    /* Without any list, the blobs are those of an interrupted first backup, or the only copies. */
+    int r = backup_archive_find(archive, NULL, &index);
+
+    backup_inventory_fini(&job->inventory);
+    for (size_t count = 0; r == 0 && index < archive->count && count < keep_count; index++) {
+        bool is_complete;
+
+        r = want_snapshot(archive, index, &is_complete);
+        count += is_complete;
+    }
+    if (r < 0)
+        return err_set(job->err, -r, "nothing was pruned: %s", job->err->text);
+    r = delete_lists(archive, index);
+    if (r == 0)
+        r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
+    if (r == 0 && store->bucket && !job->is_dry_run)
+        abort_multipart_uploads(job);
+    return r;
+}
+
+static int verify_wanted_blobs(struct backup_job *job)
+{
+    int r = backup_transfer_look_up(job, BACKUP_SOURCE);
+
+    if (r == 0)
+        r = backup_transfer_run(job);
+    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next) {
+        blob->is_wanted = blob->in[BACKUP_SOURCE].presence == BACKUP_PRESENCE_CORRUPT;
+        if (blob->is_wanted)
+            blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_LISTED;
+    }
+    return r < 0 ? r : backup_transfer_run(job);
+}
+
+struct image_check {
+    const struct backup_inventory *results;
+    const char *snapshot;
+    struct err cause;
+};
+
+static int check_blob(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    struct image_check *check = owner;
+    const struct backup_blob *result =
+        backup_inventory_find_blob(check->results, backup_inventory_resolve(blob)->digest);
+    const enum backup_presence presence =
+        result ? result->in[BACKUP_SOURCE].presence : BACKUP_PRESENCE_ABSENT;
+
+    if (presence == BACKUP_PRESENCE_LISTED)
+        return 0;
+    return err_set(&check->cause, EBADMSG, "in snapshot %s, %s %s %s", check->snapshot,
+                   is_manifest ? "manifest" : "blob", blob->digest,
+                   backup_inventory_describe_fault(presence));
+}
+
+static int report_damaged_images(const struct backup_archive *archive, size_t index)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory snapshot = {.arena = NULL};
+    struct backup_job *job = archive->job;
+    struct image_check check = {&job->inventory, archive->snapshots[index].name, {""}};
+    const int r = backup_archive_load(archive, index, &snapshot);
+
+    if (r == -EBADMSG) {
+        backup_job_report(job, BACKUP_OUTCOME_DAMAGED, check.snapshot, job->err->text);
+        return 0;
+    }
+    for (const struct backup_name *name = snapshot.names.first; name; name = name->next)
+        if (backup_inventory_walk(&snapshot, name->manifest, check_blob, &check) < 0)
+            backup_job_report_name(job, BACKUP_OUTCOME_DAMAGED, name, check.cause.text);
+    return r;
+}
+
+int backup_upkeep_check(struct backup_archive *archive)
+{
+    struct backup_job *job = archive->job;
+    struct gc_store *store = job->stores[BACKUP_SOURCE];
+    bool is_complete;
+    size_t index;
+    int r = backup_archive_find(archive, NULL, &index);
+
+    backup_inventory_fini(&job->inventory);
+    for (; index < archive->count && r == 0; index++) {
+        r = want_snapshot(archive, index, &is_complete);
+        if (r == -EBADMSG) /* It is reported below. */
+            r = 0;
+    }
+    if (r == 0)
+        r = verify_wanted_blobs(job);
+    for (size_t i = 0; i < archive->count && r == 0; i++)
+        r = report_damaged_images(archive, i);
+    for (const struct backup_blob *blob = job->inventory.blobs; blob && r == 0; blob = blob->next) {
+        if (blob->in[BACKUP_SOURCE].presence != BACKUP_PRESENCE_CORRUPT)
+            continue;
+        job->freed_bytes += blob->in[BACKUP_SOURCE].size_bytes;
+        r = gc_store_enqueue_blob_request(store, GC_STORE_DELETE, NULL, blob->digest);
+    }
+    return r < 0 ? r : run_deletions(job, store);
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The list of a backup's snapshot: its names stay in their tree, and it can be written again. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/snapshot.h"
+
+#define TRAILER_BYTES 70
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+static int check_keys(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    const struct backup_name *name = owner;
+    const struct backup_key data = backup_layout_blob(backup_inventory_resolve(blob), "data");
+    const struct backup_key link = backup_layout_link(name->repository, blob, is_manifest);
+
+    assert(gc_key_parse(data.text).kind == GC_KEY_BLOB_DATA);
+    assert(gc_key_parse(link.text).kind ==
+           (is_manifest ? GC_KEY_REVISION_LINK : GC_KEY_LAYER_LINK));
+    return 0;
+}
+
+static void check_inventory(struct backup_inventory *inventory)
+{
+    struct backup_inventory copy = {.arena = NULL};
+    char *text = NULL;
+    size_t length = 0;
+
+    for (struct backup_name *name = inventory->names.first; name; name = name->next) {
+        assert(!name->is_tag ||
+               gc_key_parse(backup_layout_tag(name).text).kind == GC_KEY_TAG_CURRENT_LINK);
+        (void)backup_inventory_walk(inventory, name->manifest, check_keys, name);
+        name->state = BACKUP_NAME_COMPLETE;
+    }
+    assert(backup_snapshot_format(inventory, &text, &length) == 0);
+    assert(backup_snapshot_parse(text, length, &copy) == 0);
+    for (const struct backup_name *name = inventory->names.first; name; name = name->next) {
+        const struct backup_name *same =
+            backup_inventory_find_name(&copy.names, name->repository, name->reference);
+
+        assert(same && same->pushed_ns == name->pushed_ns &&
+               strcmp(same->manifest->digest, name->manifest->digest) == 0);
+    }
+    backup_inventory_fini(&copy);
+    free(text);
+}
+
+static void parse(const uint8_t *bytes, size_t size, const char *trailer)
+{
+    struct backup_inventory inventory = {.arena = NULL};
+    const size_t length = size + strlen(trailer);
+    char *text = malloc(length + !length);
+
+    assert(text);
+    memcpy(text, bytes, size);
+    memcpy(text + size, trailer, length - size);
+    if (backup_snapshot_parse(text, length, &inventory) == 0)
+        check_inventory(&inventory);
+    backup_inventory_fini(&inventory);
+    free(text);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    char hex[DIGEST_TEXT_BYTES], trailer[TRAILER_BYTES];
+
+    digest_compute(bytes, size, hex);
+    snprintf(trailer, sizeof(trailer), "end %s\n", hex);
+    parse(bytes, size, "");
+    parse(bytes, size, trailer); /* A fuzzer cannot find the checksum. */
+    return 0;
+}
