@@ -4,7 +4,8 @@
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service regha-issuer.service
   regha-orphan.service regha-drain.service regha-registry@.service
   regha-renew.service regha-renew.timer regha-sync.service regha-sync.path
-  regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path)
+  regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
+  regha-backup.service regha-backup.path)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)

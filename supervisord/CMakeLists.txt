@@ -11,6 +11,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
   policy/replica tools/admin/garage/workers
   tools/setup/config tools/setup/minio_volumes tools/gc/key
+  policy/backup_schedule
   policy/gc_schedule tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

@@ -248,6 +248,15 @@ groups:
           description: "Anyone who reaches it can pull, push and delete images. Restore the auth section of config.yml."
           runbook: "man regha-troubleshoot, entry ReghaLoginLost"
           runbook_url: "man/regha-troubleshoot.7.md#reghaloginlost"
+      - alert: ReghaBackupFailed
+        expr: regha_health_issues{code=~"backup-failed|backup-overdue"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup on {{ $labels.instance }} has failed or is overdue"
+          description: "Recent images have no backup. 'reghactl show health' on that node gives the reason."
+          runbook: "man regha-troubleshoot, entry ReghaBackupFailed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghabackupfailed"
       - alert: ReghaGcFailed
         expr: regha_health_issues{code="gc-failed"} > 0
         for: 5m

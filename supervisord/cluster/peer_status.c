@@ -224,6 +224,8 @@ enum tag {
     TLV_HEALTH_ISSUE = 33,
     TLV_STORE_DISK = 34,  /* Used and free bytes (8 each). */
     TLV_PUSH_TOKENS = 44, /* No value. Present while a token of the node permits pushes. */
+    /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
+    TLV_BACKUP_TIMES = 50,
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -366,6 +368,17 @@ static void encode_gc_postponements(struct writer *writer, const struct peer_sta
         is_any_postponed |= status->registries[i].is_gc_postponed;
     }
     append_tlv_if(writer, TLV_GC_POSTPONEMENTS, is_any_postponed);
+}
+
+static void encode_backup_times(struct writer *writer, const struct peer_status *status)
+{
+    bool is_any_known = false;
+
+    for (size_t i = 0; i < status->registry_count; i++) {
+        tlv_put_number(writer, status->registries[i].backup_success_s, 4);
+        is_any_known |= status->registries[i].backup_success_s != 0;
+    }
+    append_tlv_if(writer, TLV_BACKUP_TIMES, is_any_known);
 }
 
 static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
@@ -538,6 +551,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     tlv_put_number(&writer, status->settings_hash, 4);
     append_tlv(&writer, TLV_SETTINGS_HASH);
     encode_advert_sources(&writer, status);
+    encode_backup_times(&writer, status);
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
     tlv_put_number(&writer, status->gc_removal_name_hash, 4);
@@ -627,6 +641,12 @@ static void parse_gc_postponements(struct tlv *tlv, struct peer_status *status)
 {
     for (size_t i = 0; i < status->registry_count; i++)
         status->registries[i].is_gc_postponed = tlv_get_number(tlv, 1) != 0;
+}
+
+static void parse_backup_times(struct tlv *tlv, struct peer_status *status)
+{
+    for (size_t i = 0; i < status->registry_count; i++)
+        status->registries[i].backup_success_s = tlv_get_number(tlv, 4);
 }
 
 static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
@@ -810,6 +830,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_space_levels(tlv, status);
     else if (tag == TLV_GC_POSTPONEMENTS)
         parse_gc_postponements(tlv, status);
+    else if (tag == TLV_BACKUP_TIMES)
+        parse_backup_times(tlv, status);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)

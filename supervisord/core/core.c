@@ -14,6 +14,7 @@
 #include "supervisord/bundle/server.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/core/backup.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/gc/coordinator.h"
@@ -326,6 +327,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     storage_watch_rerun_due_probes(core, now);
     core_renewal_request_if_expired(core, now);
     gc_coordinator_run_periodic_checks(core, now);
+    core_backup_poll(&core->world, now);
     other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);
     garage_watch_poll(&core->world.garage, core->world.settings, now);

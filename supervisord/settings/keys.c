@@ -257,6 +257,22 @@ static const struct config_key retention_rule_keys[] = {
     {.name = NULL},
 };
 
+static const struct config_key backup_config_keys[] = {
+    {"to", CONFIG_KEY_PATH(settings_backup, location), CONFIG_KEY_DEFAULT_DESCRIPTION("none"),
+     CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the backup's directory, or a file that describes its bucket")},
+    {"every", CONFIG_KEY_DURATION(settings_backup, interval_ns), CONFIG_KEY_RANGE(0, YEAR_NS),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("0s"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the interval at which the Active node writes a snapshot")},
+    {"offset", CONFIG_KEY_DURATION(settings_backup, schedule_offset_ns),
+     CONFIG_KEY_RANGE(0, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("0s"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the offset of the backup schedule from midnight UTC")},
+    {"keep", CONFIG_KEY_INT(settings_backup, keep_count), CONFIG_KEY_RANGE(1, 10000),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("14"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the number of complete snapshots to keep")},
+    {.name = NULL},
+};
+
 static const struct config_key gc_config_keys[] = {
     {"every", CONFIG_KEY_DURATION(settings_gc, interval_ns), CONFIG_KEY_RANGE(0, YEAR_NS),
      CONFIG_KEY_DEFAULT("0s"),
@@ -451,6 +467,8 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_HELP("how a crashed registry is restarted")},
     {"gc", CONFIG_KEY_GROUP(settings_registry, gc, settings_gc, gc_config_keys),
      CONFIG_KEY_HELP("the schedule and limits of garbage collection")},
+    {"backup", CONFIG_KEY_GROUP(settings_registry, backup, settings_backup, backup_config_keys),
+     CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the location and schedule of the backup")},
     {"store", CONFIG_KEY_GROUP(settings_registry, store, settings_store, store_config_keys),
      CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the storage that holds the registry's images")},
     {"require_login", CONFIG_KEY_BOOL(settings_registry, requires_login), CONFIG_KEY_OMIT_IF_UNSET,

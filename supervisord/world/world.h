@@ -16,6 +16,7 @@
 #include "supervisord/cluster/retired.h"
 #include "supervisord/issuer/message.h"
 #include "supervisord/keepalived/other_daemon.h"
+#include "supervisord/policy/backup_schedule.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/managed_store.h"
@@ -168,6 +169,8 @@ struct world_registry {
     struct world_bundle bundle;
     struct world_space space;
     struct world_gc gc;
+    struct backup_schedule backup;
+    struct err backup_failure; /* On this node; empty if any node has succeeded since. */
     /* The current process or a draining one may have an in-memory blob descriptor cache. */
     bool may_use_cache, is_cache_use_known;
     int64_t cache_user_pid;     /* The latest process that was seen with that cache. */

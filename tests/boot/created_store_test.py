@@ -16,8 +16,8 @@ import pytest
 
 from asker import newer
 from machine import run, wait_for
-from operate import blocks, follow, inline, install_rclone, under_load
-from recommended import DIRECTORY, FIRST_NODES, garage_package
+from operate import follow, inline, under_load
+from recommended import DIRECTORY, garage_package
 from registry_client import REQUEST_ERRORS
 from run import from_lab
 
@@ -187,36 +187,6 @@ def test_change_the_secrets(cluster):
     cluster.nodes["n2"].shell(check)
     assert all(len(secrets(node) - old) == 2 for node in cluster.members)
     check_images(cluster, images + push_images(cluster, "new-secrets"))
-
-
-def back_up(node):
-    install_rclone(node)
-    follow("Back up", node)
-
-
-def test_restore_the_images(cluster):
-    images, node = push_images(cluster, "deleted"), cluster.nodes["n2"]
-    back_up(node)
-    node.shell("rclone delete --include '**/deleted/**' --include '/blobs/**' store:registry/docker/registry/v2")
-    assert not any(succeeds(cluster.pull, *image) for image in images)
-    follow("Restore the images", node)
-    check_images(cluster, images)
-
-
-def test_restore_a_lost_cluster(cluster, open_cluster):
-    """The new machines are in another network, and get only /srv/backup. The client keeps its CA and login."""
-    images = push_images(cluster, "saved")
-    back_up(cluster.nodes["n1"])
-    with open_cluster() as restored:
-        restored.boot(*FIRST_NODES)
-        node = restored.nodes["n2"]
-        restored.client, restored.members = cluster.client.using(namespace=restored.lan.name), [node]
-        run("cp", "-a", cluster.nodes["n1"].path("/srv/backup"), node.path("/srv"))
-        unpack, _, set_up, check = blocks("Restore a lost cluster", "sh")
-        restored.paste_join_line(node.shell(unpack + set_up), "n1", "n3")
-        install_rclone(node)
-        node.shell(blocks("Restore the images", "sh")[0] + check)
-        check_images(restored, images + push_images(restored, "restored"))
 
 
 def test_take_over(cluster):

@@ -5,7 +5,7 @@ import pytest
 
 from machine import run
 from minio_cluster import MinioCluster
-from operate import blocks, follow, install_rclone, printed_password, under_load
+from operate import blocks, follow, printed_password, printed_recovery_key, under_load
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 
@@ -46,18 +46,18 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
     """Only /srv/backup and the client's CA and login survive."""
     node, client = cluster.nodes["n3"], cluster.client
     cluster.push("saved", "v1")
-    install_rclone(node)
-    follow("Back up", node)
-    run("cp", "-a", node.root / "srv/backup", tmp_path)
+    node.shell("mkdir /srv/backup; mount -t tmpfs backup /srv/backup")
+    key = printed_recovery_key(follow("Back up", node))
+    node.shell("cp -a /srv/backup /root")
+    run("cp", "-a", node.root / "root/backup", tmp_path)
     cluster.close()
     cluster.open()
     node, client.namespace = cluster.nodes["n2"], cluster.lan.name
     cluster.client, cluster.members = client, [node]
-    run("cp", "-a", tmp_path / "backup", node.root / "srv")
-    unpack, copy, set_up, check = blocks("Restore a lost cluster", "sh")
-    node.shell(unpack)
-    install_rclone(node)
-    cluster.paste_join_line(node.shell(copy + set_up), "n1", "n3")
+    for each in cluster.nodes.values():  # In place of a shared mount.
+        run("cp", "-a", tmp_path / "backup", each.root / "srv")
+    set_up, check = blocks("Restore a lost cluster", "sh")
+    cluster.paste_join_line(node.shell(f"echo {key} | {set_up}"), "n1", "n3")
     node.shell(check)
     cluster.pull("saved", "v1")
     assert statuses(cluster, None) == {401}

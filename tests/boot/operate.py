@@ -3,7 +3,6 @@
 
 import contextlib
 import re
-import shutil
 import ssl
 import textwrap
 
@@ -91,14 +90,5 @@ def issue_certificate(cluster, node):
     return ssl.PEM_cert_to_DER_cert(certificate)
 
 
-def install_rclone(node):
-    """Takes the endpoint, the region and the keys from config.yml, as the guide says."""
-    config, text = node.read(CONFIG_YML), blocks("BACK UP AND RESTORE", "text")[0]
-    keys = {"endpoint": "regionendpoint", "region": "region"}
-    keys |= {"access_key_id": "accesskey", "secret_access_key": "secretkey"}
-    for key, source in keys.items():
-        value = re.search(rf"^ +{source}: ['\"]?([^'\"\s]+)", config, re.M)[1]
-        text = re.sub(rf"^{key} = .*", f"{key} = {value}", text, flags=re.M)
-    expect(shutil.which("rclone"), "needs rclone")
-    shutil.copy(shutil.which("rclone"), node.root / "usr/bin")
-    node.write("/root/.config/rclone/rclone.conf", text, 0o600)
+def printed_recovery_key(output):
+    return re.search(r"^Recovery key: (\w+)$", output, re.M)[1]

@@ -208,15 +208,16 @@ class BootedCluster(contextlib.ExitStack):
 
 
 class RecommendedCluster(BootedCluster):
-    def __init__(self, regha=BUILD, disk_mib=16384, root=None):
+    def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=()):
         super().__init__()
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
-        self.lan = Lan(self, CLIENT_ADDRESS)
+        self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
 
     def boot(self, *names):
         machines = [Node(name, self.root, self.lan) for name in names]
         for node in machines:
             self.nodes[node.node_name] = node
+            node.options += self.nspawn_options
             self.callback(node.close)
         self.on_all(lambda node: node.prepare(self.regha, self.disk_mib), machines)
 

@@ -15,7 +15,7 @@ import sys
 
 OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
-ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key")
+ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key", "backup", "restore")
 HOST_DEPENDENT_TOPICS = ("version", "env")  # these have no golden file
 # A command line in a code block or code span, up to a shell operator or a comment.
 COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")

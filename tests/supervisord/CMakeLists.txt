@@ -94,6 +94,11 @@ foreach(case a_join_file ansible)
   set_tests_properties(lab/setup_with_${case} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
 endforeach()
 
+# tests/lab/long runs all cases.
+add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Rebuild Buckets KillsInDirectories)
+set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
+
 regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)

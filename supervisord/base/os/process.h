@@ -34,6 +34,8 @@
 #define PROCESS_SYNC_TRIGGER "/run/regha/reghad/sync"
 /* reghad writes this file when a certificate has expired. */
 #define PROCESS_RENEWAL_TRIGGER "/run/regha/reghad/renew"
+/* reghad writes this file when a scheduled backup is due. */
+#define PROCESS_BACKUP_TRIGGER "/run/regha/reghad/backup"
 /* reghad writes this file to have root inspect the storage server. */
 #define PROCESS_STORE_TRIGGER "/run/regha/reghad/store"
 /* reghad writes this file to have root start `regha-admin monitor`. */

@@ -52,6 +52,17 @@ const struct command_help command_help_entries[] = {
     {"enable probe", "NAME", "run a disabled probe again", "enable probe registry-read"},
     {"show breakers", "", "show the circuit breaker of each storage server", NULL},
 
+    {.summary = "Backup"},
+    {"backup", "[--confirm] [--if-due]", "write a snapshot of the images and the configuration",
+     NULL},
+    {"backup init", "LOCATION [--force]", "set up a daily backup, and print its recovery key",
+     "backup init /srv/backup"},
+    {"backup list", "[--from LOCATION]", "list the snapshots", NULL},
+    {"backup check", "", "read the whole backup, and list its damaged images", NULL},
+    {"backup prune", "", "delete old snapshots and the data that only they use", NULL},
+    {"restore", "[IMAGE] [--snapshot NAME] [--from LOCATION] [--confirm]",
+     "add images from a backup or from another registry's storage", "restore ci/app:v1 --dry-run"},
+
     {.summary = "Users, TLS and keys"},
     {"user add",
      "NAME [--role pull|push|admin [--repository PATTERN]...]... [--catalog] [--password-stdin | --force]",

@@ -238,6 +238,9 @@ static const struct field registry_fields[] = {
      .help = "Whether the registry should run on this node."},
     {"why", "WHY", REGISTRY_FIELD(OPTIONAL_STRING, run_decision_reason),
      .help = "Why the registry should or should not run on this node."},
+    {FIELD_FROM_MEMBER(WALL_TIME, world_registry, backup.success_wall_ns),
+     FIELD_GAUGE_METRIC("regha_backup_last_success_timestamp_seconds"),
+     .help = "When the cluster's last successful backup began."},
     {.help = NULL},
 };
 

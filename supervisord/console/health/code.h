@@ -283,6 +283,9 @@
     CODE(GARAGE_NOT_DURABLE, "garage-not-durable", "{detail}")                                     \
     CODE(GARAGE_FEW_COPIES, "garage-few-copies", "{detail}")                                       \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
+    /* Backup */                                                                                   \
+    CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \
+    CODE(BACKUP_OVERDUE, "backup-overdue", "journalctl -u regha-backup, then run reghactl backup") \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

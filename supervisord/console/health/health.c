@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/console/health/backup.h"
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
@@ -507,6 +508,7 @@ static void run_all_health_checks(struct health_report *report)
     health_registry_report_breaker_issues(report);
     health_registry_report_garage_issues(report);
     health_replica_report_copy_issues(report);
+    health_backup_report_issues(report);
 }
 
 /* Runs the checks once per level, for the "down" and then the "degraded" issues. */

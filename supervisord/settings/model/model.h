@@ -15,6 +15,7 @@
 #include "probes/params.h"
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
+#include "supervisord/settings/model/backup.h"
 #include "supervisord/settings/model/gc.h"
 #include "supervisord/settings/model/host_ops.h"
 #include "supervisord/settings/model/store.h"
@@ -218,6 +219,7 @@ struct settings_registry {
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;
     struct settings_gc gc;
+    struct settings_backup backup;
     struct settings_store store;
     uint16_t local_files_bytes;
     /* Files that are specific to this node and are not replicated to other nodes. */

@@ -17,6 +17,8 @@
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
+#include "supervisord/tools/admin/backup/backup.h"
+#include "supervisord/tools/admin/backup/restore.h"
 #include "supervisord/tools/admin/change/apply.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/session.h"
@@ -81,11 +83,12 @@ static const struct command {
     const char *name;
     admin_call_handler *run;
 } commands[] = {
-    {"apply", admin_apply_run}, {"certificate", admin_certificate_command_run},
-    {"user", admin_user_run},   {"node", admin_node_run},
-    {"key", admin_key_run},     {"init", run_init},
-    {"sync", admin_writer_run}, {"store", run_store},
-    {"prepare", run_prepare},   {"monitor", admin_monitor_run},
+    {"apply", admin_apply_run},   {"certificate", admin_certificate_command_run},
+    {"user", admin_user_run},     {"node", admin_node_run},
+    {"backup", admin_backup_run}, {"restore", admin_restore_run},
+    {"key", admin_key_run},       {"init", run_init},
+    {"sync", admin_writer_run},   {"store", run_store},
+    {"prepare", run_prepare},     {"monitor", admin_monitor_run},
 };
 
 static void print_usage(const struct command *only, FILE *out)

@@ -36,7 +36,8 @@ static const char usage[] =
     "4 permission denied, 5 timeout, 6 precondition not met.\n\n";
 
 static const char *const systemctl_verbs[] = {"status", "start", "stop", "restart", NULL};
-static const char *const admin_commands[] = {"apply", "node", "user", "certificate", NULL};
+static const char *const admin_commands[] = {"apply",  "node",    "user", "certificate",
+                                             "backup", "restore", NULL};
 
 struct options {
     struct ctl_session session;

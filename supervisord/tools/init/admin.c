@@ -83,6 +83,16 @@ static void run_monitor(struct loop_timer *timer, struct monotime now)
         admin->monitor_pid = spawn_admin(admin, words);
 }
 
+static void run_backup(struct loop_timer *timer, struct monotime now)
+{
+    struct init_admin *admin = timer->owner;
+    char words[] = "backup --if-due";
+
+    (void)now;
+    if (admin->backup_pid == 0 && !admin->is_stopped)
+        admin->backup_pid = spawn_admin(admin, words);
+}
+
 /* A false match only starts a program that finds nothing to do. */
 static bool has_event_for(const char *events, ssize_t length, const char *path)
 {
@@ -105,6 +115,8 @@ static void handle_trigger(struct loop_io *io, unsigned events, struct monotime 
                              monotime_add(now, WRITER_DELAY_NS));
     if (has_event_for(buffer, length, PROCESS_STORE_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->store_timer, monotime_add(now, WRITER_DELAY_NS));
+    if (has_event_for(buffer, length, PROCESS_BACKUP_TRIGGER))
+        (void)loop_timer_set(admin->loop, &admin->backup_timer, monotime_add(now, WRITER_DELAY_NS));
     if (has_event_for(buffer, length, PROCESS_MONITOR_TRIGGER))
         (void)loop_timer_set(admin->loop, &admin->monitor_timer,
                              monotime_add(now, WRITER_DELAY_NS));
@@ -140,6 +152,7 @@ void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char 
     loop_timer_init(&admin->renewal_timer, "renewal", run_renewal, admin);
     loop_timer_init(&admin->store_timer, "store", run_store_inspection, admin);
     loop_timer_init(&admin->monitor_timer, "monitor", run_monitor, admin);
+    loop_timer_init(&admin->backup_timer, "backup", run_backup, admin);
     if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
         admin->path[0] = '\0';
     for (size_t i = 0; i < ARRAY_SIZE(commands) && admin->path[0] != '\0' && has_shared_config();
@@ -181,6 +194,8 @@ void init_admin_stop(struct init_admin *admin)
         (void)kill(admin->writer_pid, SIGTERM);
     if (admin->renewal_pid != 0)
         (void)kill(admin->renewal_pid, SIGTERM);
+    if (admin->backup_pid != 0)
+        (void)kill(admin->backup_pid, SIGTERM);
     if (admin->monitor_pid != 0)
         (void)kill(admin->monitor_pid, SIGTERM);
 }
@@ -194,6 +209,10 @@ bool init_admin_handle_child_exit(struct init_admin *admin, pid_t pid, int wait_
     }
     if (pid == admin->monitor_pid) {
         admin->monitor_pid = 0;
+        return true;
+    }
+    if (pid == admin->backup_pid) {
+        admin->backup_pid = 0;
         return true;
     }
     if (pid == admin->store_pid) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * admin - runs regha-admin as the path and timer units do under systemd: the root writer, the
- * inspection of the store and its monitor when reghad requests them, and the certificate renewal
- * periodically.
+ * inspection of the store, its monitor and the backup when reghad requests them, and the certificate
+ * renewal periodically.
  */
 #ifndef SUPERVISORD_INIT_ADMIN_H
 #define SUPERVISORD_INIT_ADMIN_H
@@ -16,8 +16,8 @@ struct init_admin {
     struct loop *loop;
     char path[PATH_MAX]; /* Of regha-admin; "" if it is not installed. */
     struct loop_io trigger_watch, audit_fifo;
-    struct loop_timer writer_timer, renewal_timer, store_timer, monitor_timer;
-    pid_t writer_pid, renewal_pid, store_pid, monitor_pid;
+    struct loop_timer writer_timer, renewal_timer, store_timer, monitor_timer, backup_timer;
+    pid_t writer_pid, renewal_pid, store_pid, monitor_pid, backup_pid;
     bool is_writer_requested; /* The trigger was written while the writer was running. */
     bool is_stopped;
 };

@@ -37,6 +37,8 @@ static const char usage[] =
     "      --shared-config     share the configuration, so that any node can change it\n"
     "      --join FILE         join a cluster; with -, read a token from standard input\n"
     "      --keep-join-file    do not remove FILE after the join\n"
+    "      --restore BACKUP    rebuild a lost cluster; reads the recovery key from standard input\n"
+    "      --snapshot NAME     use this snapshot of BACKUP (the newest)\n"
     "      --open-firewall     add the missing rules to ufw or firewalld\n"
     "Storage:\n"
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"
@@ -129,6 +131,8 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"certificate", .value = &options->certificate_path},
         {"certificate-key", .value = &options->private_key_path},
         {"join", .value = &options->join_source},
+        {"restore", .value = &options->restore_source},
+        {"snapshot", .value = &options->restore_snapshot},
         {"keep-join-file", .flag = &options->keeps_join_file},
         {"recommended", .flag = &options->selects_recommended},
         {"shared-config", .flag = &options->enables[SETUP_FEATURE_SHARED_CONFIG]},

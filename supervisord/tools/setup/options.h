@@ -20,6 +20,8 @@ enum setup_feature {
 struct setup_options {
     struct setup_answers answers;
     const char *join_source; /* A join file, "-" for a token on standard input, or NULL. */
+    /* The backup of a lost cluster, and the start of a snapshot's name; NULL if not given. */
+    const char *restore_source, *restore_snapshot;
     /* The operator's certificate and key for the registry; NULL if not given. */
     const char *certificate_path, *private_key_path;
     const char *storage_ca_path;    /* The CA file to install for the storage; NULL if not given. */

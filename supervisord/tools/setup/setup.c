@@ -7,6 +7,7 @@
 
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
+#include "supervisord/tools/setup/rebuild.h"
 #include "supervisord/tools/setup/summary.h"
 
 static bool joins_with_token(const struct setup_options *options)
@@ -107,6 +108,10 @@ static int check_option_combination(const struct setup_options *options, struct 
          options->answers.directory[0] != '\0' || options->join_source))
         return err_set(err, EINVAL,
                        "--create-store cannot be combined with --join, --folder or options for S3");
+    if (options->restore_source && options->join_source)
+        return err_set(err, EINVAL, "--restore cannot be combined with --join");
+    if (options->restore_snapshot && !options->restore_source)
+        return err_set(err, EINVAL, "--snapshot needs --restore");
     if (!options->certificate_path != !options->private_key_path)
         return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
     if (options->certificate_path && options->dns_name_count > 0)
@@ -128,6 +133,12 @@ int setup_run(struct setup_options *options, struct admin_call *call, struct err
     struct setup_machine machine;
     int r = check_option_combination(options, err);
 
+    if (r == 0 && options->restore_source) {
+        r = setup_rebuild_install_files(options, call, err);
+        if (options->dry_run) /* The remaining steps depend on the files. */
+            return r;
+        options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    }
     if (r == 0 && options->join_source)
         r = admin_join_open(options->join_source, &join, err);
     if (r < 0)
@@ -137,6 +148,8 @@ int setup_run(struct setup_options *options, struct admin_call *call, struct err
         r = set_up_machine(&machine, options, call, err);
     if (r == 0 && join && !options->dry_run)
         admin_join_finish(join, call->out);
+    if (r == 0 && options->restore_source)
+        puts("\nWhen all nodes have joined, restore the images with: reghactl restore");
     setup_machine_free(&machine);
     admin_join_free(join);
     return r;

@@ -1,26 +1,24 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Setup restores a backup only if the cluster is lost. Otherwise it would found a second cluster with old keys."""
+"""Setup accepts unpacked files only if the cluster is lost. Otherwise it would found a second cluster with old keys."""
 
 import pytest
 
-import guide
 from members import CLUSTER_KEY, MemberCluster, admin, ctl, erase, read
 from recovery import wait_sees
 from shared_config import path_of, run
 
-PAGE = guide.PAGE.with_name("regha-operate.7.md")
 SETUP = ("setup", "--yes", "--shared-config")
 
 pytestmark = pytest.mark.cluster(make=lambda: MemberCluster(count=2))
 
 
 def back_up(node):
-    node.run("sh", "-ec", guide.blocks("Back up", page=PAGE)[0])
+    node.run("sh", "-ec", "tar -cf /srv/config.tar -C / --exclude etc/regha/shared etc/regha etc/docker/registry")
 
 
 def unpack_backup(node):
     erase(node)
-    node.run("sh", "-ec", guide.blocks("Restore a lost cluster", page=PAGE)[0])
+    node.run("sh", "-ec", "tar -xf /srv/config.tar -C /")
 
 
 def check_refused(node, reason):

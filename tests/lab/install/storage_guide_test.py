@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 
-import garage
 import guide
 import minio
 from lab import CLIENT, VIP, Lab
@@ -34,14 +33,6 @@ def wait_durable(cluster):
     for node in cluster.nodes:
         wait_for(f"no issue about Garage on {node.name}",
                  lambda: not any(code.startswith("garage-") for code in node.health_codes()), 90, 0.5)
-
-
-def install_rclone(cluster, node):
-    (cluster.programs / "rclone").symlink_to(garage.from_conda_forge("rclone", "rclone"))
-    text = guide.blocks("BACK UP AND RESTORE", "text", page=OPERATE)[0].replace(":9000", ":3900")
-    text = text.replace("us-east-1", "garage").replace("= registry", f"= {cluster.keys[0]}")
-    node.write("/etc/rclone.conf", text.replace("a-long-secret-key", cluster.keys[1]))
-    return {"RCLONE_CONFIG": "/etc/rclone.conf"}
 
 
 @pytest.mark.cluster(make=GarageRecipe, fresh=True)
@@ -119,8 +110,8 @@ def test_free_space(cluster):
 @pytest.mark.cluster(make=GarageRecipe)
 def test_restore_a_lost_garage_cluster(cluster):
     first, *others = cluster.nodes
-    images, rclone = push_images(cluster, "saved"), install_rclone(cluster, first)
-    first.shell("".join(guide.blocks("Back up", page=OPERATE)) + "cp -a /srv/backup /etc/rclone.conf /media", **rclone)
+    images, mount = push_images(cluster, "saved"), "mkdir -p /media/backup; ln -s /media/backup /srv/backup\n"
+    key = re.search(r"Recovery key: (\w+)", first.shell(mount + "".join(guide.blocks("Back up", page=OPERATE))))[1]
     for node in cluster.nodes:
         node.remove_power()
         node.replace_disks()
@@ -132,8 +123,8 @@ def test_restore_a_lost_garage_cluster(cluster):
     for node in cluster.nodes:
         cluster.run_with_ids(node, cluster.set_peers)
     wait_for("Garage", lambda: all(map(cluster.is_store_ready, cluster.nodes)), 120, 0.2)
-    *restore, check = guide.blocks("Restore a lost cluster", page=OPERATE)
-    output = first.shell("cp -a /media/backup /srv; cp /media/rclone.conf /etc\n" + "".join(restore), **rclone)
+    set_up, check = guide.blocks("Restore a lost cluster", page=OPERATE)
+    output = first.shell(f"{mount}echo {key} | {set_up}")
     first.start()
     first.ctl("show", "info")
     for node in others:

@@ -549,6 +549,12 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_GC_UNCONFIRMED:
         registry->gc.is_retention_skipped = true;
         return true;
+    case HEALTH_CODE_BACKUP_FAILED:
+        registry->backup_failure = (struct err){"/srv/backup has no backup"};
+        return true;
+    case HEALTH_CODE_BACKUP_OVERDUE:
+        registry->backup.is_overdue = true;
+        return true;
     case HEALTH_CODE_GC_FAILED:
         registry->gc.report.phase = GC_PHASE_FAILED;
         return true;

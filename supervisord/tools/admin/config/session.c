@@ -44,7 +44,7 @@ int admin_session_check_socket(struct err *err)
 
 void admin_session_finish(const struct admin_call *call, int result)
 {
-    if (!call->is_changed || call->is_dry_run || call->is_audited ||
+    if (!call->is_changed || call->is_dry_run || call->is_audited || call->command[0] == '\0' ||
         (result < 0 && result != -ETIMEDOUT))
         return;
     CLEANUP(admin_stage_free_settings) struct settings *settings = read_settings();

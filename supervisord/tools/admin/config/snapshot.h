@@ -11,6 +11,7 @@
 #define ADMIN_REGHA_DIR       "/etc/regha"
 #define ADMIN_REGHA_CONF      ADMIN_REGHA_DIR "/regha.conf"
 #define ADMIN_LOCAL_DIR       ADMIN_REGHA_DIR "/local"
+#define ADMIN_BACKUP_DIR      ADMIN_REGHA_DIR "/backup"
 #define ADMIN_CREDENTIALS_DIR ADMIN_REGHA_DIR "/credentials"
 
 #define ADMIN_SNAPSHOT_FILES_MAX      200

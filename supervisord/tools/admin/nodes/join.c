@@ -142,13 +142,10 @@ static int check_if_installed(struct admin_join *join, struct err *err)
     return r < 0 ? r : 0;
 }
 
-static int load(struct admin_join *join, const char *source, struct err *err)
+static int inspect_files(struct admin_join *join, struct err *err)
 {
-    int r =
-        strcmp(source, "-") == 0 ? load_from_token(join, err) : load_from_file(join, source, err);
+    int r = unpack_shared_entry(join, err);
 
-    if (r == 0)
-        r = unpack_shared_entry(join, err);
     if (r == 0)
         r = admin_stage_parse(&join->files, stderr, &join->settings, err);
     if (r < 0)
@@ -159,19 +156,52 @@ static int load(struct admin_join *join, const char *source, struct err *err)
     return join->shared ? check_if_installed(join, err) : check_paths(join, err);
 }
 
-int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
+static struct admin_join *new_join(void)
 {
     struct admin_join *join = calloc(1, sizeof(*join));
 
     if (join)
         join->arena = arena_new();
-    const int r =
-        join && join->arena ? load(join, source, err) : err_set(err, ENOMEM, "out of memory");
+    if (join && join->arena)
+        return join;
+    free(join);
+    return NULL;
+}
+
+static int finish_open(struct admin_join *join, int load_result, struct admin_join **ret_join,
+                       struct err *err)
+{
+    const int r = load_result < 0 ? load_result : inspect_files(join, err);
+
     if (r < 0)
         admin_join_free(join);
     else
         *ret_join = join;
     return r;
+}
+
+int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
+{
+    struct admin_join *join = new_join();
+
+    if (!join)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r =
+        strcmp(source, "-") == 0 ? load_from_token(join, err) : load_from_file(join, source, err);
+    return finish_open(join, r, ret_join, err);
+}
+
+int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
+                         struct err *err)
+{
+    struct admin_join *join = new_join();
+
+    if (!join)
+        return err_set(err, ENOMEM, "out of memory");
+    int r = admin_join_file_parse(text, length, join->arena, &join->files);
+    if (r < 0)
+        r = err_set(err, -r, "the configuration is invalid, or from a later release of regha");
+    return finish_open(join, r, ret_join, err);
 }
 
 void admin_join_free(struct admin_join *join)

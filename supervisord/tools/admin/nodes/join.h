@@ -28,6 +28,9 @@ struct admin_join {
  * on standard input.
  */
 int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err);
+/* Does that for the content of a join file, which has a NUL after `length` bytes. */
+int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
+                         struct err *err);
 void admin_join_free(struct admin_join *join); /* Accepts NULL. */
 
 /* Prints one line for each change that admin_join_install() would make, and returns their number. */

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/core/backup.h"
+
+#include <fcntl.h>
+
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "supervisord/settings/backup_report.h"
+#include "supervisord/world/readiness.h"
+
+static void collect_results(const struct world *world, struct world_registry *registry,
+                            struct monotime now)
+{
+    const char *name = registry->settings.params.name;
+    const struct backup_report report = backup_report_load(name);
+
+    backup_schedule_record_success(&registry->backup, report.success_wall_ns, world->wall_ns);
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_registry *status = peer_status_registry(&node->status, name);
+
+        if (!node->is_local && status && world_node_has_recent_status(node, now))
+            backup_schedule_record_success(&registry->backup, status->backup_success_s * NS_PER_S,
+                                           world->wall_ns);
+    }
+    /* The nodes exchange whole seconds, so a peer's success in the same second counts as later. */
+    const bool is_superseded = registry->backup.success_wall_ns > report.success_wall_ns &&
+                               registry->backup.success_wall_ns + NS_PER_S > report.failure_wall_ns;
+    if (!is_superseded)
+        registry->backup_failure = report.failure;
+}
+
+/* After a boot, the storage is probably down until the registry is ready. */
+static bool is_serving(const struct world *world, const struct world_registry *registry)
+{
+    return (!registry->tracked_router || registry->tracked_router->status.state == VRRP_ACTIVE) &&
+           world_readiness_has_passed_probe(world, registry);
+}
+
+void core_backup_poll(struct world *world, struct monotime now)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        struct world_registry *registry = world->registries[i];
+        const struct settings_backup *settings = &registry->settings.backup;
+
+        registry->backup_failure.text[0] = '\0';
+        if (settings->location[0] == '\0' && settings->interval_ns == 0) {
+            registry->backup = (struct backup_schedule){.success_wall_ns = 0};
+            continue;
+        }
+        collect_results(world, registry, now);
+        const struct backup_schedule_inputs inputs = {settings->interval_ns,
+                                                      settings->schedule_offset_ns, world->wall_ns,
+                                                      is_serving(world, registry)};
+        if (backup_schedule_evaluate(&registry->backup, &inputs, now)) {
+            const int fd =
+                open(PROCESS_BACKUP_TRIGGER, O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0600);
+
+            cleanup_close(&fd);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * backup_report - the file in which regha-admin leaves the result of a registry's backup for reghad.
+ *
+ * The file is on tmpfs, so the functions do not block.
+ */
+#ifndef SUPERVISORD_SETTINGS_BACKUP_REPORT_H
+#define SUPERVISORD_SETTINGS_BACKUP_REPORT_H
+
+#include <stdint.h>
+
+#include "base/err.h"
+
+struct backup_report {
+    int64_t success_wall_ns; /* Start of the last backup that succeeded; 0 if unknown. */
+    int64_t failure_wall_ns; /* End of the last backup, if that failed; otherwise 0. */
+    struct err failure;
+};
+
+/* Returns 0 or a negative errno. */
+int backup_report_save(const char *registry, const struct backup_report *report);
+
+/* The result is all zero if there is no valid file. */
+struct backup_report backup_report_load(const char *registry);
+
+#endif

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* model/backup - where and when a registry is backed up. */
+#ifndef SUPERVISORD_SETTINGS_MODEL_BACKUP_H
+#define SUPERVISORD_SETTINGS_MODEL_BACKUP_H
+
+#include <stdint.h>
+
+#define SETTINGS_BACKUP_DEFAULT_KEEP 14
+
+struct settings_backup {
+    char location[256];  /* See tools/backup/location.h; "" if the registry has no backup. */
+    int64_t interval_ns; /* 0 means only on command. */
+    int64_t schedule_offset_ns;
+    uint32_t keep_count; /* 0 selects SETTINGS_BACKUP_DEFAULT_KEEP. */
+};
+
+#endif

@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/backup.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "base/wall_clock.h"
+#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/settings/backup_report.h"
+#include "supervisord/tools/admin/backup/init.h"
+#include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/backup/create.h"
+#include "supervisord/tools/backup/upkeep.h"
+#include "supervisord/world/gc.h"
+
+static size_t get_keep_count(const struct admin_backup_task *task)
+{
+    const uint32_t count = task->store.registry->backup.keep_count;
+
+    return count > 0 ? count : SETTINGS_BACKUP_DEFAULT_KEEP;
+}
+
+static int open_for_changes(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    int r = admin_backup_task_locate_backup(task);
+
+    if (r == 0)
+        r = admin_backup_task_load_key(task);
+    if (r == 0)
+        r = backup_archive_open(archive, &task->backup);
+    return r < 0 ? r : backup_archive_lock(archive, task->key.fingerprint);
+}
+
+static int prune_archive(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    const struct backup_job *job = &task->job;
+    char size[WORLD_GC_SIZE_BYTES];
+    const int r = backup_upkeep_prune(archive, get_keep_count(task));
+
+    task->call->is_changed |=
+        job->freed_bytes > 0 || job->outcome_counts[BACKUP_OUTCOME_PRUNED] > 0;
+    admin_backup_task_add_number(task, "freed_bytes", job->freed_bytes);
+    if (r == 0)
+        admin_backup_task_print(task, "%s %s", job->is_dry_run ? "Would free" : "Freed",
+                                world_gc_format_size(job->freed_bytes, size));
+    return r;
+}
+
+static int prune(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
+    const int r = open_for_changes(task, &archive);
+
+    return r < 0 ? r : prune_archive(task, &archive);
+}
+
+/* Returns the files that have passed their trial. */
+static const struct admin_snapshot *get_files_to_save(const struct admin_change *change)
+{
+    const struct admin_snapshot *proven = admin_generation_get_proven(&change->state->generation);
+
+    /* The trial may be that of `backup init`, without which a rebuilt cluster would have no backup. */
+    return change->is_shared && !admin_snapshot_differs(proven, &change->files, ADMIN_BACKUP_DIR)
+               ? proven
+               : &change->files;
+}
+
+static int write_snapshot(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    CLEANUP(cleanup_free_string) char *configuration = NULL;
+    char size[WORLD_GC_SIZE_BYTES];
+    int r = admin_backup_task_locate_store(task);
+
+    task->snapshot_time_ns = wall_clock_ns();
+    if (r == 0)
+        r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
+    if (r == 0)
+        r = admin_recovery_seal(get_files_to_save(task->change), &task->key, &configuration,
+                                task->err);
+    if (r == 0)
+        r = backup_create_snapshot(archive, &task->store.location, configuration);
+    if (r < 0)
+        return r;
+    const uint64_t tag_count =
+        backup_inventory_count_tags(&task->job.inventory.names, BACKUP_NAME_COMPLETE);
+    task->call->is_changed = true;
+    admin_backup_task_add_number(task, "tags", tag_count);
+    admin_backup_task_add_number(task, "copied_bytes", task->job.copied_bytes);
+    world_gc_format_size(task->job.copied_bytes, size);
+    if (task->call->is_dry_run) {
+        admin_backup_task_print(task, "Would save %" PRIu64 " tags and copy %s", tag_count, size);
+        return 0;
+    }
+    admin_backup_task_add_string(task, "snapshot", archive->snapshots[0].name);
+    admin_backup_task_print(task, "Saved %" PRIu64 " tags as snapshot %s; copied %s", tag_count,
+                            archive->snapshots[0].name, size);
+    return 0;
+}
+
+/* reghad does not know the backups from before a restart of all nodes. */
+static bool has_scheduled_snapshot(const struct admin_backup_task *task,
+                                   const struct backup_archive *archive)
+{
+    const struct settings_backup *settings = &task->store.registry->backup;
+    const int64_t now_ns = wall_clock_ns();
+
+    return archive->count > 0 && archive->snapshots[0].time_ns <= now_ns &&
+           archive->snapshots[0].time_ns >=
+               backup_schedule_get_last_time(settings->interval_ns, settings->schedule_offset_ns,
+                                             now_ns);
+}
+
+static int back_up(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
+    int r = open_for_changes(task, &archive);
+
+    if (r < 0)
+        return r;
+    if (task->is_scheduled && has_scheduled_snapshot(task, &archive)) {
+        task->snapshot_time_ns = archive.snapshots[0].time_ns;
+        r = backup_archive_load(&archive, 0, &task->job.inventory);
+    } else {
+        r = write_snapshot(task, &archive);
+    }
+    if (r < 0)
+        return r;
+    if (task->job.inventory.damaged_count > 0)
+        return err_set(
+            task->err, EIO,
+            "the snapshot lacks images that are damaged in the storage; see reghactl verify --deep");
+    return archive.count > get_keep_count(task) ? prune_archive(task, &archive) : 0;
+}
+
+static int back_up_and_report(struct admin_backup_task *task)
+{
+    const struct settings_registry *registry = task->store.registry;
+    const int r = admin_backup_task_run(task, "backup", back_up);
+    struct backup_report report = backup_report_load(registry->params.name);
+
+    /* After a timeout, the command that has the lock reports its own result. */
+    if (task->call->is_dry_run || r == -ETIMEDOUT ||
+        (registry->backup.location[0] == '\0' && !task->is_scheduled))
+        return r;
+    if (r == 0) {
+        report = (struct backup_report){.success_wall_ns = task->snapshot_time_ns};
+    } else {
+        report.failure_wall_ns = wall_clock_ns();
+        report.failure = *task->err;
+    }
+    (void)backup_report_save(registry->params.name, &report); /* Else the backup becomes overdue. */
+    return r;
+}
+
+static int back_up_all_due(struct admin_backup_task *task)
+{
+    struct err cause = {""};
+    int result = 0;
+
+    for (size_t i = 0; i < task->settings->registry_count; i++) {
+        task->store.registry = &task->settings->registries[i];
+        const int r = task->store.registry->backup.interval_ns > 0 ? back_up_and_report(task) : 0;
+        if (r < 0)
+            result = err_set(&cause, -r, "registry %s: %s", task->store.registry->params.name,
+                             task->err->text);
+    }
+    *task->err = cause;
+    return result;
+}
+
+static int check(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_SOURCE};
+    char size[WORLD_GC_SIZE_BYTES];
+    int r = open_for_changes(task, &archive);
+
+    if (r == 0)
+        r = backup_upkeep_check(&archive);
+    task->call->is_changed = task->job.freed_bytes > 0;
+    if (r < 0)
+        return r;
+    if (task->job.outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return err_set(
+            task->err, EIO,
+            "the backup is damaged; reghactl backup copies missing and corrupt blobs again if the registry still has their images");
+    admin_backup_task_print(task, "All snapshots are intact; read %s",
+                            world_gc_format_size(task->job.read_bytes, size));
+    return 0;
+}
+
+static void print_snapshot(struct admin_backup_task *task, const char *name, const char *state,
+                           struct json_object *list)
+{
+    const struct backup_inventory *inventory = &task->job.inventory;
+    const uint64_t tag_count = backup_inventory_count_tags(&inventory->names, BACKUP_NAME_PENDING);
+    struct json_object *row = list ? json_object_new_object() : NULL;
+    char size[WORLD_GC_SIZE_BYTES];
+    uint64_t size_bytes = 0;
+
+    for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
+        size_bytes += blob->size_bytes;
+    admin_backup_task_print(task, "%-16s  %7" PRIu64 "  %10s  %s", name, tag_count,
+                            world_gc_format_size(size_bytes, size), state);
+    if (!row)
+        return;
+    json_object_object_add(row, "name", json_object_new_string(name));
+    json_object_object_add(row, "tags", json_object_new_int64((int64_t)tag_count));
+    json_object_object_add(row, "bytes", json_object_new_int64((int64_t)size_bytes));
+    json_object_object_add(row, "state", json_object_new_string(state));
+    json_object_array_add(list, row);
+}
+
+static int list_snapshots(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_SOURCE};
+    int r = admin_backup_task_locate_backup(task);
+
+    if (r == 0)
+        r = backup_archive_open(&archive, &task->backup);
+    if (r < 0)
+        return r;
+    struct json_object *list = task->call->json ? json_object_new_array() : NULL;
+    if (list)
+        json_object_object_add(task->call->json, "snapshots", list);
+    admin_backup_task_print(task, "%-16s  %7s  %10s  %s", "SNAPSHOT", "TAGS", "SIZE", "STATE");
+    for (size_t i = 0; i < archive.count; i++) {
+        r = backup_archive_load(&archive, i, &task->job.inventory);
+        if (r < 0 && r != -EBADMSG && r != -EPROTONOSUPPORT)
+            return r;
+        const char *state = task->job.inventory.damaged_count > 0 ? "incomplete" : "complete";
+        print_snapshot(task, archive.snapshots[i].name, r < 0 ? "unreadable" : state, list);
+    }
+    return 0;
+}
+
+static int run_verb(struct admin_backup_task *task, const char *verb)
+{
+    const bool is_list = strcmp(verb, "list") == 0;
+    /* A bare machine has no configuration, and must list a backup too. */
+    const int r = is_list && task->from ? 0 : admin_backup_task_load(task);
+
+    if (r < 0)
+        return r;
+    if (strcmp(verb, "init") == 0)
+        return admin_backup_init_run(task);
+    task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
+    if (is_list)
+        return admin_backup_task_run(task, NULL, list_snapshots);
+    if (strcmp(verb, "check") == 0)
+        return admin_backup_task_run(task, "backup", check);
+    if (strcmp(verb, "prune") == 0)
+        return admin_backup_task_run(task, "backup", prune);
+    return task->is_scheduled ? back_up_all_due(task) : back_up_and_report(task);
+}
+
+int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
+    bool is_valid;
+
+    task.registry_name = admin_target_take_option(&argc, argv);
+    const char *verb = argc > 0 ? argv[0] : "";
+    if (strcmp(verb, "init") == 0) {
+        is_valid = argc == 2 && argv[1][0] != '-';
+        task.from = argv[1];
+    } else if (strcmp(verb, "list") == 0) {
+        task.from = admin_target_take_value(&argc, argv, "--from");
+        is_valid = argc == 1;
+    } else if (strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0) {
+        is_valid = argc == 1;
+    } else {
+        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
+        task.is_scheduled = !task.registry_name && admin_target_take_flag(&argc, argv, "--if-due");
+        is_valid = argc == 0;
+    }
+    return is_valid ? run_verb(&task, verb) : ADMIN_CALL_USAGE_ERROR;
+}

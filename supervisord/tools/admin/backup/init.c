@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/init.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/admin/change/target.h"
+
+#define DEFAULT_INTERVAL "24h"
+
+static int claim_location(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
+
+    task->backup.create_mode = task->call->is_dry_run ? 0 : 0700;
+    const int r = backup_archive_open(&archive, &task->backup);
+    if (r < 0 && r != -ENOENT)
+        return r;
+    if (!task->job.stores[BACKUP_TARGET])
+        return task->call->is_dry_run ? 0 : r;
+    if (strcmp(archive.owner, task->key.fingerprint) == 0)
+        return 0;
+    if (archive.count > 0 && !task->call->is_forced)
+        return err_set(
+            task->err, EPERM,
+            "%s has the snapshots of another cluster or key; with --force, this cluster takes them over and will prune them",
+            task->backup.name);
+    task->call->is_changed = true;
+    return backup_archive_claim(&archive, task->key.fingerprint);
+}
+
+/* All nodes need the description of a bucket, but the registry's user must not read its keys. */
+static int put_bucket_file(const struct admin_target *target, const char *source, const char *path,
+                           struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    const int r = file_read(source, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, err);
+
+    if (r < 0)
+        return err_set(err, -r, "%s %s", source, err->text);
+    if (strlen(file.bytes) != file.length_bytes)
+        return err_set(err, EINVAL, "%s must be encoded in UTF-8", source);
+    return admin_change_put(target->change, path, file.bytes, ADMIN_ACCESS_ROOT, err);
+}
+
+static int set_key(const struct admin_target *target, const char *name, const char *value,
+                   struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    char path[64];
+    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
+
+    snprintf(path, sizeof(path), "registries[%td].backup.%s",
+             target->registry - target->settings->registries, name);
+    if (r == 0)
+        r = settings_edit_set_string(&text, path, value, err);
+    return r < 0
+               ? r
+               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int commit_settings(struct admin_target *target, const void *argument, struct err *err)
+{
+    const struct admin_backup_task *task = argument;
+    const struct settings_backup *former = &target->registry->backup;
+    const bool is_directory = backup_location_is_directory(&task->backup);
+    char path[PATH_MAX];
+    int r = admin_change_put(target->change, admin_backup_task_format_path(task, ".key", path),
+                             task->key.text, ADMIN_ACCESS_ROOT, err);
+
+    admin_backup_task_format_path(task, ".yml", path);
+    if (is_directory)
+        admin_change_remove(target->change, path);
+    else if (r == 0)
+        r = put_bucket_file(target, task->from, path, err);
+    if (r == 0)
+        r = set_key(target, "to", is_directory ? task->backup.storage.directory : path, err);
+    if (r == 0 && former->location[0] == '\0' && former->interval_ns == 0)
+        r = set_key(target, "every", DEFAULT_INTERVAL, err);
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+static void print_recovery_key(struct admin_backup_task *task, const char *key)
+{
+    if (key[0] == '\0')
+        admin_backup_task_print(
+            task, "The recovery key stays the same. If it is lost, --force creates a new one.");
+    else if (task->call->json)
+        admin_backup_task_add_string(task, "recovery_key", key);
+    else
+        admin_backup_task_print(
+            task,
+            "Recovery key: %s\nKeep it outside the cluster. It is not shown again, and only it restores the configuration.",
+            key);
+}
+
+int admin_backup_init_run(struct admin_backup_task *task)
+{
+    char recovery_key[ADMIN_RECOVERY_TEXT_BYTES] = "";
+
+    if (task->call->is_forced || admin_backup_task_load_key(task) < 0)
+        admin_recovery_create_key(recovery_key, &task->key);
+    int r = admin_backup_task_locate_store(task);
+    if (r == 0)
+        r = admin_backup_task_locate_backup(task);
+    if (r == 0)
+        r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
+    if (r == 0)
+        r = admin_backup_task_run(task, "backup", claim_location);
+    if (r < 0)
+        return r;
+    r = admin_target_run(task->call, task->registry_name, commit_settings, task, task->err);
+    /* After a timeout the change may still take effect. */
+    if ((r == 0 || r == -ETIMEDOUT) && !task->call->is_dry_run)
+        print_recovery_key(task, recovery_key);
+    explicit_bzero(recovery_key, sizeof(recovery_key));
+    return r;
+}

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/restore.h"
+
+#include <errno.h>
+#include <inttypes.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/task.h"
+#include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/backup/restore.h"
+#include "supervisord/world/gc.h"
+
+static void print_summary(struct admin_backup_task *task, const char *snapshot)
+{
+    const struct backup_job *job = &task->job;
+    const bool is_import = snapshot[0] == '\0';
+    char size[WORLD_GC_SIZE_BYTES];
+
+    admin_backup_task_add_number(task, "copied_bytes", job->copied_bytes);
+    if (!is_import)
+        admin_backup_task_add_string(task, "snapshot", snapshot);
+    admin_backup_task_print(task, "%s %" PRIu64 " tags, %" PRIu64 " links and %s from %s%s",
+                            job->is_dry_run ? "Would restore" : "Restored",
+                            job->outcome_counts[BACKUP_OUTCOME_RESTORED], job->written_link_count,
+                            world_gc_format_size(job->copied_bytes, size),
+                            is_import ? task->backup.name : "snapshot ", snapshot);
+    if (job->inventory.damaged_count > 0)
+        admin_backup_task_print(
+            task, "Warning: this snapshot lacks images that were damaged when it was written");
+}
+
+static int restore_images(struct admin_backup_task *task)
+{
+    struct backup_job *job = &task->job;
+    struct backup_restore restore = {
+        .source = &task->backup,
+        .target = &task->store.location,
+        .may_import = task->from != NULL,
+        .snapshot = task->snapshot,
+        .image = task->image,
+    };
+    const int r = backup_restore_run(job, &restore);
+
+    task->call->is_changed |= job->copied_bytes > 0 || job->written_link_count > 0;
+    if (r < 0)
+        return r;
+    print_summary(task, restore.used_snapshot);
+    if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return err_set(task->err, EIO, "the listed images are damaged in %s, and were left out",
+                       task->backup.name);
+    if (job->outcome_counts[BACKUP_OUTCOME_MOVED] > 0 && !job->is_dry_run)
+        return err_set(task->err, EPERM,
+                       "the kept tags point to other images; --confirm moves them");
+    return 0;
+}
+
+int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
+
+    task.registry_name = admin_target_take_option(&argc, argv);
+    task.from = admin_target_take_value(&argc, argv, "--from");
+    task.snapshot = admin_target_take_value(&argc, argv, "--snapshot");
+    task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
+    if (argc > 1 || (argc == 1 && argv[0][0] == '-'))
+        return ADMIN_CALL_USAGE_ERROR;
+    task.image = argc == 1 ? argv[0] : NULL;
+    call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
+    int r = admin_backup_task_load(&task);
+    if (r == 0)
+        r = admin_backup_task_locate_store(&task);
+    if (r == 0)
+        r = admin_backup_task_locate_backup(&task);
+    task.store.location.create_mode = 0755; /* The registry does that only with the first push. */
+    return r < 0 ? r : admin_backup_task_run(&task, "restore", restore_images);
+}

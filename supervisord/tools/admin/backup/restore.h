@@ -1,0 +1,10 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* restore - `reghactl restore`: adds images from a backup or from another registry's storage. */
+#ifndef SUPERVISORD_ADMIN_BACKUP_RESTORE_H
+#define SUPERVISORD_ADMIN_BACKUP_RESTORE_H
+
+#include "supervisord/tools/admin/call.h"
+
+admin_call_handler admin_restore_run;
+
+#endif

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/task.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/file.h>
+
+#include <json.h>
+#include <sodium.h>
+
+#include "base/cleanup.h"
+#include "base/duration.h"
+#include "base/file.h"
+#include "base/os/privileges.h"
+#include "base/os/process.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/world/gc.h"
+
+#define DEFAULT_LOCK_TIMEOUT_NS    (10 * NS_PER_MINUTE)
+#define LOCK_RETRY_DELAY_NS        NS_PER_S
+#define LOGGED_PROGRESS_INTERVAL_S 30
+
+static int select_registry(struct admin_backup_task *task)
+{
+    const struct settings *settings = task->settings;
+    const char *name = task->registry_name;
+
+    if (!name && settings->registry_count > 1)
+        return err_set(task->err, EINVAL,
+                       "there are several registries: select one with --registry NAME");
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        task->store.registry = &settings->registries[i];
+        if (!name || strcmp(task->store.registry->params.name, name) == 0)
+            return 0;
+    }
+    return err_set(task->err, ENOENT, "regha.conf has no registry %s", name ? name : "at all");
+}
+
+int admin_backup_task_load(struct admin_backup_task *task)
+{
+    task->reading_call = (struct admin_call){.is_read_only = true, .out = stderr};
+    int r = admin_change_begin(&task->reading_call, &task->change, task->err);
+    if (r < 0)
+        return r;
+    if (!task->change->settings)
+        return err_set(task->err, ENOENT,
+                       ADMIN_REGHA_CONF " does not exist: run `reghactl setup` first");
+    r = admin_stage_validate(&task->change->files, stderr, &task->settings, task->err);
+    task->store.settings = task->settings;
+    return r < 0 || task->is_scheduled ? r : select_registry(task);
+}
+
+void admin_backup_task_fini(struct admin_backup_task *task)
+{
+    settings_free(task->settings);
+    admin_change_free(task->change);
+}
+
+int admin_backup_task_locate_store(struct admin_backup_task *task)
+{
+    const struct settings_registry *registry = task->store.registry;
+    struct backup_location *location = &task->store.location;
+    struct registry_config_info info;
+    struct registry_storage storage;
+    int r = admin_stage_parse_storage(&task->change->files, &registry->params, &info, &storage,
+                                      task->err);
+
+    if (r == 0 && storage.is_pull_through_cache)
+        return err_set(task->err, ENOTSUP,
+                       "the registry is a pull-through cache, which has no images of its own");
+    if (r == 0)
+        r = backup_location_from_storage(&storage, location, task->err);
+    if (r < 0 || !backup_location_is_directory(location))
+        return r;
+    /* The registry must own the restored files, and NFS may deny root any access. */
+    r = privileges_lookup_user(registry->user, &location->uid, &location->gid, task->err);
+    if (r == 0 && initgroups(registry->user, location->gid) < 0)
+        return err_set_from_errno(task->err, "cannot join the groups of %s", registry->user);
+    return r;
+}
+
+int admin_backup_task_locate_backup(struct admin_backup_task *task)
+{
+    const char *path = task->from ? task->from : task->store.registry->backup.location;
+
+    if (!task->from && path[0] == '\0')
+        return err_set(task->err, EPERM,
+                       "the registry has no backup; create one with reghactl backup init");
+    return backup_location_from_path(path, &task->backup, task->err);
+}
+
+const char *admin_backup_task_format_path(const struct admin_backup_task *task, const char *suffix,
+                                          char path[PATH_MAX])
+{
+    snprintf(path, PATH_MAX, ADMIN_BACKUP_DIR "/%s%s", task->store.registry->params.name, suffix);
+    return path;
+}
+
+int admin_backup_task_load_key(struct admin_backup_task *task)
+{
+    char path[PATH_MAX];
+    const struct admin_file *file =
+        admin_change_get(task->change, admin_backup_task_format_path(task, ".key", path));
+
+    if (file && admin_recovery_parse_public_key(file->data, &task->key))
+        return 0;
+    return err_set(task->err, EPERM, "%s is missing or damaged; run reghactl backup init", path);
+}
+
+static void clear_progress(struct admin_backup_task *task)
+{
+    if (task->has_progress_line)
+        fputs("\r\033[K", stderr);
+    task->has_progress_line = false;
+}
+
+void admin_backup_task_print(struct admin_backup_task *task, const char *format, ...)
+{
+    va_list arguments;
+
+    clear_progress(task);
+    va_start(arguments, format);
+    vfprintf(task->call->out, format, arguments);
+    va_end(arguments);
+    fputc('\n', task->call->out);
+}
+
+void admin_backup_task_add_number(const struct admin_backup_task *task, const char *name,
+                                  uint64_t value)
+{
+    if (task->call->json)
+        json_object_object_add(task->call->json, name, json_object_new_int64((int64_t)value));
+}
+
+void admin_backup_task_add_string(const struct admin_backup_task *task, const char *name,
+                                  const char *value)
+{
+    if (task->call->json)
+        json_object_object_add(task->call->json, name, json_object_new_string(value));
+}
+
+static void print_progress(void *owner, const struct backup_job *job)
+{
+    struct admin_backup_task *task = owner;
+    const bool is_terminal = isatty(STDERR_FILENO);
+    char done[WORLD_GC_SIZE_BYTES], total[WORLD_GC_SIZE_BYTES];
+    uint64_t request_count = 0;
+
+    if (!is_terminal && ++task->progress_count % LOGGED_PROGRESS_INTERVAL_S != 0)
+        return;
+    for (size_t i = 0; i < BACKUP_SIDE_COUNT; i++)
+        request_count += job->stores[i] ? job->stores[i]->request_count : 0;
+    clear_progress(task);
+    fprintf(stderr, "%s of %s read, %" PRIu64 " requests%s",
+            world_gc_format_size(job->read_bytes, done),
+            world_gc_format_size(job->bytes_to_read, total), request_count,
+            is_terminal ? "" : "\n");
+    task->has_progress_line = is_terminal;
+}
+
+/* The keys of a foreign storage reach root's terminal. */
+static void make_printable(char *text)
+{
+    for (; *text != '\0'; text++)
+        if (!isprint((unsigned char)*text))
+            *text = '?';
+}
+
+static void print_outcome(void *owner, enum backup_outcome outcome, const char *subject,
+                          const char *detail)
+{
+    static const struct {
+        const char *name, *dry_run_label, *detail_prefix;
+    } kinds[BACKUP_OUTCOME_COUNT] = {
+        [BACKUP_OUTCOME_DAMAGED] = {"damaged", "damaged", ": "},
+        [BACKUP_OUTCOME_RESTORED] = {"restored", "would restore", ""},
+        [BACKUP_OUTCOME_MOVED] = {"kept", "would keep", ": it points to another image than "},
+        [BACKUP_OUTCOME_PRUNED] = {"pruned", "would prune", ""},
+        [BACKUP_OUTCOME_SKIPPED] = {"skipped", "would skip", ": "},
+    };
+    struct admin_backup_task *task = owner;
+    const char *name = kinds[outcome].name;
+    struct json_object *list;
+    char text[GC_KEY_BYTES];
+
+    strbuf_format_message(text, sizeof(text), "%s", subject);
+    make_printable(text);
+    admin_backup_task_print(task, "%s %s%s%s",
+                            task->call->is_dry_run ? kinds[outcome].dry_run_label : name, text,
+                            kinds[outcome].detail_prefix, detail);
+    if (!task->call->json)
+        return;
+    if (!json_object_object_get_ex(task->call->json, name, &list)) {
+        list = json_object_new_array();
+        json_object_object_add(task->call->json, name, list);
+    }
+    if (list)
+        json_object_array_add(list, json_object_new_string(text));
+}
+
+static int check_space(void *owner, uint64_t size_bytes, struct err *err)
+{
+    const struct admin_backup_task *task = owner;
+
+    if (task->job.locations[BACKUP_TARGET] == &task->backup)
+        return admin_backup_space_check_backup(&task->backup, size_bytes, err);
+    return admin_backup_space_check_store(&task->store, size_bytes, err);
+}
+
+/*
+ * A store's lock is taken over at once from a holder of the same name. The name therefore includes
+ * a random ID from a local file, which only one process has locked. Returns that file's descriptor.
+ */
+static int lock_node(const struct admin_backup_task *task, const char *purpose,
+                     struct strbuf *holder)
+{
+    char path[PATH_MAX];
+    uint32_t id = randombytes_random();
+
+    snprintf(path, sizeof(path), PROCESS_RUNTIME_DIR "/%s-%s.lock", purpose,
+             task->store.registry->params.name);
+    (void)mkdir(PROCESS_RUNTIME_DIR, 0755); /* reghad need not have run. */
+    CLEANUP(cleanup_close) int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
+        return errno == EWOULDBLOCK ? err_set(task->err, EBUSY,
+                                              "another %s command is running on this node", purpose)
+                                    : err_set_from_errno(task->err, "cannot lock %s", path);
+    if (pread(fd, &id, sizeof(id), 0) != sizeof(id) && pwrite(fd, &id, sizeof(id), 0) < 0)
+        return err_set_from_errno(task->err, "cannot write %s", path);
+    strbuf_format(holder, "%s-%s-%08" PRIx32, settings_get_local_node_name(task->settings), purpose,
+                  id);
+    return cleanup_take_fd(&fd);
+}
+
+static int run_once(struct admin_backup_task *task, const char *purpose,
+                    int (*step)(struct admin_backup_task *task))
+{
+    struct strbuf holder = strbuf_from_buffer(task->lock_holder, sizeof(task->lock_holder));
+    CLEANUP(cleanup_close) int fd = -1;
+
+    if (purpose && !task->call->is_dry_run) {
+        fd = lock_node(task, purpose, &holder);
+        if (fd < 0)
+            return fd;
+    }
+    task->job = (struct backup_job){
+        .err = task->err,
+        .callbacks = {task, print_outcome, print_progress, check_space},
+        .lock_holder = task->lock_holder,
+        .is_dry_run = task->call->is_dry_run,
+        .is_confirmed = task->is_confirmed,
+    };
+    const int r = step(task);
+    backup_job_fini(&task->job);
+    clear_progress(task);
+    make_printable(task->err->text);
+    return r;
+}
+
+int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
+                          int (*step)(struct admin_backup_task *task))
+{
+    const char *timeout = getenv(PROCESS_TIMEOUT_VARIABLE);
+    int64_t timeout_ns;
+
+    if (!timeout || duration_parse(timeout, &timeout_ns) < 0)
+        timeout_ns = DEFAULT_LOCK_TIMEOUT_NS;
+    const struct monotime deadline = monotime_add(monotime_now(), timeout_ns);
+    int r = run_once(task, purpose, step);
+    if (r == -EBUSY)
+        fprintf(stderr, "Waiting, because %s\n", task->err->text);
+    while (r == -EBUSY && !monotime_is_deadline_reached(deadline, monotime_now())) {
+        gc_store_sleep_until(
+            monotime_min(deadline, monotime_add(monotime_now(), LOCK_RETRY_DELAY_NS)));
+        r = run_once(task, purpose, step);
+    }
+    return r == -EBUSY ? -ETIMEDOUT : r;
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * task - what the commands for backup and restore share: the registry, the job and its output.
+ *
+ * Functions return 0, or a negative errno with a message in `task->err`.
+ */
+#ifndef SUPERVISORD_ADMIN_BACKUP_TASK_H
+#define SUPERVISORD_ADMIN_BACKUP_TASK_H
+
+#include "supervisord/tools/admin/backup/recovery.h"
+#include "supervisord/tools/admin/backup/space.h"
+#include "supervisord/tools/admin/change/change.h"
+#include "supervisord/tools/backup/archive.h"
+
+/* To initialize it, zero it and set `call` and `err`. */
+struct admin_backup_task {
+    struct admin_call *call;
+    struct err *err;
+    /* The operator's arguments; NULL if absent. */
+    const char *registry_name, *from, *snapshot, *image;
+    bool is_confirmed, is_scheduled;
+
+    struct admin_call reading_call;
+    struct admin_change
+        *change; /* Has the files. It takes no lock, because a job can take hours. */
+    struct settings *settings;
+    struct admin_backup_store store;
+    struct backup_location backup;
+    struct admin_recovery_public_key key;
+    struct backup_job job;
+    char lock_holder[SETTINGS_NAME_BYTES + 32];
+    int64_t snapshot_time_ns; /* Of the snapshot with which a backup has succeeded. */
+    unsigned progress_count;
+    bool has_progress_line;
+};
+
+/* Reads the configuration, and selects the registry unless the task is scheduled. */
+int admin_backup_task_load(struct admin_backup_task *task);
+void admin_backup_task_fini(struct admin_backup_task *task);
+
+int admin_backup_task_locate_store(struct admin_backup_task *task);
+int admin_backup_task_locate_backup(
+    struct admin_backup_task *task); /* `from`, or else backup.to. */
+int admin_backup_task_load_key(struct admin_backup_task *task);
+
+/* Formats the path of one of the registry's files in ADMIN_BACKUP_DIR. */
+const char *admin_backup_task_format_path(const struct admin_backup_task *task, const char *suffix,
+                                          char path[PATH_MAX]);
+
+/*
+ * Calls `step` with a new job, and again while that returns -EBUSY. Jobs with the same `purpose`
+ * exclude each other on this node; NULL stands for a job that takes no lock.
+ */
+int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
+                          int (*step)(struct admin_backup_task *task));
+
+/* Prints one line in place of the progress. */
+__attribute__((format(printf, 2, 3))) void admin_backup_task_print(struct admin_backup_task *task,
+                                                                   const char *format, ...);
+
+/* These add a member to the result of -j. */
+void admin_backup_task_add_number(const struct admin_backup_task *task, const char *name,
+                                  uint64_t value);
+void admin_backup_task_add_string(const struct admin_backup_task *task, const char *name,
+                                  const char *value);
+
+#endif

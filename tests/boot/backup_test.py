@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The manual's backup procedures on the recommended cluster. The last test loses that cluster."""
+
+import json
+import re
+import tempfile
+
+import pytest
+
+from machine import run, wait_for
+from operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
+from recommended import DIRECTORY, FIRST_NODES, VIP
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster):
+    with (
+        tempfile.TemporaryDirectory(prefix="regha-backup-") as shared,
+        open_cluster(nspawn_options=[f"--bind={shared}:/srv/backup"]) as cluster,
+    ):
+        cluster.create().push("saved", "v1")
+        cluster.recovery_key = printed_recovery_key(follow("Back up", cluster.nodes["n2"]))
+        yield cluster
+
+
+def last_success(node):
+    match = re.search(r"^regha_backup_last_success_timestamp_seconds\S* (\d+)", node.http_get("/metrics")[1], re.M)
+    return int(match[1]) if match else 0
+
+
+def wait_for_next_backup(node):
+    previous = last_success(node)
+    wait_for("a scheduled backup", lambda: last_success(node) > previous, 90, 0.5)
+
+
+def reports_failure(node):
+    return "backup-failed" in node.output("reghactl", "-j", "show", "health")[1]
+
+
+def test_disk_of_the_store_is_refused(cluster):
+    status, output = cluster.nodes["n1"].try_shell(f"reghactl backup init {DIRECTORY}")
+    assert status == 6 and "the store's own disk" in output
+
+
+def test_failure_shows_on_all_nodes_until_any_succeeds(cluster):
+    first, second, third = cluster.members
+    status, output = first.try_shell("unshare -m sh -c 'mount -t tmpfs empty /srv/backup; reghactl backup'")
+    assert status == 1 and "is its file system mounted?" in output
+    wait_for("the failure on another node", lambda: reports_failure(second), 30, 0.5)
+    third.shell("reghactl backup")
+    wait_for("the end of the failure", lambda: not any(map(reports_failure, cluster.members)), 30, 0.5)
+
+
+def test_schedule_follows_the_vip_beside_pushes_and_gc(cluster):
+    first = cluster.members[0]
+    first.shell(f"""sed -i 's/every = "24h"/every = "5s"/' {REGHA_CONF}""")
+    cluster.configure_gc('grace = "10s"; settle = "3s"; untagged = "1s";')
+    with under_load(cluster):
+        former = cluster.active()
+        wait_for_next_backup(former)
+        former.shell("reghactl switchover")
+        wait_for_next_backup(former)
+        wait_for_next_backup(former)
+        first.shell("reghactl gc")
+    for node in (former, cluster.active()):
+        journal = node.shell("journalctl -u regha-backup")
+        assert "Saved " in journal and "Failed" not in journal, journal
+    first.shell("reghactl backup check")
+
+
+def test_restore_the_images(cluster):
+    node = cluster.nodes["n3"]
+    node.shell(f"""sed -i 's/every = "5s"/every = "8760h"/' {REGHA_CONF}; reghactl apply; reghactl backup""")
+    digest = cluster.client.resolve("saved", "v1")
+    cluster.client.delete("saved", digest)
+    assert "restored saved:v1" in follow("Restore the images", node)
+    assert cluster.client.pull("saved", "v1") == digest
+
+
+def test_restore_a_lost_cluster(cluster, tmp_path):
+    """Only the backup, the recovery key, and the client's CA and login survive."""
+    set_up, finish = blocks("Restore a lost cluster", "sh")
+    set_up, node = f"echo {cluster.recovery_key} | {set_up}", cluster.nodes["n2"]
+    (tmp_path / "ca.crt").write_text(node.read("/etc/regha/ca.crt"))
+
+    def lose(each):
+        each.cut_power()
+        each.reinstall()
+        each.power_on()
+
+    lose(node)
+    status, output = node.try_shell(set_up)
+    assert status == 1 and "already runs regha" in output and not node.path(REGHA_CONF).exists()
+    cluster.on_all(lose, [each for each in cluster.members if each is not node])
+    output = node.shell(set_up)
+    assert "admin (admin)" in output
+    cluster.paste_join_line(output, *(name for name in FIRST_NODES if name != node.node_name))
+    node.shell(finish)
+    options = ("--src-cert-dir", tmp_path, "--src-creds", ":".join(cluster.client.login))
+    images = (f"docker://{VIP}:5000/saved:v1", f"dir:{tmp_path}/image")
+    run("ip", "netns", "exec", cluster.lan.name, "env", "-i", "/usr/bin/skopeo", "copy", *options, *images)
+    snapshots = json.loads(node.run("reghactl", "-j", "backup", "list"))["snapshots"]
+    for snapshot in snapshots:
+        node.shell(f"reghactl restore --confirm --snapshot {snapshot['name']}")
+    node.shell("reghactl verify --deep")
+    cluster.push("restored", "v1")
+    node.shell("reghactl backup")
+    return f"restored {len(snapshots)} snapshots"

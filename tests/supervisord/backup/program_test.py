@@ -1,0 +1,555 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Backup, restore and import on one node. Usage, as root: program_test.py BIN_DIRECTORY [unittest arguments]"""
+
+import contextlib
+import fcntl
+import hashlib
+import itertools
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import threading
+import unittest
+
+import one_node
+from one_node import CONFIG_YML, REGHA_CONF, shell
+
+# isort: split
+import intercept
+import pretended
+import real
+
+# isort: split
+import guide
+
+BIN = pathlib.Path(sys.argv[1]).resolve()
+OPERATE = guide.PAGE.with_name("regha-operate.7.md")
+MIB = 1 << 20
+
+
+def admin(*words, **options):
+    return one_node.run(BIN / "regha-admin", *words, **options)
+
+
+def preload(name):
+    options = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+    return {"LD_PRELOAD": str(BIN.parent / f"tests/lib{name}.so"), "ASAN_OPTIONS": options}
+
+
+def tag_key(tag, repository="a/b"):
+    return f"repositories/{repository}/_manifests/tags/{tag}/current/link"
+
+
+def push(store, tag, repository="a/b", size=32):
+    """Returns the hex digests of the manifest and of its layer."""
+    layer = store.layer(os.urandom(size // 2).hex(), repository)
+    return store.image(store.layer("{}", repository), layer, tag=tag, repository=repository), layer
+
+
+def content(store):
+    return {key: hashlib.sha256(store.get(key)).hexdigest() for key in store.objects() if "/_uploads/" not in key}
+
+
+def pullable_tags(store):
+    """{tag: manifest} of the repository a/b. Fails if a tag lacks a link or intact data."""
+    keys, tags = content(store), {}
+    for key in (key for key in keys if key.startswith("repositories/a/b/") and key.endswith("/current/link")):
+        digest = tags[key.split("/")[-3]] = store.get(key).decode()[7:]
+        assert pretended.revision(digest) in keys and keys[pretended.data(digest)] == digest
+        manifest = json.loads(store.get(pretended.data(digest)))
+        for blob in (part["digest"][7:] for part in (manifest["config"], *manifest["layers"])):
+            assert f"repositories/a/b/_layers/sha256/{blob}/link" in keys and keys[pretended.data(blob)] == blob
+    return tags
+
+
+class Case(unittest.TestCase):
+    """The registry's storage is `store`, and the backup at `location` is `archive`."""
+
+    def setUp(self):
+        self.store = self.new_store()
+        one_node.configure(self.store.yaml)
+        self.archive, self.location = self.new_archive()
+        self.recovery_key = admin("backup", "init", self.location)["recovery_key"]
+
+    def new_directory(self, size="1g"):
+        root = self.enterContext(one_node.disk(size))
+        shutil.chown(root, "docker-registry")
+        store = real.Directory(root)
+        store.root = root
+        return store
+
+    new_store = new_directory
+
+    def new_archive(self):
+        archive = self.new_directory()
+        return archive, archive.root
+
+    def give_to_registry(self):
+        if isinstance(self.store, real.Directory):
+            shell(f"chown -R docker-registry {self.store.root}")
+
+    def restore(self, *words, **options):
+        self.give_to_registry()
+        return admin("restore", *words, **options)
+
+    def lose_store(self, *arguments):
+        self.store = self.new_store(*arguments)
+        one_node.use_storage(self.store.yaml)
+
+    def restore_elsewhere(self, *words, **options):
+        store = self.new_directory()
+        one_node.use_storage(store.yaml)
+        admin("restore", *words, **options)
+        one_node.use_storage(self.store.yaml)
+        return store
+
+    def refuses(self, cause, *words, status=1, **options):
+        result = admin(*words, status=status, **options)
+        self.assertIn(cause, result["error"])
+        return result
+
+    def list_path(self, name):
+        return self.archive.tree / "regha/snapshots" / name
+
+    def keep(self, count):
+        REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?every =", f"keep = {count}; every =", REGHA_CONF.read_text()))
+
+    def serve_hook(self, server, hook):
+        server.hook = hook
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+    def intercept(self, hook):
+        """Returns an environment in which `hook` runs before each write and deletion."""
+        server = self.serve_hook(intercept.FileServer(f"/run/{os.urandom(8).hex()}", intercept.FileHandler), hook)
+        os.chmod(server.server_address, 0o666)
+        return preload("intercept") | {"INTERCEPT_SOCKET": server.server_address}
+
+
+class Copies:
+    def test_every_kind_of_image_returns(self):
+        with real.Registry(2, self.store.yaml, "/run") as registry:
+            signed = registry.image("team/app", "v1")
+            signature = signed["digest"].replace(":", "-") + ".sig"
+            registry.image("team/app", signature)
+            registry.index("team/app", [registry.index("team/app", [registry.image("team/app")])], "nested")
+            untagged = registry.image("team/app", subject=signed)["digest"]
+            registry.manifest("other", registry.image_body("other", "sha512"), "sha512")
+        self.store.image(self.store.layer(""), tag="empty")
+        push(self.store, "large", size=11 * MIB)
+        saved = content(self.store)
+        self.assertEqual(admin("backup")["tags"], 6)
+        self.assertEqual(admin("backup")["copied_bytes"], 0)
+        self.lose_store()
+        self.assertEqual(len(self.restore("--dry-run")["restored"]), 6)
+        self.assertEqual(content(self.store), {})
+        self.assertCountEqual(self.restore("team/*:v1")["restored"], ["team/app:v1", f"team/app:{signature}"])
+        self.restore()
+        self.assertEqual(content(self.store), saved)
+        self.assertFalse(self.restore()["changed"])
+        with real.Registry(2, self.store.yaml, "/run") as registry:
+            for image in (("team/app", "nested"), ("team/app", untagged), ("other", "sha512"), ("a/b", "large")):
+                self.assertEqual(registry.missing(*image), [])
+
+    def test_damage_replaces_nothing(self):
+        (_, first), (_, second) = push(self.store, "first"), push(self.store, "second", size=11 * MIB)
+        tags = pullable_tags(self.store)
+        admin("backup")
+        self.store.put(pretended.data(first), "cut")
+        self.archive.put(pretended.data(second), bytes(11 * MIB))
+        self.restore()
+        self.assertEqual(pullable_tags(self.store), tags)
+        partial = self.restore_elsewhere(status=1)
+        self.assertEqual(pullable_tags(partial), {"first": tags["first"]})
+        self.assertNotIn(second, "".join(partial.keys()))
+        self.assertIn("a/b:second", self.refuses("backup is damaged", "backup", "check")["damaged"])
+        self.store.put(pretended.data(first), "cut")
+        self.assertEqual(admin("backup")["copied_bytes"], 11 * MIB)
+        admin("backup", "check")
+
+    def test_damaged_push_keeps_the_previous_image(self):
+        self.keep(1)
+        old, old_layer = push(self.store, "latest")
+        admin("backup")
+        new, layer = push(self.store, "latest", size=11 * MIB)
+        intact = self.store.get(pretended.data(layer))
+        self.store.put(pretended.data(layer), intact[:-1] + b"!")
+        self.assertIn("does not match its digest", self.refuses("damaged", "backup")["output"])
+        self.assertNotIn(layer, "".join(self.archive.keys()))
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), {"latest": old})
+        self.assertNotIn("pruned", admin("backup", "prune"))
+        self.store.put(pretended.data(layer), intact)
+        self.store.remove(pretended.revision(old))
+        self.assertEqual(len(admin("backup")["pruned"]), 2)
+        self.assertNotIn(pretended.data(old_layer), self.archive.keys())
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), {"latest": new})
+
+
+class Directories(Copies, Case):
+    def test_moved_tag_needs_confirmation(self):
+        old, _ = push(self.store, "latest")
+        os.utime(self.store.tree / tag_key("latest"), (1000, 1000))
+        first = admin("backup")["snapshot"]
+        new, _ = push(self.store, "latest")
+        os.utime(self.store.tree / tag_key("latest"), (1000, 1000))
+        admin("backup")
+        self.assertEqual(self.restore("--snapshot", first, status=6)["kept"], ["a/b:latest"])
+        self.assertEqual(pullable_tags(self.store), {"latest": new})
+        self.restore("a/b", "--snapshot", first, "--confirm")
+        self.assertEqual(pullable_tags(self.store), {"latest": old})
+        self.assertEqual({path.owner() for path in self.store.root.rglob("*")}, {"docker-registry"})
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), {"latest": new})
+        self.refuses("has no image a/b:v2", "restore", "a/b:v2")
+        self.refuses("has no snapshot 1999", "restore", "--snapshot", "1999")
+
+    def test_time_of_push_survives_two_restores(self):
+        digest, _ = push(self.store, "v1")
+        os.utime(self.store.tree / tag_key("v1"), (1000, 1000))
+        for _ in range(2):
+            admin("backup")
+            self.lose_store()
+            self.restore()
+        self.assertIn(f"a/b\tv1\tsha256:{digest}\tC\t{10**12}\t", self.store.get("regha/gc-tags-restored").decode())
+
+    def test_images_change_during_the_backup(self):
+        """Nothing is read while a window of blobs is written, and these images need several windows."""
+        images, expected = [push(self.store, f"v{number}") for number in range(150)], {}
+
+        def replace_images(_, key):
+            if key.startswith("blobs/") and not expected:
+                for number, (manifest, layer) in enumerate(images):
+                    expected[f"v{number}"] = {manifest, push(self.store, f"v{number}")[0]}
+                    for old_key in (pretended.data(manifest), pretended.revision(manifest), pretended.data(layer)):
+                        self.store.remove(old_key)
+
+        admin("backup", environment=self.intercept(replace_images))
+        tags = pullable_tags(self.restore_elsewhere())
+        self.assertTrue(all(tags[tag] in digests for tag, digests in expected.items()))
+        self.assertTrue(set(tags.values()) - {manifest for manifest, _ in images})
+
+    def test_push_during_the_restore_wins(self):
+        push(self.store, "latest")
+        admin("backup")
+        self.lose_store()
+        pushed = []
+
+        def push_tag(_, key):
+            if "/tags/latest/index/" in key and not pushed:
+                pushed.append(push(self.store, "latest")[0])
+                self.give_to_registry()
+
+        self.restore(status=6, environment=self.intercept(push_tag))
+        self.assertEqual(pullable_tags(self.store), {"latest": pushed[0]})
+
+    def test_import_only_adds(self):
+        own, old = push(self.store, "own")[0], self.new_directory()
+        imported, deleted = push(old, "imported")[0], push(old, "leftover")[0]
+        old.remove(pretended.revision(deleted))
+        before = content(old)
+        shell(f"mount -o remount,ro {old.root}; ln -sfn {old.root} /var/lib/docker-registry")
+        self.give_to_registry()
+        shell(f"PATH={BIN}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=OPERATE)[0])
+        self.assertEqual(pullable_tags(self.store), {"own": own, "imported": imported})
+        self.assertEqual(content(old), before)
+        # A copy by rclone has no docker/registry/v2.
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--from", old.tree)), {"imported": imported})
+        self.refuses("neither a backup nor images", "restore", "--from", old.root / "docker")
+
+    def test_schedule_writes_one_snapshot_per_interval(self):
+        push(self.store, "v1")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
+        name = admin("backup", "--if-due")["snapshot"]
+        self.assertFalse(admin("backup", "--if-due")["changed"])
+        self.list_path(name).rename(self.list_path("20200101T000000Z"))
+        self.assertTrue(admin("backup", "--if-due")["changed"])
+
+
+class Guards(Case):
+    def setUp(self):
+        super().setUp()
+        self.images = [push(self.store, f"v{number}") for number in range(3)]
+        self.tags = pullable_tags(self.store)
+        self.give_to_registry()
+        self.keep(1)
+        self.first = admin("backup")["snapshot"]
+
+    def check_first_snapshot(self):
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", self.first)), self.tags)
+
+    def test_emptied_source(self):
+        for tag in ("v0", "v1"):
+            self.store.remove(tag_key(tag))
+        self.refuses("has 1 tags, but the last snapshot has 3", "backup", status=6)
+        shutil.rmtree(self.store.tree / "repositories")
+        self.refuses("has no images", "backup", status=6)
+        self.check_first_snapshot()
+        self.assertEqual(admin("backup", "--confirm")["tags"], 0)
+
+    def test_missing_mounts(self):
+        for root in (self.archive.root, self.store.root):
+            shell(f"mount -t tmpfs empty {root}")
+            self.assertIn(str(root), self.refuses("is its file system mounted?", "backup")["error"])
+            self.assertEqual(os.listdir(root), [])
+            shell(f"umount {root}")
+        self.check_first_snapshot()
+
+    def test_full_disks(self):
+        push(self.store, "large", size=3 * MIB)
+        shell(f"mount -o remount,size=2m {self.archive.root}")
+        self.refuses("the file system is full", "backup")
+        status = os.statvfs(self.archive.root)
+        shell(f"mount -o remount,size=1g,nr_inodes={status.f_files - status.f_ffree + 2} {self.archive.root}")
+        self.refuses("No space left", "backup")
+        self.check_first_snapshot()
+        shell(f"mount -o remount,nr_inodes=1000 {self.archive.root}")
+        admin("backup")
+        self.lose_store("4m")
+        self.refuses("below its reserve", "restore")
+        self.assertEqual(content(self.store), {})
+
+    def test_unsuitable_locations(self):
+        (self.store.root / "backup").mkdir()
+        self.refuses("on the store's own disk", "backup", "init", self.store.root / "backup", status=6)
+        push(other := self.new_directory(), "v1")
+        for path in (other.root, other.tree):
+            self.refuses("holds a registry's storage", "backup", "init", path, "--force", status=6)
+        self.refuses("nor a valid config.yml", "backup", "init", REGHA_CONF)
+        admin("backup", "prun", status=2)
+
+    def test_only_one_cluster_writes(self):
+        pathlib.Path("/etc/regha/backup/registry.key").write_text("ab" * 32)
+        for words in ((), ("prune",), ("init", self.location)):
+            self.refuses("another cluster or key", "backup", *words, status=6)
+        self.check_first_snapshot()
+        self.assertNotEqual(admin("backup", "init", self.location, "--force")["recovery_key"], self.recovery_key)
+        admin("backup")
+
+    def test_locks(self):
+        brief = {"status": 5, "environment": {"REGHACTL_TIMEOUT": "10ms"}}
+        self.restore()
+        for store, words in ((self.archive, ("backup", "prune")), (self.store, ("restore",))):
+            with open(store.tree / "regha/gc-lock", "w") as lock:
+                fcntl.lockf(lock, fcntl.LOCK_EX)
+                self.refuses("has the lock", *words, **brief)
+        self.store.put(f"regha/gc-trash/{'a' * 64}", "")
+        self.refuses("interrupted garbage collection", "restore", **brief)
+
+    def test_damaged_list_stops_pruning(self):
+        self.keep(2)
+        path = self.list_path(admin("backup")["snapshot"])
+        path.write_text(path.read_text().replace(" v1 ", " v7 "))
+        self.refuses("is damaged", "restore")
+        self.assertEqual(self.refuses("nothing was pruned", "backup")["tags"], 3)
+        self.check_first_snapshot()
+
+    def test_unreadable_layer_is_not_deleted(self):
+        (self.archive.tree / pretended.data(self.images[0][1])).chmod(0o1644)
+        result = self.refuses("damaged", "backup", "check", environment=preload("bad_sectors"))
+        self.assertIn("cannot be read", result["output"])
+        self.check_first_snapshot()
+
+    def test_invalid_names_in_a_snapshot(self):
+        text = self.list_path(self.first).read_text().rpartition("end ")[0]
+        self.lose_store()
+        for old, new, cause in (
+            ("tag a/b ", "tag a/../../../../../x ", "is damaged"),
+            (" v1 ", " ../x ", "is damaged"),
+            ("revision a/b", "revision /run/x", "is damaged"),
+            ("layer sha256:", "layer ../:", "is damaged"),
+            ("regha-snapshot 1", "regha-snapshot 2", "later release"),
+        ):
+            body = text.replace(old, new)
+            self.list_path(self.first).write_text(f"{body}end {hashlib.sha256(body.encode()).hexdigest()}\n")
+            self.refuses(cause, "restore")
+        self.assertEqual(content(self.store), {})
+
+    def test_symbolic_links_are_not_followed(self):
+        foreign = self.new_directory()
+        layer = foreign.tree / pretended.data(push(foreign, "linked")[1])
+        layer.symlink_to(layer.rename(foreign.root / "outside"))
+        (foreign.tree / "repositories/\033[2J").symlink_to(self.store.tree / "repositories/a")
+        push(foreign, "in valid")
+        result = self.restore("--from", foreign.root, status=1)
+        self.assertLess({"a/b:linked", "repositories/?[2J"}, set(result["damaged"]))
+        self.assertEqual(result["skipped"], [tag_key("in valid")])
+        self.assertEqual(pullable_tags(self.store), self.tags)
+
+
+class Rebuild(Case):
+    def test_configuration_needs_the_recovery_key(self):
+        def files():
+            paths = (*REGHA_CONF.parent.rglob("*"), *CONFIG_YML.parent.rglob("*"))
+            return {path: path.read_bytes() for path in paths if path.is_file() and "shared" not in path.parts}
+
+        def set_up(key, *words, **options):
+            return one_node.run(BIN / "regha-setup", "--yes", "--restore", self.location, *words, stdin=key, **options)
+
+        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        admin("certificate", "install", "--own-ca")
+        admin("user", "add", "alice")
+        push(self.store, "v1")
+        saved, tags = files(), pullable_tags(self.store)
+        self.assertNotIn("the-http-secret", self.list_path(admin("backup")["snapshot"]).read_text())
+        self.assertNotIn(self.recovery_key.encode(), b"".join(saved.values()))
+        one_node.erase()
+        shutil.rmtree(self.store.root / "docker")
+        self.assertEqual(len(admin("backup", "list", "--from", self.location)["snapshots"]), 1)
+        for key, cause in (("ab" * 32, "key is wrong"), (self.recovery_key[2:], "64 hexadecimal"), ("", "is empty")):
+            self.assertIn(cause, set_up(key, status=1)["error"])
+        set_up(self.recovery_key, "--dry-run")
+        self.assertEqual(files(), {})
+        result = set_up(f"\ufeff{self.recovery_key.upper()}\r\n", "--folder", self.store.root)
+        self.assertEqual(result["users"], ["alice"])
+        self.assertEqual(files(), saved)
+        self.assertIn("already set up", set_up(self.recovery_key, status=1)["error"])
+        self.restore()
+        self.assertEqual(pullable_tags(self.store), tags)
+        admin("backup")
+
+
+class InBuckets(Case):
+    """The store and the backup are on different servers."""
+
+    kinds = ("garage", "minio")
+
+    @classmethod
+    def setUpClass(cls):
+        if not all(map(real.is_installed, cls.kinds)):
+            raise unittest.SkipTest("needs Garage and MinIO")
+        cls.servers = [cls.enterClassContext(real.stores_of(kind)) for kind in cls.kinds]
+
+    def new_store(self):
+        return self.servers[0]("/a/prefix")
+
+    def describe(self, bucket):
+        """Fills in the manual's file."""
+        text, path = guide.blocks("Back up", "yaml", page=OPERATE)[0], pathlib.Path("/run/bucket.yml")
+        path.write_text(
+            re.sub(r"^    (\w+): .*", lambda key: re.search(f"    {key[1]}: .*", bucket.yaml)[0], text, flags=re.M)
+        )
+        return path
+
+    def new_archive(self):
+        archive = self.servers[1]()
+        return archive, self.describe(archive)
+
+
+class Buckets(InBuckets):
+    test_every_kind_of_image_returns = Copies.test_every_kind_of_image_returns
+
+    def test_wrong_settings(self):
+        push(self.store, "v1")
+        one_node.use_storage(self.store.yaml.replace("/a/prefix", "/wrong"))
+        self.refuses("/wrong has no images", "backup", status=6)
+        self.refuses("the registry's own store", "backup", "init", self.describe(self.new_store()), status=6)
+        path = pathlib.Path("/etc/regha/backup/registry.yml")
+        self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+        path.write_text(path.read_text() + "    rootdirectory: /wrong\n")
+        self.refuses("/wrong has no backup", "backup")
+        path.write_text(path.read_text().replace("secretkey: ", "secretkey: x"))
+        self.refuses("403 SignatureDoesNotMatch", "backup")
+
+
+class BackupOnGarage(Copies, InBuckets):
+    kinds = ("minio", "garage")
+
+
+class Kills:
+    """Each command is killed before its first write or deletion, then before its second, and so on."""
+
+    layer_bytes = 32
+
+    def kill_at_each_step(self, prepare, *words):
+        """Yields after each kill, with the result of `prepare`."""
+        state = {}
+
+        def kill_when_due(_, key):
+            if not key.startswith("/") and next(state["steps"]) == 0:
+                real.wait_for("the process", lambda: state["process"], 30).kill()
+                state["process"].wait()
+                return intercept.DROP
+            return None
+
+        for step in itertools.count():
+            expected = prepare()
+            state.update(steps=itertools.count(-step), process=None)
+            with self.intercepted(kill_when_due) as environment:
+                state["process"] = subprocess.Popen(
+                    [BIN / "regha-admin", *words], env=environment, stdout=subprocess.DEVNULL
+                )
+                status = state["process"].wait()
+            if status == 0:
+                self.assertGreaterEqual(step, 5)
+                return
+            self.assertEqual(status, -9)
+            yield expected
+
+    @contextlib.contextmanager
+    def intercepted(self, hook):
+        yield os.environ | self.intercept(hook)
+
+    def test_backup_and_prune(self):
+        def replace_image():
+            before = pullable_tags(self.store)
+            push(self.store, "latest", size=self.layer_bytes)
+            self.store.remove(pretended.revision(before["latest"]))
+            return before, pullable_tags(self.store)
+
+        self.keep(1)
+        push(self.store, "latest")
+        admin("backup")
+        for before, after in self.kill_at_each_step(replace_image, "backup"):
+            admin("backup", "check")
+            self.assertIn(pullable_tags(self.restore_elsewhere()), (before, after))
+            admin("backup")
+            self.assertEqual(len(self.archive.keys()), 3)
+            self.assertIn(pretended.data(after["latest"]), self.archive.keys())
+
+    def test_restore(self):
+        push(self.store, "v1", size=self.layer_bytes)
+        saved, tags = content(self.store), pullable_tags(self.store)
+        admin("backup")
+        for _ in self.kill_at_each_step(self.lose_store, "restore"):
+            self.assertIn(pullable_tags(self.store), ({}, tags))
+            self.restore()
+            self.assertEqual(content(self.store), saved)
+
+
+class KillsInDirectories(Kills, Case):
+    pass
+
+
+class KillsWithLargeLayers(Kills, Case):
+    layer_bytes = 11 * MIB
+
+
+class KillsInBuckets(Kills, InBuckets):
+    layer_bytes = 11 * MIB
+
+    @contextlib.contextmanager
+    def intercepted(self, hook):
+        files = {CONFIG_YML: self.store, pathlib.Path("/etc/regha/backup/registry.yml"): self.archive}
+        with contextlib.ExitStack() as stack:
+            for path, bucket in files.items():
+                proxy = intercept.Proxy(("127.0.0.1", 0), intercept.ProxyHandler)
+                self.serve_hook(
+                    proxy, lambda operation, key: operation != "LIST" and hook(operation, key)
+                ).store = bucket
+                stack.callback(path.write_text, path.read_text())
+                stack.callback(real.wait_for, "the last requests", lambda proxy=proxy: not proxy.connections, 120)
+                path.write_text(path.read_text().replace(f":{bucket.minio.port}", f":{proxy.server_address[1]}"))
+            yield os.environ
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        sys.exit(77)
+    real.is_installed("garage")  # The first call may need the network.
+    one_node.enter()
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
