@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Times `reghactl backup` beside `rclone sync --fast-list --checksum`, from a store on loopback to a directory."""
+
+import argparse
+import concurrent.futures
+import hashlib
+import os
+import pathlib
+import resource
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "supervisord/backup"))
+import one_node
+
+# isort: split
+import pretended
+import real
+
+MB = 1000 * 1000
+LAYER_MB = 50
+
+
+def measure(*argv, environment=None):
+    start = time.monotonic()
+    subprocess.run(argv, env=environment, stdout=subprocess.DEVNULL, check=True)
+    return time.monotonic() - start
+
+
+def push(store, number, size):
+    repository = f"team/app{number % 100}"
+    layers = [store.layer(os.urandom(length // 2).hex(), repository) for length in (100, size)]
+    store.image(*layers, tag=f"v{number}", repository=repository)
+
+
+def run_rclone(bucket, directory):
+    server = bucket.minio
+    remote = {"TYPE": "s3", "PROVIDER": "Other", "ENDPOINT": f"http://127.0.0.1:{server.port}", "REGION": server.region}
+    remote |= {"ACCESS_KEY_ID": server.access_key, "SECRET_ACCESS_KEY": server.secret_key}
+    environment = {f"RCLONE_CONFIG_STORE_{name}": value for name, value in remote.items()}
+    options = ("--quiet", "--config=", "--fast-list", "--checksum")
+    return measure("rclone", "sync", *options, f"store:{bucket.name}", directory, environment=environment)
+
+
+def set_up(options, store, directory):
+    one_node.configure(store.yaml)
+    one_node.run(options.bin / "regha-admin", "backup", "init", directory)
+
+
+def compare(options, bucket, count, size):
+    with concurrent.futures.ThreadPoolExecutor(1 if size > MB else 4) as pool:
+        list(pool.map(lambda number: push(bucket, number, size), range(count)))
+    with tempfile.TemporaryDirectory(dir=options.target) as directory:
+        set_up(options, bucket, directory)
+        for state in ("first", "unchanged", "unchanged", "unchanged"):
+            theirs, ours = run_rclone(bucket, f"{directory}/rclone"), measure(options.bin / "regha-admin", "backup")
+            print(
+                f"{count} x {size} bytes, {state}: {ours:.2f} s, rclone {theirs:.2f} s, ratio {ours / theirs:.2f}"
+            )
+
+
+def measure_memory(options):
+    """The layer is a sparse file in a directory."""
+    state = hashlib.sha256()
+    for _ in range(options.layer_megabytes):
+        state.update(bytes(MB))
+    with one_node.disk() as root, tempfile.TemporaryDirectory(dir=options.target) as directory:
+        store, layer = real.Directory(root), state.hexdigest()
+        store.put(pretended.data(layer), "")
+        os.truncate(store.tree / pretended.data(layer), options.layer_megabytes * MB)
+        store.image(store.layer("{}"), layer, tag="large")
+        set_up(options, store, directory)
+        seconds = measure(options.bin / "regha-admin", "backup")
+    peak_mib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024
+    print(f"a layer of {options.layer_megabytes} MB: {seconds:.2f} s, at most {peak_mib} MiB")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("bin", type=lambda path: pathlib.Path(path).resolve())
+    parser.add_argument("--store", choices=("garage", "minio"), default="garage")
+    parser.add_argument("--megabytes", type=int, default=2000, help=f"in layers of {LAYER_MB} MB")
+    parser.add_argument("--images", type=int, default=10000)
+    parser.add_argument("--layer-megabytes", type=int, default=6000)
+    parser.add_argument("--target", default="/var/tmp")
+    one_node.enter()
+    options = parser.parse_args()
+    measure_memory(options)  # First, because the peak is that of all child processes so far.
+    with real.stores_of(options.store) as new_bucket:
+        compare(options, new_bucket(), options.megabytes // LAYER_MB, LAYER_MB * MB)
+        compare(options, new_bucket(), options.images, 1000)
+
+
+if __name__ == "__main__":
+    main()
