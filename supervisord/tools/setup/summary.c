@@ -82,7 +82,7 @@ static const char *format_url(const struct setup_plan *plan, const char *host, c
 static char *sign_push_token(const char *key_path)
 {
     static const struct issuer_scopes scopes = {
-        1, {{"regha/any", ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH}}};
+        1, {{"regha/any", ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH}}, .is_truncated = false};
     CLEANUP(file_free) struct file key = {.bytes = NULL};
     struct issuer_signer signer = {.key = NULL};
     struct err ignored_err;
