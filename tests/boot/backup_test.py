@@ -81,7 +81,7 @@ def test_restore_the_images(cluster):
 
 def test_restore_a_lost_cluster(cluster, tmp_path):
     """Only the backup, the recovery key, and the client's CA and login survive."""
-    set_up, finish = blocks("Restore a lost cluster", "sh")
+    set_up, finish, take_over = blocks("Restore a lost cluster", "sh")
     set_up, node = f"echo {cluster.recovery_key} | {set_up}", cluster.nodes["n2"]
     (tmp_path / "ca.crt").write_text(node.read("/etc/regha/ca.crt"))
 
@@ -106,5 +106,5 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
         node.shell(f"reghactl restore --confirm --snapshot {snapshot['name']}")
     node.shell("reghactl verify --deep")
     cluster.push("restored", "v1")
-    node.shell("reghactl backup")
+    node.shell(take_over)
     return f"restored {len(snapshots)} snapshots"

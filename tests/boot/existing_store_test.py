@@ -54,11 +54,11 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
     cluster.open()
     node, client.namespace = cluster.nodes["n2"], cluster.lan.name
     cluster.client, cluster.members = client, [node]
-    for each in cluster.nodes.values():  # In place of a shared mount.
-        run("cp", "-a", tmp_path / "backup", each.root / "srv")
-    set_up, check = blocks("Restore a lost cluster", "sh")
+    run("cp", "-a", tmp_path / "backup", node.root / "srv")
+    set_up, check, _ = blocks("Restore a lost cluster", "sh")
     cluster.paste_join_line(node.shell(f"echo {key} | {set_up}"), "n1", "n3")
     node.shell(check)
+    node.shell("sed -zi 's/backup = {[^}]*};//' /etc/regha/regha.conf; reghactl apply")  # The nodes share no mount.
     cluster.pull("saved", "v1")
     assert statuses(cluster, None) == {401}
     with under_load(cluster):

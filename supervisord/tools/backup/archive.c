@@ -81,14 +81,11 @@ static int parse_marker(void *owner, const char *bytes, size_t length)
     struct backup_archive *archive = owner;
     const size_t header_length = strlen(MARKER_HEADER);
 
-    if (length == header_length + DIGEST_TEXT_BYTES &&
+    /* With any other content the backup has no owner, so it can only be read. */
+    if (length >= header_length + DIGEST_TEXT_BYTES &&
         memcmp(bytes, MARKER_HEADER, header_length) == 0)
         memcpy(archive->owner, bytes + header_length, DIGEST_TEXT_BYTES - 1);
-    return digest_is_valid(archive->owner)
-               ? 0
-               : err_set(archive->job->err, EPROTO,
-                         MARKER_KEY
-                         " is from a later release of regha, or is damaged and must be deleted");
+    return 0;
 }
 
 static int read_marker_and_names(struct backup_archive *archive)

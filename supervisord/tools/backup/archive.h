@@ -12,6 +12,7 @@ struct backup_archive_snapshot {
     char name[BACKUP_ARCHIVE_NAME_BYTES];
     int64_t time_ns;
     uint64_t list_bytes;
+    bool is_kept; /* Set by backup_upkeep_prune(). */
 };
 
 /* To initialize it, zero it and set `job` and `side`. */

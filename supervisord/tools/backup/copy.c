@@ -171,16 +171,13 @@ static int copy_again(struct backup_job *job)
 
 int backup_copy_live_images(struct backup_job *job)
 {
-    bool is_gc_deleting = false;
     int r = backup_copy_images(job);
 
     for (int count = 0; r == 0 && has_pending_name(job); count++) {
-        if (count >= (is_gc_deleting ? RETRIES_DURING_GC_MAX : RETRIES_MIN))
+        if (count >= (job->is_gc_deleting ? RETRIES_DURING_GC_MAX : RETRIES_MIN))
             break;
         gc_store_sleep_until(monotime_add(monotime_now(), count * RETRY_DELAY_NS));
-        r = backup_job_find_removal(job, BACKUP_SOURCE, &is_gc_deleting);
-        if (r == 0)
-            r = copy_again(job);
+        r = copy_again(job);
     }
     return r;
 }

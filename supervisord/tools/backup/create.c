@@ -6,6 +6,7 @@
 
 #include "base/wall_clock.h"
 #include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/scan.h"
 
 /* The previous snapshot spares the reads of all known tags and manifests. */
@@ -19,6 +20,21 @@ static int load_previous_snapshot(const struct backup_archive *archive)
     inventory->former_names = inventory->names;
     inventory->names = (struct backup_names){.first = NULL};
     return r == -EBADMSG ? 0 : r;
+}
+
+static int handle_restore_marker(void *owner, const char *bytes, size_t length)
+{
+    const struct backup_job *job = owner;
+
+    (void)bytes;
+    (void)length;
+    if (!job->is_confirmed)
+        return err_set(
+            job->err, EPERM,
+            "a restore is not finished; repeat reghactl restore, or abandon it with reghactl backup --confirm");
+    return job->is_dry_run ? 0
+                           : gc_store_enqueue(job->stores[BACKUP_SOURCE], GC_STORE_DELETE, NULL,
+                                              BACKUP_LAYOUT_RESTORE_MARKER);
 }
 
 /* Snapshots of an emptied or wrong storage would displace the good ones. */
@@ -36,12 +52,12 @@ static int check_for_loss(const struct backup_archive *archive, enum backup_name
     if (!inventory->names.first && (archive->count == 0 || inventory->former_names.first))
         return err_set(
             job->err, EPERM,
-            "%s has no images: is it new or emptied, or is rootdirectory wrong? reghactl backup --confirm saves it anyway",
+            "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
             source);
     if (2 * count < former_count)
         return err_set(job->err, EPERM,
                        "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
-                       "; if that is intended, run reghactl backup --confirm",
+                       "; run reghactl restore, or if that is intended, reghactl backup --confirm",
                        source, count, former_count);
     return 0;
 }
@@ -76,6 +92,9 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
         r = load_previous_snapshot(archive);
     if (r == 0)
         r = backup_scan_read_names(job);
+    if (r == 0)
+        r = gc_store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
+                               handle_restore_marker, job);
     if (r == 0)
         r = check_for_loss(archive, BACKUP_NAME_PENDING);
     if (r == 0)

@@ -41,6 +41,7 @@ struct backup_job {
     struct gc_store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];
     struct gc_store *locked_store;
+    bool is_gc_deleting; /* In the source, when its names were last read. */
     struct monotime next_renewal_at, next_progress_at;
     struct backup_inventory inventory;
     uint64_t outcome_counts[BACKUP_OUTCOME_COUNT];

@@ -5,6 +5,9 @@
 
 #include "supervisord/tools/backup/inventory.h"
 
+/* Exists in a registry's storage until a restore of a whole snapshot has finished. */
+#define BACKUP_LAYOUT_RESTORE_MARKER "regha/restoring"
+
 struct backup_key {
     char text[GC_KEY_BYTES];
 };

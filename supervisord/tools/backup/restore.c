@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
 #include "supervisord/tools/backup/scan.h"
 
@@ -36,7 +37,11 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r != 0)
         return r;
     memcpy(restore->used_snapshot, archive.snapshots[index].name, sizeof(restore->used_snapshot));
-    return backup_archive_load(&archive, index, &job->inventory);
+    r = backup_archive_load(&archive, index, &job->inventory);
+    if (r == 0 && !job->inventory.names.first)
+        return err_set(job->err, ENOENT, "snapshot %s is empty; --snapshot selects an earlier one",
+                       restore->used_snapshot);
+    return r;
 }
 
 static bool matches_repository(const char *image, const struct backup_name *name)
@@ -111,6 +116,21 @@ static int exclude_gc(struct backup_job *job)
                : r;
 }
 
+/* A snapshot of a half-restored storage would become the one that a repeated restore uses. */
+static int set_marker(const struct backup_job *job, const struct backup_restore *restore,
+                      bool is_running)
+{
+    struct gc_store *target = job->stores[BACKUP_TARGET];
+
+    if (job->is_dry_run || restore->image || restore->used_snapshot[0] == '\0')
+        return 0;
+    const int r =
+        is_running
+            ? gc_store_enqueue_write(target, BACKUP_LAYOUT_RESTORE_MARKER, restore->used_snapshot)
+            : gc_store_enqueue(target, GC_STORE_DELETE, NULL, BACKUP_LAYOUT_RESTORE_MARKER);
+    return r < 0 ? r : gc_store_run_requests(target, NULL);
+}
+
 int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
 {
     int r = backup_job_open(job, BACKUP_TARGET, restore->target);
@@ -121,6 +141,8 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
         r = read_source(job, restore);
     if (r == 0 && restore->image)
         r = select_names(job, restore);
+    if (r == 0)
+        r = set_marker(job, restore, true);
     if (r < 0)
         return r;
     do
@@ -130,5 +152,6 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
     if (r < 0)
         return r;
     backup_copy_report_damage(job);
-    return backup_links_write(job);
+    r = backup_links_write(job);
+    return r < 0 ? r : set_marker(job, restore, false);
 }

@@ -155,6 +155,18 @@ static int read_unknown_tags(struct backup_job *job)
 }
 
 /*
+ * gc may be about to put the revision link back, or the storage may have lost it. A saved tag therefore
+ * stays in the backup until gc has removed the leftover.
+ */
+static bool may_be_live(const struct backup_job *job, const struct backup_name *tag)
+{
+    const struct backup_name *former =
+        backup_inventory_find_name(&job->inventory.former_names, tag->repository, tag->reference);
+
+    return job->is_gc_deleting || (former && former->manifest == tag->manifest);
+}
+
+/*
  * A tag whose revision is gone has either moved on, or is a leftover (gc/leftover.h). Another read of
  * the tag distinguishes the two.
  */
@@ -168,7 +180,7 @@ static int handle_deletion_check(void *owner, const struct gc_store_request *req
     if (request->verb == GC_STORE_READ) {
         const int r = handle_tag(job, request, bytes, length);
 
-        if (name->manifest == deleted) {
+        if (name->manifest == deleted && !may_be_live(job, name)) {
             name->state = BACKUP_NAME_DELETED;
             backup_job_report_name(job, BACKUP_OUTCOME_SKIPPED, name, "its image was deleted");
         }
@@ -180,6 +192,9 @@ static int handle_deletion_check(void *owner, const struct gc_store_request *req
     if (name->is_tag)
         return gc_store_enqueue(job->stores[BACKUP_SOURCE], GC_STORE_READ, name, "%s",
                                 backup_layout_tag(name).text);
+    if (name->state == BACKUP_NAME_PENDING)
+        backup_job_report_name(job, BACKUP_OUTCOME_SKIPPED, name,
+                               "its manifest was deleted or lost");
     name->state = BACKUP_NAME_DELETED;
     return 0;
 }
@@ -190,7 +205,7 @@ static int find_deleted_names(struct backup_job *job, bool trusts_listing)
         .owner = job, .on_read = handle_deletion_check, .on_read_error = tolerate_damage};
     const struct backup_names *names = &job->inventory.names;
     struct gc_store *source = job->stores[BACKUP_SOURCE];
-    int r = 0;
+    int r = backup_job_find_removal(job, BACKUP_SOURCE, &job->is_gc_deleting);
 
     for (struct backup_name *name = names->first; name && r == 0; name = name->next) {
         if (name->state != BACKUP_NAME_PENDING || !name->manifest ||

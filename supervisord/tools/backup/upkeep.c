@@ -10,20 +10,33 @@
 #include "supervisord/tools/gc/store/multipart.h"
 
 /* Adds the blobs of a snapshot to the wanted blobs of the job. */
-static int want_snapshot(const struct backup_archive *archive, size_t index, bool *ret_is_complete)
+static int want_blobs(struct backup_job *job, struct backup_inventory *snapshot)
 {
-    CLEANUP(backup_inventory_fini) struct backup_inventory snapshot = {.arena = NULL};
-    const int r = backup_archive_load(archive, index, &snapshot);
-
-    *ret_is_complete = snapshot.damaged_count == 0;
-    backup_inventory_want_images(&snapshot, BACKUP_NAME_PENDING);
-    for (const struct backup_blob *each = snapshot.blobs; each; each = each->next) {
-        struct backup_blob *blob =
-            backup_inventory_add_blob(&archive->job->inventory, each->digest);
+    backup_inventory_want_images(snapshot, BACKUP_NAME_PENDING);
+    for (const struct backup_blob *each = snapshot->blobs; each; each = each->next) {
+        struct backup_blob *blob = backup_inventory_add_blob(&job->inventory, each->digest);
 
         if (!blob)
-            return backup_job_fail_no_memory(archive->job);
+            return backup_job_fail_no_memory(job);
         blob->is_wanted |= each->is_wanted;
+    }
+    return 0;
+}
+
+static int select_kept_snapshots(const struct backup_archive *archive, size_t keep_count)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory snapshot = {.arena = NULL};
+    size_t complete_count = 0, incomplete_count = 0;
+    int r = 0;
+
+    for (size_t i = 0; r == 0 && i < archive->count && complete_count < keep_count; i++) {
+        r = backup_archive_load(archive, i, &snapshot);
+        if (r < 0)
+            return r;
+        size_t *count = snapshot.damaged_count == 0 ? &complete_count : &incomplete_count;
+        archive->snapshots[i].is_kept = ++*count <= keep_count;
+        if (archive->snapshots[i].is_kept)
+            r = want_blobs(archive->job, &snapshot);
     }
     return r;
 }
@@ -35,13 +48,15 @@ static int run_deletions(const struct backup_job *job, struct gc_store *store)
     return gc_store_run_requests(store, NULL);
 }
 
-static int delete_lists(struct backup_archive *archive, size_t first)
+static int delete_lists(const struct backup_archive *archive)
 {
     struct backup_job *job = archive->job;
     struct gc_store *store = job->stores[BACKUP_TARGET];
 
-    for (; archive->count > first; archive->count--) {
-        const char *name = archive->snapshots[archive->count - 1].name;
+    for (size_t i = 0; i < archive->count; i++) {
+        if (archive->snapshots[i].is_kept)
+            continue;
+        const char *name = archive->snapshots[i].name;
         int r =
             gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", name);
 
@@ -115,15 +130,11 @@ int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
     int r = backup_archive_find(archive, NULL, &index);
 
     backup_inventory_fini(&job->inventory);
-    for (size_t count = 0; r == 0 && index < archive->count && count < keep_count; index++) {
-        bool is_complete;
-
-        r = want_snapshot(archive, index, &is_complete);
-        count += is_complete;
-    }
+    if (r == 0)
+        r = select_kept_snapshots(archive, keep_count);
     if (r < 0)
         return err_set(job->err, -r, "nothing was pruned: %s", job->err->text);
-    r = delete_lists(archive, index);
+    r = delete_lists(archive);
     if (r == 0)
         r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
     if (r == 0 && store->bucket && !job->is_dry_run)
@@ -187,14 +198,17 @@ int backup_upkeep_check(struct backup_archive *archive)
 {
     struct backup_job *job = archive->job;
     struct gc_store *store = job->stores[BACKUP_SOURCE];
-    bool is_complete;
     size_t index;
     int r = backup_archive_find(archive, NULL, &index);
 
     backup_inventory_fini(&job->inventory);
     for (; index < archive->count && r == 0; index++) {
-        r = want_snapshot(archive, index, &is_complete);
-        if (r == -EBADMSG) /* It is reported below. */
+        CLEANUP(backup_inventory_fini) struct backup_inventory snapshot = {.arena = NULL};
+
+        r = backup_archive_load(archive, index, &snapshot);
+        if (r == 0)
+            r = want_blobs(job, &snapshot);
+        else if (r == -EBADMSG) /* It is reported below. */
             r = 0;
     }
     if (r == 0)

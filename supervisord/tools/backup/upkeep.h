@@ -6,8 +6,9 @@
 #include "supervisord/tools/backup/archive.h"
 
 /*
- * Keeps the `keep_count` newest snapshots without damaged images, and all that are newer than one of
- * these. Deletes the other lists first and the unused blobs afterwards. `archive` is the target.
+ * Keeps the `keep_count` newest complete snapshots, and up to as many incomplete ones that are newer
+ * than the last of these. Deletes the other lists first and the unused blobs afterwards. `archive` is
+ * the target.
  */
 int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count);
 

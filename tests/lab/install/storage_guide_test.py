@@ -123,7 +123,7 @@ def test_restore_a_lost_garage_cluster(cluster):
     for node in cluster.nodes:
         cluster.run_with_ids(node, cluster.set_peers)
     wait_for("Garage", lambda: all(map(cluster.is_store_ready, cluster.nodes)), 120, 0.2)
-    set_up, check = guide.blocks("Restore a lost cluster", page=OPERATE)
+    set_up, check, _ = guide.blocks("Restore a lost cluster", page=OPERATE)
     output = first.shell(f"{mount}echo {key} | {set_up}")
     first.start()
     first.ctl("show", "info")

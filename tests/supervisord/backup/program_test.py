@@ -184,6 +184,8 @@ class Copies:
         self.assertNotIn(layer, "".join(self.archive.keys()))
         self.assertEqual(pullable_tags(self.restore_elsewhere()), {"latest": old})
         self.assertNotIn("pruned", admin("backup", "prune"))
+        self.refuses("damaged", "backup")
+        self.assertEqual([row["state"] for row in admin("backup", "list")["snapshots"]], ["incomplete", "complete"])
         self.store.put(pretended.data(layer), intact)
         self.store.remove(pretended.revision(old))
         self.assertEqual(len(admin("backup")["pruned"]), 2)
@@ -264,7 +266,10 @@ class Directories(Copies, Case):
     def test_schedule_writes_one_snapshot_per_interval(self):
         push(self.store, "v1")
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
-        name = admin("backup", "--if-due")["snapshot"]
+        self.store.put(tag_key("v2"), "")
+        name = self.refuses("damaged", "backup", "--if-due")["snapshot"]
+        self.store.remove(tag_key("v2"))
+        self.list_path(admin("backup", "--if-due")["snapshot"]).rename(self.list_path(name))
         self.assertFalse(admin("backup", "--if-due")["changed"])
         self.list_path(name).rename(self.list_path("20200101T000000Z"))
         self.assertTrue(admin("backup", "--if-due")["changed"])
@@ -290,6 +295,23 @@ class Guards(Case):
         self.refuses("has no images", "backup", status=6)
         self.check_first_snapshot()
         self.assertEqual(admin("backup", "--confirm")["tags"], 0)
+        self.refuses("is empty", "restore")
+
+    def test_tag_with_a_lost_link_stays_in_the_backup(self):
+        self.store.remove(pretended.revision(self.images[0][0]))
+        admin("backup")
+        self.restore()
+        self.assertEqual(pullable_tags(self.store), self.tags)
+
+    def test_damaged_marker_prevents_only_writes(self):
+        self.archive.put("regha/backup", "regha-ba")
+        self.refuses("takes it over", "backup", status=6)
+        self.check_first_snapshot()
+
+    def test_failed_change_of_the_key_keeps_the_backup_working(self):
+        pathlib.Path("/etc/regha/backup/registry.key.new").mkdir()
+        self.refuses("cannot write", "backup", "init", self.location, "--force")
+        admin("backup")
 
     def test_missing_mounts(self):
         for root in (self.archive.root, self.store.root):
@@ -312,6 +334,10 @@ class Guards(Case):
         self.lose_store("4m")
         self.refuses("below its reserve", "restore")
         self.assertEqual(content(self.store), {})
+        push(self.store, "v1")
+        self.refuses("a restore is not finished", "backup", status=6)
+        admin("backup", "--confirm")
+        admin("backup")
 
     def test_unsuitable_locations(self):
         (self.store.root / "backup").mkdir()
@@ -406,11 +432,12 @@ class Rebuild(Case):
         self.assertEqual(files(), {})
         result = set_up(f"\ufeff{self.recovery_key.upper()}\r\n", "--folder", self.store.root)
         self.assertEqual(result["users"], ["alice"])
+        del saved[pathlib.Path("/etc/regha/backup/registry.key")]
         self.assertEqual(files(), saved)
         self.assertIn("already set up", set_up(self.recovery_key, status=1)["error"])
         self.restore()
         self.assertEqual(pullable_tags(self.store), tags)
-        admin("backup")
+        self.refuses("run reghactl backup init", "backup", status=6)
 
 
 class InBuckets(Case):

@@ -102,17 +102,32 @@ static int write_snapshot(struct admin_backup_task *task, struct backup_archive 
     return 0;
 }
 
-/* reghad does not know the backups from before a restart of all nodes. */
-static bool has_scheduled_snapshot(const struct admin_backup_task *task,
-                                   const struct backup_archive *archive)
+static bool is_from_this_interval(const struct admin_backup_task *task,
+                                  const struct backup_archive *archive, size_t index)
 {
     const struct settings_backup *settings = &task->store.registry->backup;
     const int64_t now_ns = wall_clock_ns();
 
-    return archive->count > 0 && archive->snapshots[0].time_ns <= now_ns &&
-           archive->snapshots[0].time_ns >=
+    return index < archive->count && archive->snapshots[index].time_ns <= now_ns &&
+           archive->snapshots[index].time_ns >=
                backup_schedule_get_last_time(settings->interval_ns, settings->schedule_offset_ns,
                                              now_ns);
+}
+
+/*
+ * reghad does not know the backups from before a restart of all nodes. An incomplete snapshot is
+ * repeated only once, because lasting damage would otherwise displace those of earlier days.
+ */
+static int write_snapshot_if_due(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    if (!is_from_this_interval(task, archive, 0))
+        return write_snapshot(task, archive);
+    const int r = backup_archive_load(archive, 0, &task->job.inventory);
+    if ((r == -EBADMSG || task->job.inventory.damaged_count > 0) &&
+        !is_from_this_interval(task, archive, 1))
+        return write_snapshot(task, archive);
+    task->snapshot_time_ns = archive->snapshots[0].time_ns;
+    return r;
 }
 
 static int back_up(struct admin_backup_task *task)
@@ -121,21 +136,17 @@ static int back_up(struct admin_backup_task *task)
     struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
     int r = open_for_changes(task, &archive);
 
-    if (r < 0)
-        return r;
-    if (task->is_scheduled && has_scheduled_snapshot(task, &archive)) {
-        task->snapshot_time_ns = archive.snapshots[0].time_ns;
-        r = backup_archive_load(&archive, 0, &task->job.inventory);
-    } else {
-        r = write_snapshot(task, &archive);
-    }
-    if (r < 0)
-        return r;
-    if (task->job.inventory.damaged_count > 0)
+    if (r == 0)
+        r = task->is_scheduled ? write_snapshot_if_due(task, &archive)
+                               : write_snapshot(task, &archive);
+    const bool is_incomplete = task->job.inventory.damaged_count > 0;
+    if (r == 0 && archive.count > get_keep_count(task))
+        r = prune_archive(task, &archive);
+    if (r == 0 && is_incomplete)
         return err_set(
             task->err, EIO,
             "the snapshot lacks images that are damaged in the storage; see reghactl verify --deep");
-    return archive.count > get_keep_count(task) ? prune_archive(task, &archive) : 0;
+    return r;
 }
 
 static int back_up_and_report(struct admin_backup_task *task)

@@ -30,7 +30,18 @@ static int claim_location(struct admin_backup_task *task)
             "%s has the snapshots of another cluster or key; with --force, this cluster takes them over and will prune them",
             task->backup.name);
     task->call->is_changed = true;
+    memcpy(task->former_owner, archive.owner, sizeof(task->former_owner));
     return backup_archive_claim(&archive, task->key.fingerprint);
+}
+
+static void return_to_former_owner(struct admin_backup_task *task)
+{
+    const struct err cause = *task->err;
+
+    memcpy(task->key.fingerprint, task->former_owner, sizeof(task->key.fingerprint));
+    if (admin_backup_task_run(task, "backup", claim_location) < 0)
+        fprintf(stderr, "Warning: backups fail until this command succeeds: %s\n", task->err->text);
+    *task->err = cause;
 }
 
 /* All nodes need the description of a bucket, but the registry's user must not read its keys. */
@@ -117,6 +128,8 @@ int admin_backup_init_run(struct admin_backup_task *task)
     /* After a timeout the change may still take effect. */
     if ((r == 0 || r == -ETIMEDOUT) && !task->call->is_dry_run)
         print_recovery_key(task, recovery_key);
+    else if (r < 0 && task->former_owner[0] != '\0')
+        return_to_former_owner(task);
     explicit_bzero(recovery_key, sizeof(recovery_key));
     return r;
 }

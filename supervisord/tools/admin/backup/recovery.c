@@ -2,6 +2,7 @@
 #include "supervisord/tools/admin/backup/recovery.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #include <sodium.h>
@@ -81,7 +82,7 @@ int admin_recovery_seal(const struct admin_snapshot *files,
     if (!out)
         return err_set(err, ENOMEM, "out of memory");
     ADMIN_SNAPSHOT_FOR_EACH (file, files)
-        if (file->path[0] == '/')
+        if (file->path[0] == '/' && fnmatch(ADMIN_BACKUP_DIR "/*.key", file->path, 0) != 0)
             selected.files[selected.count++] = *file;
     admin_join_file_format(&selected, out);
     const bool has_failed = ferror(out);

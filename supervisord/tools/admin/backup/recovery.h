@@ -27,7 +27,10 @@ void admin_recovery_create_key(char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES],
                                struct admin_recovery_public_key *ret_key);
 bool admin_recovery_parse_public_key(const char *text, struct admin_recovery_public_key *ret_key);
 
-/* Seals the files with absolute paths. The caller frees `*ret_sealed`, which is Base64. */
+/*
+ * Seals the files with absolute paths, except the backups' keys: a rebuilt cluster may be only a drill,
+ * and must not write until it takes the backup over. The caller frees `*ret_sealed`, which is Base64.
+ */
 int admin_recovery_seal(const struct admin_snapshot *files,
                         const struct admin_recovery_public_key *key, char **ret_sealed,
                         struct err *err);

@@ -27,6 +27,7 @@ struct admin_backup_task {
     struct admin_backup_store store;
     struct backup_location backup;
     struct admin_recovery_public_key key;
+    char former_owner[DIGEST_TEXT_BYTES]; /* Of a backup that `init` has taken over, or "". */
     struct backup_job job;
     char lock_holder[SETTINGS_NAME_BYTES + 32];
     int64_t snapshot_time_ns; /* Of the snapshot with which a backup has succeeded. */
