@@ -7,6 +7,7 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/diff.h"
+#include "supervisord/bundle/outcome.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/status.h"
 #include "supervisord/world/readiness.h"
@@ -242,13 +243,15 @@ bool bundle_publish_write_trial_outcome(const struct agreement *agreement, const
     const bool is_current = strcmp(report->current_version.digest, digest) == 0;
 
     if (agreement->state.is_proposing_version || bundle_trial_is_in_progress(report))
-        fprintf(out, "pending: registry \"%s\" has not passed its health check yet\n", name);
+        bundle_outcome_write(out, BUNDLE_OUTCOME_PENDING,
+                             "registry \"%s\" has not passed its health check yet", name);
     else if (bundle_trial_has_failed(report, digest) ||
              (is_current && state == BUNDLE_CONFIG_TRIAL_NEW_AND_OLD_FAILED))
-        fprintf(out, "failed: registry \"%s\" did not become ready: %s\n", name,
-                report->config_trial.failure_reason);
+        bundle_outcome_write(out, BUNDLE_OUTCOME_FAILED, "registry \"%s\" did not become ready: %s",
+                             name, report->config_trial.failure_reason);
     else if (!is_current)
-        fprintf(out, "pending: registry \"%s\" has a different configuration bundle\n", name);
+        bundle_outcome_write(out, BUNDLE_OUTCOME_PENDING,
+                             "registry \"%s\" has a different configuration bundle", name);
     else
         return false;
     return true;
@@ -266,10 +269,11 @@ bool bundle_publish_write_outdated_node(const struct agreement *agreement, FILE 
             !bundle_agreement_has_node_restarted(agreement, node)) {
             const char *paused = bundle_overrides_find(agreement).paused_node;
 
-            fprintf(out, "pending: registry \"%s\" has not restarted on %s yet%s%s\n",
-                    agreement->registry->settings.params.name,
-                    agreement->replication->world->nodes[node]->settings.name,
-                    paused ? "; reghactl pause is in effect on " : "", paused ? paused : "");
+            bundle_outcome_write(
+                out, BUNDLE_OUTCOME_PENDING, "registry \"%s\" has not restarted on %s yet%s%s",
+                agreement->registry->settings.params.name,
+                agreement->replication->world->nodes[node]->settings.name,
+                paused ? "; reghactl pause is in effect on " : "", paused ? paused : "");
             return true;
         }
     return false;
@@ -302,9 +306,10 @@ bool bundle_publish_write_broken_node(const struct agreement *agreement, FILE *o
             !consensus->reports[node].is_registry_ready &&
             bundle_agreement_has_node_restarted(agreement, node) &&
             has_failed_to_start(agreement, node)) {
-            fprintf(out, "failed: registry \"%s\" did not become ready on %s; see the log there\n",
-                    agreement->registry->settings.params.name,
-                    agreement->replication->world->nodes[node]->settings.name);
+            bundle_outcome_write(out, BUNDLE_OUTCOME_FAILED,
+                                 "registry \"%s\" did not become ready on %s; see the log there",
+                                 agreement->registry->settings.params.name,
+                                 agreement->replication->world->nodes[node]->settings.name);
             return true;
         }
     return false;
@@ -353,10 +358,11 @@ void bundle_publish_write_outcome(const struct world *world, FILE *out)
             return;
     }
     if (deferred)
-        fprintf(out,
-                "deferred: registry \"%s\" is stopped or paused on every node; it tests the change "
-                "when it next starts\n",
-                deferred);
+        bundle_outcome_write(
+            out, BUNDLE_OUTCOME_DEFERRED,
+            "registry \"%s\" is stopped or paused on every node; it tests the change "
+            "when it next starts",
+            deferred);
     else
-        fputs("serving\n", out);
+        bundle_outcome_write_serving(out);
 }

@@ -42,10 +42,7 @@ int bundle_publish_resume_after_lost_votes(struct world_registry *registry, uid_
  */
 int bundle_publish_write_diff(const struct world_registry *registry, FILE *out, struct err *err);
 
-/*
- * Writes whether the registries serve with the bundles of this node's files, as one line: "serving",
- * "pending: REASON", "deferred: REASON" or "failed: REASON".
- */
+/* Writes whether the registries serve with the bundles of this node's files (outcome.h). */
 void bundle_publish_write_outcome(const struct world *world, FILE *out);
 
 /* Writes that line for one bundle. Returns false and writes nothing if the registry serves with it. */

@@ -9,6 +9,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "supervisord/bundle/outcome.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/publish.h"
 
@@ -333,11 +334,13 @@ static bool write_unfinished_outcome(const struct agreement *agreement, FILE *ou
     const char *paused = find_paused_node(agreement, wanted);
 
     if (paused)
-        fprintf(out,
-                "failed: registry \"%s\" must restart, but %s is paused; run reghactl resume %s\n",
-                name, paused, paused);
+        bundle_outcome_write(
+            out, BUNDLE_OUTCOME_FAILED,
+            "registry \"%s\" must restart, but %s is paused; run reghactl resume %s", name, paused,
+            paused);
     else if (needs_publishing(agreement, wanted))
-        fprintf(out, "pending: the bundle of registry \"%s\" is not published yet\n", name);
+        bundle_outcome_write(out, BUNDLE_OUTCOME_PENDING,
+                             "the bundle of registry \"%s\" is not published yet", name);
     else if (wanted && bundle_publish_write_trial_outcome(agreement, wanted->digest, out))
         return true;
     else if (!is_final(agreement->replication) && bundle_publish_write_broken_node(agreement, out))
@@ -352,7 +355,7 @@ void bundle_shared_write_outcome(const struct bundle_replication *replication, F
     for (size_t i = 0; i < replication->world->registry_count; i++)
         if (write_unfinished_outcome(replication->world->registries[i]->bundle_consensus, out))
             return;
-    fputs("serving\n", out);
+    bundle_outcome_write_serving(out);
 }
 
 bool bundle_shared_is_serving(const struct bundle_replication *replication)

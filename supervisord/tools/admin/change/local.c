@@ -6,6 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <json.h>
+
+#include "base/cleanup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/trial.h"
@@ -67,22 +70,41 @@ static void wait_for_quorum(const struct settings *settings)
         admin_daemon_pause();
 }
 
+/* Each publication increases this sum. It is 0 if reghad does not answer. */
+static uint64_t sum_generations(const struct settings *settings)
+{
+    CLEANUP(cleanup_free_string) char *output = NULL;
+    struct err ignored_err;
+    uint64_t sum = 0;
+
+    if (admin_daemon_command(settings, &output, &ignored_err, "-j show bundle") < 0)
+        return 0;
+    struct json_object *rows = json_tokener_parse(output);
+    const size_t count =
+        json_object_is_type(rows, json_type_array) ? json_object_array_length(rows) : 0;
+    for (size_t i = 0; i < count; i++) {
+        struct json_object *row = json_object_array_get_idx(rows, i);
+
+        sum += (uint64_t)json_object_get_int64(json_object_object_get(row, "generation"));
+    }
+    json_object_put(rows);
+    return sum;
+}
+
 static int publish_bundles(const struct admin_local_change *change, struct err *err)
 {
     const struct settings *settings = change->settings;
+    int r = 0;
 
     wait_for_quorum(settings);
-    for (size_t i = 0; i < settings->registry_count; i++) {
-        char *output = NULL;
-
-        const int r = admin_daemon_command(settings, &output, err, "bundle retry %s",
-                                           settings->registries[i].params.name);
-        if (r < 0)
-            return r;
-        change->call->is_changed |= !strstr(output, "nothing to publish");
-        free(output);
-    }
-    return admin_trial_wait(settings, "bundle admin outcome", err);
+    const uint64_t sum_before = sum_generations(settings);
+    for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
+        r = admin_daemon_command(settings, NULL, err, "bundle retry %s",
+                                 settings->registries[i].params.name);
+    if (r == 0)
+        r = admin_trial_wait(settings, "bundle admin outcome", err);
+    change->call->is_changed |= sum_generations(settings) > sum_before;
+    return r;
 }
 
 static void print_files_to_copy(const struct admin_local_change *change)

@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
+#include "supervisord/bundle/outcome.h"
 #include "supervisord/tools/admin/config/daemon.h"
 
 #define TRIAL_TIMEOUT_MIN_NS (30 * NS_PER_S)
@@ -28,10 +29,11 @@ int admin_trial_check(const struct settings *settings, const char *command, stru
     if (r < 0)
         return r == -ECONNREFUSED ? -EINPROGRESS : r;
     output[strcspn(output, "\n")] = '\0';
-    if (strncmp(output, "deferred", 8) == 0)
+    const enum bundle_outcome outcome = bundle_outcome_parse(output);
+    if (outcome == BUNDLE_OUTCOME_DEFERRED)
         fprintf(stderr, "Warning: trial %s\n", output);
-    else if (strcmp(output, "serving") != 0)
-        r = err_set(err, strncmp(output, "failed", 6) == 0 ? EIO : EINPROGRESS, "trial %s", output);
+    else if (outcome != BUNDLE_OUTCOME_SERVING)
+        r = err_set(err, outcome == BUNDLE_OUTCOME_FAILED ? EIO : EINPROGRESS, "trial %s", output);
     free(output);
     return r;
 }

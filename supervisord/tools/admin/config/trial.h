@@ -9,7 +9,7 @@
 int64_t admin_trial_get_timeout_ns(const struct settings *settings);
 
 /*
- * Sends `command`, which must print an outcome (bundle/publish.h). Returns 0 if all registries serve
+ * Sends `command`, which must print an outcome (bundle/outcome.h). Returns 0 if all registries serve
  * with the new bundles, -EINPROGRESS, or -EIO after a rollback.
  */
 int admin_trial_check(const struct settings *settings, const char *command, struct err *err);
