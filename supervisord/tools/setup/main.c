@@ -43,6 +43,7 @@ static const char usage[] =
     "Storage:\n"
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"
     "      --garage PROGRAM    that Garage (/usr/local/bin/garage or /usr/bin/garage)\n"
+    "      --recover-store     rebuild that Garage from this node's copy, the only one left\n"
     "  -k, --access-key KEY    S3 access key\n"
     "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"
     "  -m, --s3 URL            S3 endpoint (the local server); --minio is the same\n"
@@ -122,6 +123,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"minio", OPTIONS_BUFFER(answers->minio_url)},
         {"folder", OPTIONS_BUFFER(answers->directory)},
         {"create-store", OPTIONS_BUFFER(options->store_directory)},
+        {"recover-store", .flag = &options->recovers_store},
         {"garage", .value = &options->garage_program},
         {"garage-config", .value = &options->garage_config_path},
         {"bucket", 'b', OPTIONS_BUFFER(answers->bucket)},
@@ -166,6 +168,16 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
     options->enables[SETUP_FEATURE_TLS] |= options->certificate_path || options->dns_name_count > 0;
     options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
     return secret_path ? read_secret_key(secret_path, answers) : 0;
+}
+
+static int check_recovery_options(const struct setup_options *options, int argument_count)
+{
+    const int general_count = options->assume_yes + options->dry_run + options->prints_json;
+
+    if (argument_count > 1 + general_count)
+        return report_usage_error(
+            "--recover-store can be combined only with --yes, --dry-run and --json");
+    return 0;
 }
 
 /* With -j, standard output gets only the result, and all other text goes to standard error. */
@@ -230,6 +242,8 @@ int main(int argc, char **argv)
     int status = parse_options(argc, argv, &options);
     const char *secret = getenv(SECRET_KEY_ENV_VAR);
 
+    if (status == 0 && options.recovers_store)
+        status = check_recovery_options(&options, argc - 1);
     if (status == 0 && secret && options.answers.secret_key[0] == '\0')
         status = store_secret_key(secret, &options.answers);
     unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */

@@ -29,6 +29,7 @@ struct setup_options {
     /* The directory of the Garage to create, or ""; and that program, or NULL to search for it. */
     char store_directory[SETTINGS_STORE_DIRECTORY_BYTES];
     const char *garage_program;
+    bool recovers_store;
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
     bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */

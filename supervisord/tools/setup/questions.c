@@ -261,9 +261,10 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (r < 0)
         return r;
     detect_gateway(machine, answers);
-    const int is_managed = setup_garage_store_choose(machine, options, is_interactive, err);
-    if (is_managed < 0)
-        return is_managed;
+    const int choice = setup_garage_store_choose(machine, options, is_interactive, err);
+    if (choice < 0)
+        return choice;
+    const bool is_managed = choice == SETUP_GARAGE_STORE_MANAGED;
     checks_storage &= !is_managed || has_s3_setting;
     if (!checks_storage && !is_managed)
         setup_store_warn_about_configured_garage(machine);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
 #include "supervisord/tools/setup/rebuild.h"
@@ -139,6 +140,8 @@ int setup_run(struct setup_options *options, struct admin_call *call, struct err
             return r;
         options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     }
+    if (r == 0 && options->recovers_store)
+        return setup_garage_recovery_run(options, call, err);
     if (r == 0 && options->join_source)
         r = admin_join_open(options->join_source, &join, err);
     if (r < 0)

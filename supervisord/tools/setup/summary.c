@@ -193,12 +193,12 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
         return r;
     if (has_registry)
         add_to_json(call, "url", format_url(plan, plan->options->answers.virtual_address, url));
-    const int has_storage = plan->changes_layout && is_running
-                                ? setup_garage_store_join_layout(&plan->garage, call, err)
-                                : 1;
-    if (has_storage < 0)
-        return has_storage;
-    if (has_registry && is_running && has_storage)
+    const int storage = plan->changes_layout && is_running
+                            ? setup_garage_store_join_layout(&plan->garage, call, err)
+                            : ADMIN_GARAGE_UPDATE_DONE;
+    if (storage < 0)
+        return storage;
+    if (has_registry && is_running && storage == ADMIN_GARAGE_UPDATE_DONE)
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;

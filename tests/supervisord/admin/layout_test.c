@@ -210,9 +210,71 @@ static void test_addresses_are_read_in_each_form(void **unused)
     }
 }
 
+static enum admin_layout_action plan_recovery(void)
+{
+    admin_layout_plan_recovery(&record, &status, &step);
+    return step.action;
+}
+
+static void test_a_recovery_needs_the_last_complete_copy(void **unused)
+{
+    (void)unused;
+    begin(4, 1);
+    status.servers[1].is_up = status.servers[2].is_up = status.servers[3].is_up = false;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+    begin(3, 1);
+    status.servers[1].is_up = false;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+    status.servers[2].is_up = false;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_CLAIM);
+    assert_non_null(strstr(step.reason.text, "n2 and n3"));
+    record = step.claim;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_DONE);
+    replace_own_server();
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+}
+
+static void start_empty_server(size_t node)
+{
+    struct admin_layout_server *server = &status.servers[status.server_count++];
+
+    *server = (struct admin_layout_server){.is_up = true, .total_bytes = 100 * GIB};
+    snprintf(server->role.id, sizeof(server->role.id), "new-%zu", node);
+    memcpy(server->host, inputs.nodes[node].host, sizeof(server->host));
+}
+
+static void test_a_recovery_claims_a_layout_of_all_nodes_with_the_survivor(void **unused)
+{
+    (void)unused;
+    begin(3, 1);
+    status.servers[1].is_up = status.servers[2].is_up = false;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_CLAIM);
+    record = step.claim;
+    start_empty_server(1);
+    assert_int_equal(decide(), ADMIN_LAYOUT_WAIT);
+    inputs.has_waited = true;
+    assert_int_equal(decide(), ADMIN_LAYOUT_LATER);
+    start_empty_server(2);
+    assert_int_equal(decide_removal(n2), ADMIN_LAYOUT_REFUSE);
+    assert_int_equal(decide(), ADMIN_LAYOUT_CLAIM);
+    assert_true(step.claim.is_recovery && step.claim.is_pending);
+    assert_string_equal(step.claim.roles[2].id, "new-2");
+    const struct admin_layout_record claim = step.claim;
+    inputs.record = &claim;
+    inputs.self = "n3";
+    snprintf(status.own_id, sizeof(status.own_id), "new-2");
+    assert_int_equal(decide(), ADMIN_LAYOUT_LATER);
+    inputs.record = &record;
+    inputs.self = "n1";
+    replace_own_server();
+    assert_int_equal(decide(), ADMIN_LAYOUT_REFUSE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_recovery_needs_the_last_complete_copy),
+        cmocka_unit_test(test_a_recovery_claims_a_layout_of_all_nodes_with_the_survivor),
         cmocka_unit_test(test_the_first_layout_waits_for_all_nodes),
         cmocka_unit_test(test_only_the_claimant_changes_the_layout),
         cmocka_unit_test(test_a_new_layout_has_the_size_of_an_enlarged_disk),

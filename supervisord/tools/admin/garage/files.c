@@ -61,17 +61,25 @@ int admin_garage_files_read(const struct admin_snapshot *files,
     return r;
 }
 
-static int create_secret(struct admin_change *change, const char *path, struct err *err)
+static int put_new_secret(struct admin_change *change, const char *path, struct err *err)
 {
     uint8_t secret[ADMIN_API_SECRET_BYTES / 2];
     char text[ADMIN_API_SECRET_BYTES + 1] = "";
 
-    if (admin_change_get(change, path))
-        return 0;
     randombytes_buf(secret, sizeof(secret));
     sodium_bin2hex(text, ADMIN_API_SECRET_BYTES, secret, sizeof(secret));
     text[ADMIN_API_SECRET_BYTES - 1] = '\n';
     return admin_change_put(change, path, text, ADMIN_ACCESS_ROOT, err);
+}
+
+static int create_secret(struct admin_change *change, const char *path, struct err *err)
+{
+    return admin_change_get(change, path) ? 0 : put_new_secret(change, path, err);
+}
+
+int admin_garage_files_replace_rpc_secret(struct admin_change *change, struct err *err)
+{
+    return put_new_secret(change, MANAGED_STORE_RPC_SECRET, err);
 }
 
 int admin_garage_files_create(struct admin_change *change, struct err *err)
@@ -98,11 +106,14 @@ int admin_garage_files_put_record(struct admin_change *change,
         return err_set(err, ENOMEM, "out of memory");
     const int r = admin_change_put(change, MANAGED_STORE_RECORD, text, ADMIN_ACCESS_PUBLIC, err);
     admin_change_remove(change, MANAGED_STORE_PENDING);
-    if (r < 0 || (record->version > 0 && !record->is_pending))
+    if (r < 0 || (record->version > 0 && !record->is_pending && !record->is_recovery))
         return r;
     if (record->version == 0)
         snprintf(line, sizeof(line), "starts when all nodes, at least %d, have joined\n",
                  MANAGED_STORE_COPIES);
+    else if (!record->is_pending)
+        snprintf(line, sizeof(line),
+                 "is recovered from %s when all other nodes have joined again\n", record->claimant);
     else
         snprintf(line, sizeof(line),
                  "is being changed by a command on %s, which has not finished\n", record->claimant);

@@ -31,4 +31,7 @@ int admin_garage_files_put_record(struct admin_change *change,
 int admin_garage_files_write_record(struct admin_change *change,
                                     const struct admin_layout_record *record, struct err *err);
 
+/* Servers that keep the former secret can no longer connect. */
+int admin_garage_files_replace_rpc_secret(struct admin_change *change, struct err *err);
+
 #endif

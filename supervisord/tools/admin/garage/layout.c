@@ -110,6 +110,80 @@ static void decide_first_layout(const struct admin_layout_inputs *inputs,
     }
 }
 
+static void decide_recovery(const struct admin_layout_inputs *inputs,
+                            struct admin_layout_step *step)
+{
+    const struct admin_layout_role *survivor = &inputs->record->roles[0];
+
+    if (inputs->leaving_count > 0 || inputs->node_count < MANAGED_STORE_COPIES) {
+        choose(step, ADMIN_LAYOUT_REFUSE,
+               "the recovery of the storage must finish first, and needs %d nodes",
+               MANAGED_STORE_COPIES);
+        return;
+    }
+    for (size_t i = 0; i < inputs->node_count; i++) {
+        const struct admin_layout_node *node = &inputs->nodes[i];
+        const struct admin_layout_server *server = find_server(inputs, node);
+
+        if (!server) {
+            choose(
+                step, inputs->has_waited ? ADMIN_LAYOUT_LATER : ADMIN_LAYOUT_WAIT,
+                "the recovery continues when %s has joined; if it has, run `reghactl setup --yes` there",
+                node->name);
+            return;
+        }
+        add_role(&step->claim, node->name, server);
+    }
+    if (admin_layout_find_role(&step->claim, survivor->id))
+        choose(step, ADMIN_LAYOUT_CLAIM, "recovering the images from %s", survivor->node);
+    else
+        choose(step, ADMIN_LAYOUT_REFUSE, "%s no longer has the disk with the surviving copy",
+               survivor->node);
+}
+
+void admin_layout_plan_recovery(const struct admin_layout_record *record,
+                                const struct admin_layout_status *status,
+                                struct admin_layout_step *ret_step)
+{
+    const struct admin_layout_server *running = NULL;
+    struct admin_layout_record *claim = &ret_step->claim;
+    char names[2 * ADMIN_LAYOUT_NAME_BYTES + sizeof(" and ")];
+    struct strbuf lost = strbuf_from_buffer(names, sizeof(names));
+    size_t role_count = 0;
+
+    *claim = (struct admin_layout_record){.version = status->version, .is_recovery = true};
+    FOR_EACH_SERVER (server, status) {
+        if (!has_role(server))
+            continue;
+        role_count++;
+        if (strcmp(server->role.id, status->own_id) == 0)
+            add_role(claim, server->role.node, server);
+        else if (server->is_up)
+            running = server;
+        else
+            strbuf_add_item(&lost, " and ", "%s", server->role.node);
+    }
+    memcpy(claim->claimant, claim->roles[0].node, sizeof(claim->claimant));
+    if (claim->role_count == 0)
+        choose(ret_step, ADMIN_LAYOUT_REFUSE,
+               "this node has no copy of the images; run the command on the surviving node");
+    else if (record->is_recovery && !record->is_pending &&
+             admin_layout_find_role(record, status->own_id))
+        choose(ret_step, ADMIN_LAYOUT_DONE, "the recovery has already begun");
+    else if (role_count != MANAGED_STORE_COPIES)
+        choose(
+            ret_step, ADMIN_LAYOUT_REFUSE,
+            "with %zu storage servers, none has all images; restore a backup as in regha-operate(7)",
+            role_count);
+    else if (running)
+        choose(
+            ret_step, ADMIN_LAYOUT_REFUSE,
+            "the storage server of %s is running; for one lost disk, use `reghactl node replace`",
+            running->role.node);
+    else
+        choose(ret_step, ADMIN_LAYOUT_CLAIM, "the copies on %s are given up for good", names);
+}
+
 /* Fills `claim` with the roles that the servers should have. Returns whether they differ. */
 static bool plan_roles(const struct admin_layout_inputs *inputs, struct admin_layout_record *claim)
 {
@@ -205,7 +279,7 @@ static void check_claim(const struct admin_layout_inputs *inputs, struct admin_l
     else if (dead_count > 1)
         choose(step, ADMIN_LAYOUT_WAIT,
                "%zu storage servers are down, so some images may have no copy on the others; if "
-               "their disks are lost, restore a backup as in regha-operate(7)",
+               "their disks are lost, see \"Recover from one copy\" in regha-operate(7)",
                dead_count);
     else if (!lacks_server(inputs->status, &step->claim, step) &&
              !lacks_space(inputs->status, step))
@@ -215,7 +289,7 @@ static void check_claim(const struct admin_layout_inputs *inputs, struct admin_l
 
 static void continue_claim(const struct admin_layout_inputs *inputs, struct admin_layout_step *step)
 {
-    bool has_dead_server = false;
+    bool has_dead_server = inputs->record->is_recovery;
 
     if (inputs->status->version < inputs->record->version) {
         choose(step, ADMIN_LAYOUT_APPLY, "applying the layout");
@@ -274,6 +348,7 @@ void admin_layout_decide(const struct admin_layout_inputs *inputs,
     claim->version = status->version + 1;
     claim->is_pending = true;
     claim->needs_bucket = record->needs_bucket;
+    claim->is_recovery = record->is_recovery;
     claim->is_removal = inputs->leaving_count > 0;
     snprintf(claim->claimant, sizeof(claim->claimant), "%s", inputs->self);
     /* A claim that was never applied is void if one of its servers has been replaced since. */
@@ -290,6 +365,10 @@ void admin_layout_decide(const struct admin_layout_inputs *inputs,
                "this node's storage server has not reached the others on TCP port 3901");
         return;
     }
+    if (record->is_recovery && !record->is_pending) {
+        decide_recovery(inputs, ret_step);
+        return;
+    }
     const bool differs = status->version > 0 && plan_roles(inputs, claim);
     if (record->is_pending ? may_supersede(inputs, claim) : differs) {
         check_claim(inputs, ret_step);
@@ -298,7 +377,11 @@ void admin_layout_decide(const struct admin_layout_inputs *inputs,
     } else if (is_claimant) {
         continue_claim(inputs, ret_step);
     } else {
-        choose(ret_step, differs ? ADMIN_LAYOUT_REFUSE : ADMIN_LAYOUT_LATER,
+        /* In a recovery, the claim of the other joining node includes this node's server. */
+        const bool is_included =
+            inputs->leaving_count == 0 && admin_layout_find_role(record, status->own_id);
+
+        choose(ret_step, differs && !is_included ? ADMIN_LAYOUT_REFUSE : ADMIN_LAYOUT_LATER,
                "%s has not finished a change of the storage; wait for it, or repeat the command "
                "there",
                record->claimant);

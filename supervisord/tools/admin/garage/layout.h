@@ -8,6 +8,9 @@
  * that node continues from it.
  *
  * Each server is a zone of its own, named after its node.
+ *
+ * A *recovery* replaces two lost servers of three at once. The operator confirms it on the survivor,
+ * which commits a record with only its own role. The last node to join then claims a layout.
  */
 #ifndef SUPERVISORD_ADMIN_GARAGE_LAYOUT_H
 #define SUPERVISORD_ADMIN_GARAGE_LAYOUT_H
@@ -35,6 +38,7 @@ struct admin_layout_record {
     bool is_pending;
     bool needs_bucket;
     bool is_removal; /* A server will be switched off, and may have the only copy of a block. */
+    bool is_recovery;
     char claimant[ADMIN_LAYOUT_NAME_BYTES];
     size_t role_count;
     struct admin_layout_role roles[ADMIN_LAYOUT_ROLES_MAX];
@@ -73,6 +77,7 @@ struct admin_layout_inputs {
     /* The nodes whose servers are to lose their roles. Without any, this node's is to get one. */
     size_t leaving_count;
     char *const *leaving;
+    bool has_waited; /* For long enough that all running servers have found each other. */
 };
 
 enum admin_layout_action {
@@ -95,6 +100,14 @@ struct admin_layout_step {
 
 void admin_layout_decide(const struct admin_layout_inputs *inputs,
                          struct admin_layout_step *ret_step);
+
+/*
+ * Chooses ADMIN_LAYOUT_CLAIM with the record that begins a recovery from this node's server,
+ * ADMIN_LAYOUT_DONE if that record exists, or ADMIN_LAYOUT_REFUSE.
+ */
+void admin_layout_plan_recovery(const struct admin_layout_record *record,
+                                const struct admin_layout_status *status,
+                                struct admin_layout_step *ret_step);
 
 /* Whether the pending claim takes the role of a leaving node, rather than serving another command. */
 bool admin_layout_is_removal_claimed(const struct admin_layout_inputs *inputs);

@@ -67,6 +67,7 @@ bool admin_reader_read_record(const char *text, struct admin_layout_record *ret_
         .is_pending = json_object_get_boolean(admin_reader_get(record, "pending")),
         .needs_bucket = json_object_get_boolean(admin_reader_get(record, "needs_bucket")),
         .is_removal = json_object_get_boolean(admin_reader_get(record, "removal")),
+        .is_recovery = json_object_get_boolean(admin_reader_get(record, "recovery")),
         .role_count = admin_reader_count(roles)};
     bool is_valid = roles && ret_record->role_count <= ADMIN_LAYOUT_ROLES_MAX &&
                     copy_name(admin_reader_get_text(record, "claimant"), ret_record->claimant);
@@ -90,10 +91,10 @@ char *admin_reader_format_record(const struct admin_layout_record *record)
     /* copy_name() and the rules for node names admit no character that JSON escapes. */
     fprintf(out,
             "{\"version\": %llu, \"pending\": %s, \"needs_bucket\": %s, \"removal\": %s, "
-            "\"claimant\": \"%s\", \"roles\": [",
+            "\"recovery\": %s, \"claimant\": \"%s\", \"roles\": [",
             (unsigned long long)record->version, record->is_pending ? "true" : "false",
             record->needs_bucket ? "true" : "false", record->is_removal ? "true" : "false",
-            record->claimant);
+            record->is_recovery ? "true" : "false", record->claimant);
     for (size_t i = 0; i < record->role_count; i++)
         fprintf(out, "%s\n  {\"zone\": \"%s\", \"id\": \"%s\", \"capacity\": %llu}",
                 i > 0 ? "," : "", record->roles[i].node, record->roles[i].id,

@@ -20,7 +20,9 @@
 /* Covers a server that has just started, and the join of a node that cannot vote yet. */
 #define WAIT_TIMEOUT_NS (45 * NS_PER_S)
 /* Each step makes several calls of the admin API, which are expensive for Garage. */
-#define STEP_INTERVAL_MS     1000
+#define STEP_INTERVAL_MS 1000
+/* Garage exchanges its peers every 15 s, and their status every 10 s. */
+#define DISCOVERY_NS         (27 * NS_PER_S)
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
 
 _Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
@@ -35,7 +37,7 @@ struct update {
     struct admin_layout_inputs inputs;
     struct admin_layout_step step;
     struct err announced;
-    struct monotime announced_at;
+    struct monotime started_at, announced_at;
 };
 
 /* Catches up with the cluster if that is possible. A stale record cannot be committed. */
@@ -129,16 +131,18 @@ static int finish(struct update *update, struct err *err)
         fprintf(update->call->out, "Warning: %s\n", err->text);
         r = 0;
     }
-    record.is_pending = record.needs_bucket = record.is_removal = false;
+    record.is_pending = record.needs_bucket = record.is_removal = record.is_recovery = false;
     return r < 0 ? r : commit_record(update, &record, err);
 }
 
+/* In a recovery the former layout has no quorum, so Garage would never finish with it. */
 static int skip_dead_servers(const struct update *update, struct err *err)
 {
     char body[64];
 
-    snprintf(body, sizeof(body), "{\"version\":%llu,\"allowMissingData\":false}",
-             (unsigned long long)update->status.version);
+    snprintf(body, sizeof(body), "{\"version\":%llu,\"allowMissingData\":%s}",
+             (unsigned long long)update->status.version,
+             update->files.record.is_recovery ? "true" : "false");
     return admin_api_call(&update->files.api, "ClusterLayoutSkipDeadNodes", body, NULL, err);
 }
 
@@ -168,6 +172,7 @@ static int decide(struct update *update, struct err *err)
     if (r < 0)
         return r;
     list_nodes(update);
+    update->inputs.has_waited = monotime_since(update->started_at, monotime_now()) > DISCOVERY_NS;
     admin_layout_decide(&update->inputs, &update->step);
     return 0;
 }
@@ -207,17 +212,17 @@ static int run_steps(struct update *update, struct admin_garage_removal *removal
         if (removal && admin_layout_is_removal_claimed(&update->inputs))
             removal->is_claimed = true;
         if (r == 0 && action == ADMIN_LAYOUT_DONE)
-            return 0;
+            return ADMIN_GARAGE_UPDATE_DONE;
         if (r == 0 && action == ADMIN_LAYOUT_REFUSE)
             return err_set(err, EPERM, "%s", reason);
         if (r == 0 && action == ADMIN_LAYOUT_LATER) {
             *err = update->step.reason;
-            return 1;
+            return ADMIN_GARAGE_UPDATE_POSTPONED;
         }
         if (r == 0 && action != ADMIN_LAYOUT_WAIT && update->call->is_dry_run) {
             announce(update);
             update->call->is_changed = true;
-            return 0;
+            return ADMIN_GARAGE_UPDATE_DONE;
         }
         if (r == 0 && needs_drain && (action == ADMIN_LAYOUT_CLAIM || removal->is_claimed)) {
             r = removal->drain_nodes(removal->owner, err);
@@ -254,6 +259,7 @@ int admin_garage_update_run(struct admin_call *call, struct admin_garage_removal
     if (!update)
         return err_set(err, ENOMEM, "out of memory");
     update->call = call;
+    update->started_at = monotime_now();
     update->inputs =
         (struct admin_layout_inputs){.record = &update->files.record,
                                      .status = &update->status,

@@ -15,12 +15,16 @@ struct admin_garage_removal {
         is_claimed; /* Set once the servers have lost their roles, or any later command takes them. */
 };
 
+enum admin_garage_update_result {
+    ADMIN_GARAGE_UPDATE_DONE,      /* Each image has all its copies, or regha manages no storage. */
+    ADMIN_GARAGE_UPDATE_POSTPONED, /* The storage waits for another node. `err` has the reason. */
+};
+
 /*
  * Takes the roles from the servers of `removal`, or if that is NULL gives this node's server a
  * role. Also finishes a change that this node has begun. No change may be open.
  *
- * Returns 0 once every image has all its copies, or if regha does not manage the storage. Returns 1
- * if the storage waits for another node, with the reason in `err`.
+ * Returns an enum admin_garage_update_result, or a negative errno.
  */
 int admin_garage_update_run(struct admin_call *call, struct admin_garage_removal *removal,
                             struct err *err);

@@ -449,7 +449,7 @@ static int move_images_away(struct node_change *change, int count, char **names,
                                            .drain_nodes = drain_before_moving_images,
                                            .owner = change};
     const int r = admin_garage_update_run(change->call, &removal, err);
-    if (r == 0)
+    if (r == ADMIN_GARAGE_UPDATE_DONE)
         return 0;
     if (!removal.is_claimed)
         (void)command_leaving_nodes(change, "ready", "", &ignored_err);

@@ -6,8 +6,10 @@
 
 #include <json.h>
 
+#include "base/macro.h"
 #include "base/string_list.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/rotation_files.h"
 #include "supervisord/tools/admin/config/trial.h"
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/seal.h"
@@ -132,12 +134,17 @@ int admin_commit_check(const struct admin_commit *commit, struct err *err)
 /* Such a change must pass while the storage, and therefore every registry, does not work yet. */
 static bool changes_only_store_record(const struct admin_commit *commit)
 {
+    /* The last two change with the record when a recovery begins. */
+    static const char *const paths[] = {MANAGED_STORE_RECORD, MANAGED_STORE_PENDING,
+                                        MANAGED_STORE_RPC_SECRET, ROTATION_FILES_KEYS_PENDING};
     struct admin_snapshot old = commit->state->generation.files, new = *commit->files;
+    const bool changes_record =
+        !is_same_file(commit, MANAGED_STORE_RECORD) || !is_same_file(commit, MANAGED_STORE_PENDING);
 
-    admin_snapshot_remove(&old, MANAGED_STORE_RECORD);
-    admin_snapshot_remove(&new, MANAGED_STORE_RECORD);
-    admin_snapshot_remove(&old, MANAGED_STORE_PENDING);
-    admin_snapshot_remove(&new, MANAGED_STORE_PENDING);
+    for (size_t i = 0; changes_record && i < ARRAY_SIZE(paths); i++) {
+        admin_snapshot_remove(&old, paths[i]);
+        admin_snapshot_remove(&new, paths[i]);
+    }
     return !admin_snapshot_differs(&old, &new, "");
 }
 
@@ -291,7 +298,7 @@ int admin_commit_force(const struct admin_commit *commit, struct err *err)
     if (r == 0)
         r = admin_state_install(state, &generation, err);
     if (r == 0 && admin_writer_catch_up(commit->writer, state, false, err) < 0)
-        fputs("This node uses the new node list, but no majority of that list is reachable yet\n",
+        fputs("This node has the change, but no majority of its node list is reachable yet\n",
               commit->call->out);
     return r;
 }

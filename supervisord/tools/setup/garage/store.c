@@ -9,7 +9,7 @@
 
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
-#include "supervisord/tools/admin/garage/update.h"
+#include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/prompt.h"
@@ -103,7 +103,7 @@ int setup_garage_store_choose(const struct setup_machine *machine, struct setup_
     if (!configured && directory[0] == '\0')
         return options->garage_program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
-                   : 0;
+                   : SETUP_GARAGE_STORE_UNMANAGED;
     if (directory[0] != '\0' && setup_machine_is_configured(machine) &&
         strcmp(directory, configured ? configured : "") != 0)
         return err_set(
@@ -114,11 +114,11 @@ int setup_garage_store_choose(const struct setup_machine *machine, struct setup_
         options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     /* An interrupted setup may have written only one of regha.conf and config.yml. */
     if (configured && !machine->needs_new_registry_config)
-        return 1;
+        return SETUP_GARAGE_STORE_MANAGED;
     if (configured)
         snprintf(directory, sizeof(options->store_directory), "%s", configured);
     const int r = create(machine, options, err);
-    return r < 0 ? r : 1;
+    return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
 bool setup_garage_store_needs_layout(const struct setup_garage_server *server)
@@ -127,7 +127,7 @@ bool setup_garage_store_needs_layout(const struct setup_garage_server *server)
     struct admin_layout_status status;
     struct err ignored_err;
 
-    if (record->version == 0 || record->is_pending ||
+    if (record->version == 0 || record->is_pending || record->is_recovery ||
         admin_api_get_status(&server->files.api, NULL, &status, &ignored_err) < 0)
         return true;
     for (size_t i = 0; i < status.server_count; i++)
@@ -175,9 +175,25 @@ int setup_garage_store_start(struct setup_garage_server *server, struct err *err
     return r < 0 ? r : setup_garage_server_save_peers(server, err);
 }
 
+static int finish_recovery(struct admin_call *call, struct err *err)
+{
+    struct admin_call brief_call = *call;
+
+    puts("Storage: recovered. Run `reghactl verify --deep` to find damaged images.");
+    brief_call.is_brief = true;
+    const int r = admin_key_resume(&brief_call, err);
+    if (r < 0)
+        return err_set(
+            err, -r,
+            "the lost nodes' keys stay valid until you run `reghactl key rotate --resume`: %s",
+            err->text);
+    return 0;
+}
+
 int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
                                    struct err *err)
 {
+    const bool is_recovery = server->files.record.is_recovery;
     int r = admin_garage_update_run(call, NULL, err);
 
     if (r < 0)
@@ -185,12 +201,14 @@ int setup_garage_store_join_layout(struct setup_garage_server *server, struct ad
                        "the storage is unfinished: %s. To continue, run `reghactl setup --yes` on "
                        "this node",
                        err->text);
-    if (r > 0) {
+    if (r == ADMIN_GARAGE_UPDATE_POSTPONED) {
         printf("Storage: %s\n", err->text);
-        return 0;
+        return r;
     }
     r = load_files(server, NULL, err);
     if (r == 0)
         r = setup_garage_server_save_peers(server, err);
-    return r < 0 ? r : 1;
+    if (r == 0 && is_recovery)
+        r = finish_recovery(call, err);
+    return r < 0 ? r : ADMIN_GARAGE_UPDATE_DONE;
 }

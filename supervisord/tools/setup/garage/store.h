@@ -3,14 +3,17 @@
 #ifndef SUPERVISORD_SETUP_GARAGE_STORE_H
 #define SUPERVISORD_SETUP_GARAGE_STORE_H
 
+#include "supervisord/tools/admin/garage/update.h"
 #include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/options.h"
 
-/*
- * Offers to create the storage if there is none. Returns 1 if regha manages the storage, whose values
- * are then in `options->answers`, 0 if not, or a negative errno.
- */
+enum setup_garage_store_choice {
+    SETUP_GARAGE_STORE_UNMANAGED,
+    SETUP_GARAGE_STORE_MANAGED, /* The storage's values are in `options->answers`. */
+};
+
+/* Offers to create the storage if there is none. Returns the choice, or a negative errno. */
 int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
                               bool is_interactive, struct err *err);
 
@@ -23,7 +26,7 @@ bool setup_garage_store_needs_layout(const struct setup_garage_server *server);
  */
 int setup_garage_store_start(struct setup_garage_server *server, struct err *err);
 
-/* Call once reghad runs. Returns 1 if the storage works, 0 if it waits for other nodes. */
+/* Call once reghad runs. Returns an enum admin_garage_update_result, or a negative errno. */
 int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
                                    struct err *err);
 

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The recommended cluster loses two of its three copies, and recovers as the manual describes."""
+
+import time
+
+import pytest
+
+from machine import wait_for
+from operate import CLUSTER_KEY, blocks, inline
+from recommended import DIRECTORY
+from traffic import LAYER_BYTES
+
+pytestmark = pytest.mark.long
+
+
+def lose_disk(node):
+    node.shell(f"systemctl stop garage; find {DIRECTORY} -mindepth 1 -delete")
+
+
+def lose_machine(node):
+    node.cut_power()
+    node.reinstall()
+    node.power_on()
+
+
+def layer_blocks(node):
+    return {file.name for file in node.disk.path.glob("data/??/??/*.zst") if file.stat().st_size >= LAYER_BYTES}
+
+
+@pytest.mark.parametrize("lose", [lose_disk, lose_machine])
+def test_recovery(recommended, lose):
+    cluster, repository = recommended, lose.__name__
+    survivor, *lost = cluster.members
+    (command,) = blocks("Recover from one copy", "sh")
+    cluster.push(repository, "saved")
+    status, output = survivor.try_shell(command)
+    assert status != 0 and "is running" in output, output
+    survivor.shell("reghactl wait 4m redundant")
+    saved_blocks, key = layer_blocks(survivor), survivor.read(CLUSTER_KEY)
+    secret = survivor.read("/etc/regha/garage/rpc.secret").strip()
+
+    cluster.on_all(lose, lost)
+    unconfirmed = command.replace("--yes", "</dev/null")
+    wait_for("Garage to notice", lambda: "nothing was changed" in survivor.try_shell(unconfirmed)[1], 120, 1)
+    assert secret in survivor.read("/etc/garage.toml")
+    started = time.monotonic()
+    assert "missing or damaged" in survivor.shell(command)
+    assert secret not in survivor.read("/etc/garage.toml")
+    cluster.paste_join_line(survivor.shell(command), "n2", "n3")
+    seconds = time.monotonic() - started
+
+    assert saved_blocks and all(saved_blocks <= layer_blocks(node) for node in lost)
+    assert (survivor.read(CLUSTER_KEY) != key) == (lose is lose_machine)
+    cluster.wait_healthy()
+    cluster.pull(repository, "saved")
+    cluster.push(repository, "later")
+    survivor.shell(inline("Recover from one copy", "reghactl verify"))
+    return f"recovered in {seconds:.0f} s"
