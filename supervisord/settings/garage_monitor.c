@@ -30,6 +30,7 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(garage_monitor_report, corrupt_block_count),
     WIRE_INT_FIELD(garage_monitor_report, corruption_found_at.ns),
     WIRE_INT_FIELD(garage_monitor_report, failed_step_count),
+    WIRE_TEXT_FIELD(garage_monitor_report, untested_version),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

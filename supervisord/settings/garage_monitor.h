@@ -13,7 +13,8 @@
 #include "supervisord/policy/replica.h"
 
 /* The writer of an older file counts as stopped. */
-#define GARAGE_MONITOR_LIFETIME_NS (15 * NS_PER_S)
+#define GARAGE_MONITOR_LIFETIME_NS   (15 * NS_PER_S)
+#define GARAGE_MONITOR_VERSION_BYTES 32
 
 struct garage_monitor_request {
     struct monotime written_at;
@@ -35,6 +36,7 @@ struct garage_monitor_report {
     uint32_t corrupt_block_count; /* Since the server started. */
     struct monotime corruption_found_at;
     uint32_t failed_step_count; /* Consecutive, since the last disruption. */
+    char untested_version[GARAGE_MONITOR_VERSION_BYTES]; /* Of the running server, or "". */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

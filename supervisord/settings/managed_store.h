@@ -17,6 +17,8 @@
 #define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
 #define MANAGED_STORE_PENDING_BYTES 160
 
+#define MANAGED_STORE_TESTED_VERSION "2.2" /* With any patch level. */
+
 #define MANAGED_STORE_USER       "garage"
 #define MANAGED_STORE_UNIT       "garage.service"
 #define MANAGED_STORE_COPIES     3

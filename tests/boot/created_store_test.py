@@ -136,6 +136,17 @@ def test_upgrade_garage(cluster, tmp_path):
     check_images(cluster, images)
 
 
+def test_untested_version_is_named(cluster):
+    node = cluster.nodes["n3"]
+    program = node.path("/usr/bin/garage").read_bytes()
+    node.path("/opt/garage").write_bytes(program.replace(b"v2.2", b"v2.9"))
+    assert "is Garage 2.9" in node.shell("chmod 755 /opt/garage; reghactl setup --yes --garage /opt/garage")
+    wait_for("the notice", lambda: "is Garage 2.9" in node.output("reghactl", "show", "health")[1], 120, 1)
+    node.shell("reghactl setup --yes --garage /usr/bin/garage")
+    cluster.wait_healthy()
+    assert "is Garage 2.9" not in node.shell("reghactl show health")
+
+
 def check_copy(cluster, node, images):
     """The images can be pulled when `node` has the only copy of their blocks."""
     hidden = [path for other in cluster.members if other is not node for path in other.disk.path.glob("data/??")]
@@ -194,7 +205,7 @@ def test_take_over(cluster):
     images, servers = push_images(cluster, "kept"), cluster.on_all(lambda node: node.pid("garage"))
     with under_load(cluster):
         follow("Take over Garage", first)
-    first.shell("sed -i s/10MiB/5MiB/ /etc/garage.toml; reghactl setup --yes; grep 5MiB /etc/garage.toml")
+    first.shell("sed -i /block_size/d /etc/garage.toml; reghactl setup --yes; ! grep block_size /etc/garage.toml")
     layout = first.shell("garage layout show")
     first.shell("reghactl node remove n3")
     assert first.shell("garage layout show") == layout

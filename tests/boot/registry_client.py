@@ -160,6 +160,15 @@ class Command:
             raise StatusError(response.status, f"{method} {path[:70]}: {response.body[:200]!r}")
         return response
 
+    def begin_download(self, blob_digest):
+        """Returns the response with its body unread."""
+        self.request("HEAD", f"blobs/{blob_digest}", 200)
+        self._connection.request("GET", f"{self._base}blobs/{blob_digest}", headers=self._headers)
+        response = self._connection.getresponse()
+        if response.status != 200:
+            raise StatusError(response.status, blob_digest)
+        return response
+
     def _push_blob(self, data, mount_from):
         if self.request("HEAD", f"blobs/{digest(data)}", 200, 404).status == 200:
             return

@@ -5,8 +5,20 @@
 #include <string.h>
 
 #include "supervisord/settings/garage_toml.h"
+#include "supervisord/settings/syntax/toml_edit.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+static void check_edit(const char *input, const char *key)
+{
+    char buffer[512];
+    struct strbuf document = strbuf_from_buffer(buffer, sizeof(buffer));
+    struct err err;
+
+    strbuf_add(&document, input);
+    if (toml_edit_set(&document, key, "1", &err) == 0)
+        assert(toml_edit_has(&document, key, "1"));
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
@@ -24,6 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     }
     assert(garage_toml_parse(text, strlen(degraded) + size, &garage, &err) < 0 ||
            !garage.is_consistent);
+    check_edit(input, size % 2 ? "db_engine" : "admin.api_bind_addr");
     free(text);
     return 0;
 }

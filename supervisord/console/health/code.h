@@ -282,6 +282,10 @@
     CODE(GARAGE_INCONSISTENT, "garage-inconsistent", "{detail}")                                   \
     CODE(GARAGE_NOT_DURABLE, "garage-not-durable", "{detail}")                                     \
     CODE(GARAGE_FEW_COPIES, "garage-few-copies", "{detail}")                                       \
+    CODE(GARAGE_VERSION_UNTESTED, "garage-version-untested",                                       \
+         "reghactl verify --deep after each change of the nodes, or upgrade regha")                \
+    CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \
+         "reghactl setup --yes, which restarts Garage, on one node at a time")                     \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \

@@ -509,6 +509,7 @@ static void run_all_health_checks(struct health_report *report)
     health_registry_report_garage_issues(report);
     health_replica_report_copy_issues(report);
     health_backup_report_issues(report);
+    health_replica_report_server_issues(report);
 }
 
 /* Runs the checks once per level, for the "down" and then the "degraded" issues. */

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "supervisord/settings/managed_store.h"
+
 #define UNTESTED_GRACE_S       30
 #define FAILED_STEPS_TO_REPORT 3
 /* Garage replaces a corrupt block by itself, but the disk deserves attention. */
@@ -88,4 +90,24 @@ void health_replica_report_copy_issues(struct health_report *report)
     else
         health_report_set_current_object(report, "garage", "copies");
     check_copies(report, replica);
+}
+
+void health_replica_report_server_issues(struct health_report *report)
+{
+    const struct world_replica *replica = &report->world->replica;
+    const struct garage_watch *garage = &report->world->garage;
+    const bool has_settings = garage->has_server && garage->server.error.text[0] == '\0';
+
+    if (!replica->request.is_managed)
+        return;
+    health_report_set_current_object(report, "garage", "server");
+    if (replica->report.untested_version[0] != '\0')
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_VERSION_UNTESTED,
+                                "regha was tested with Garage " MANAGED_STORE_TESTED_VERSION
+                                ", but the server is Garage %s",
+                                replica->report.untested_version);
+    if (has_settings && garage->server.toml.rpc_timeout_ms == 0)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_SETTINGS_OUTDATED,
+            "garage.toml predates the recommended block_size and rpc_timeout_msec");
 }

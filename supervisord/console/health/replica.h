@@ -7,5 +7,6 @@
 
 void health_replica_report_disk_issues(struct health_report *report);
 void health_replica_report_copy_issues(struct health_report *report);
+void health_replica_report_server_issues(struct health_report *report);
 
 #endif

@@ -11,8 +11,8 @@
 
 struct scanner {
     const char *next;
-    struct strbuf key; /* Of the current value. */
-    toml_value_handler *handler;
+    struct strbuf key;           /* Of the current value. */
+    toml_value_handler *handler; /* May be NULL. */
     void *owner;
 };
 
@@ -131,7 +131,7 @@ static bool report(struct scanner *scanner, enum toml_type type, const struct st
     const struct toml_value value = {scanner->key.data + 1, type, text ? text->data : "",
                                      text && text->is_truncated};
 
-    return scanner->handler(scanner->owner, &value);
+    return !scanner->handler || scanner->handler(scanner->owner, &value);
 }
 
 static bool scan_scalar(struct scanner *scanner)
@@ -175,7 +175,7 @@ static bool scan_value(struct scanner *scanner, unsigned depth)
 }
 
 /* Scans a header or a key with its value. `table_length` is the length of the header's key. */
-static bool scan_statement(struct scanner *scanner, size_t *table_length)
+static bool scan_statement(struct scanner *scanner, size_t *table_length, const char **ret_value)
 {
     if (skip(scanner, "[")) {
         const char *end = skip(scanner, "[") ? "]]" : "]";
@@ -188,10 +188,12 @@ static bool scan_statement(struct scanner *scanner, size_t *table_length)
     if (!scan_key(scanner, *table_length) || !skip(scanner, "="))
         return false;
     skip_any(scanner, BLANKS);
+    *ret_value = scanner->next;
     return scan_value(scanner, 0);
 }
 
-unsigned toml_scan(const char *text, size_t length, toml_value_handler *handler, void *owner)
+static unsigned scan_document(const char *text, size_t length, toml_value_handler *handler,
+                              toml_statement_handler *statement_handler, void *owner)
 {
     char key[TOML_VALUE_BYTES];
     struct scanner scanner = {text, strbuf_from_buffer(key, sizeof(key)), handler, owner};
@@ -203,11 +205,26 @@ unsigned toml_scan(const char *text, size_t length, toml_value_handler *handler,
         skip_blank_lines_and_comments(&scanner);
         if (scanner.next == text + length)
             return 0;
-        if (!scan_statement(&scanner, &table_length))
+        struct toml_statement statement = {.key = key + 1, .start = scanner.next};
+        if (!scan_statement(&scanner, &table_length, &statement.value))
             break;
+        statement.end = scanner.next;
+        if (statement_handler)
+            statement_handler(owner, &statement);
         skip_any(&scanner, BLANKS "\r");
     } while (strchr("#\n", *scanner.next));
     for (; text < scanner.next; text++)
         line += *text == '\n';
     return line;
+}
+
+unsigned toml_scan(const char *text, size_t length, toml_value_handler *handler, void *owner)
+{
+    return scan_document(text, length, handler, NULL, owner);
+}
+
+unsigned toml_scan_statements(const char *text, size_t length, toml_statement_handler *handler,
+                              void *owner)
+{
+    return scan_document(text, length, NULL, handler, owner);
 }

@@ -33,4 +33,17 @@ typedef bool toml_value_handler(void *owner, const struct toml_value *value);
 /* Returns 0, or the number of the line with the first error. text[length] must be NUL. */
 unsigned toml_scan(const char *text, size_t length, toml_value_handler *handler, void *owner);
 
+/* A header, or a key with its whole value. */
+struct toml_statement {
+    const char *key;
+    const char *start, *end; /* In the document, without any comment that follows. */
+    const char *value;       /* In the document; NULL for a header. */
+};
+
+typedef void toml_statement_handler(void *owner, const struct toml_statement *statement);
+
+/* Like toml_scan(), for a caller that edits the document. */
+unsigned toml_scan_statements(const char *text, size_t length, toml_statement_handler *handler,
+                              void *owner);
+
 #endif

@@ -589,6 +589,20 @@ static bool inject_replica_fault(int code)
         replica->report.failed_step_count = 3;
         SET_TEXT(replica->report.catch_up_problem.text, "Garage refused ListBlockErrors");
         return true;
+    case HEALTH_CODE_GARAGE_VERSION_UNTESTED:
+        replica->request.is_managed = true;
+        SET_TEXT(replica->report.untested_version, "2.5.0");
+        return true;
+    case HEALTH_CODE_GARAGE_SETTINGS_OUTDATED:
+        replica->request.is_managed = world->garage.has_server = true;
+        world->garage.server.toml = (struct garage_toml){.replication_factor = 3,
+                                                         .is_consistent = true,
+                                                         .has_data_fsync = true,
+                                                         .has_metadata_fsync = true,
+                                                         .is_lmdb = true,
+                                                         .has_snapshots = true,
+                                                         .has_peer_discovery = true};
+        return true;
     case HEALTH_CODE_STORAGE_BLOCKS_CORRUPT:
         replica->report.corruption_found_at = fixture.now;
         return true;

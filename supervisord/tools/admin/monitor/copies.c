@@ -10,7 +10,9 @@
 #include "base/os/privileges.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/server_process.h"
 #include "supervisord/tools/admin/garage/resync.h"
+#include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/admin/garage/workers.h"
 
 /* Returns 0 if the running server's setting is unknown. */
@@ -45,6 +47,18 @@ static int become_server_user(struct err *err)
     if (r == 0 && (setgroups(0, NULL) < 0 || setgid(gid) < 0 || setuid(uid) < 0))
         return err_set_from_errno(err, "cannot change to Garage's user");
     return r;
+}
+
+/* Runs the server's own program, because an upgrade may have replaced the file. */
+static void find_untested_version(char ret_text[GARAGE_MONITOR_VERSION_BYTES])
+{
+    struct admin_version version;
+    char program[32];
+
+    snprintf(program, sizeof(program), "/proc/%d/exe", server_process_find("garage"));
+    ret_text[0] = '\0';
+    if (admin_version_query(program, &version) && version.support != ADMIN_VERSION_TESTED)
+        memcpy(ret_text, version.text, sizeof(version.text));
 }
 
 static const struct admin_layout_role *find_own_role(const struct admin_layout_status *status)
@@ -101,5 +115,8 @@ int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_co
         return err_set(err, EAGAIN, "Garage is changing its layout");
     if (step == REPLICA_STEP_SYNC_METADATA)
         return admin_resync_sync_metadata(&resync, err);
+    /* This step follows each start of the server. */
+    if (step == REPLICA_STEP_FETCH_BLOCKS)
+        find_untested_version(counts->untested_version);
     return check_blocks(&resync, role, step == REPLICA_STEP_FETCH_BLOCKS, counts, err);
 }

@@ -4,10 +4,11 @@
 #define SUPERVISORD_ADMIN_MONITOR_COPIES_H
 
 #include "base/err.h"
-#include "supervisord/policy/replica.h"
+#include "supervisord/settings/garage_monitor.h"
 
 struct admin_monitor_copies {
     uint32_t missing_block_count, corrupt_block_count;
+    char untested_version[GARAGE_MONITOR_VERSION_BYTES]; /* Set by REPLICA_STEP_FETCH_BLOCKS. */
 };
 
 /*

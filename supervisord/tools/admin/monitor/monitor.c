@@ -45,14 +45,20 @@ struct monitor {
     struct monotime copies_started_at, retry_at;
 };
 
-static struct err read_child_message(const struct err *shared)
+static void copy_child_text(char *text, const char *shared, size_t size_bytes)
 {
-    struct err message = *shared;
-
-    message.text[sizeof(message.text) - 1] = '\0';
-    for (char *c = message.text; *c != '\0'; c++)
+    memcpy(text, shared, size_bytes);
+    text[size_bytes - 1] = '\0';
+    for (char *c = text; *c != '\0'; c++)
         if (*c < ' ' || *c > '~')
             *c = '?';
+}
+
+static struct err read_child_message(const struct err *shared)
+{
+    struct err message = {""};
+
+    copy_child_text(message.text, shared->text, sizeof(message.text));
     return message;
 }
 
@@ -214,9 +220,9 @@ static void record_failed_step(struct monitor *monitor, int status, struct monot
 
     report->catch_up_problem = status > 0 ? read_child_message(&monitor->output->copies_problem)
                                           : (struct err){"the check was interrupted"};
-    if (status == EAGAIN)
-        return;
-    report->failed_step_count++;
+    /* A step that could not begin has cost little. */
+    if (status != EAGAIN)
+        report->failed_step_count++;
     monitor->retry_at = monotime_add(now, replica_get_retry_delay_ns(report->failed_step_count));
 }
 
@@ -225,6 +231,9 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
     struct monitor *monitor = argument;
     struct garage_monitor_report *report = &monitor->report;
 
+    if (monitor->step == REPLICA_STEP_FETCH_BLOCKS)
+        copy_child_text(report->untested_version, monitor->output->counts.untested_version,
+                        sizeof(report->untested_version));
     if (status != 0) {
         record_failed_step(monitor, status, now);
         return;

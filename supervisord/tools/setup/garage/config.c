@@ -1,11 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/garage/config.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/text/ascii.h"
-#include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/syntax/toml_edit.h"
+
+/* Garage holds at least four blocks in memory for each download. */
+#define BLOCK_SIZE "\"1MiB\""
+/* A server looks for a block that it has missed after twice this time. */
+#define RPC_TIMEOUT_MS 60000
+
+enum rule { REQUIRED, DEFAULT };
+
+/* After an error, further edits do nothing. */
+struct editor {
+    struct strbuf *text;
+    struct err *err;
+    int result;
+};
 
 const char *setup_garage_config_validate_path(const char *path)
 {
@@ -22,85 +39,73 @@ void setup_garage_config_format_rpc_address(const char *host, struct strbuf *tex
     strbuf_format(text, strchr(host, ':') ? "[%s]:%d" : "%s:%d", host, MANAGED_STORE_RPC_PORT);
 }
 
-void setup_garage_config_format_toml(const struct setup_garage_config *config, struct strbuf *text)
+__attribute__((format(printf, 4, 5))) static void set(struct editor *editor, enum rule rule,
+                                                      const char *key, const char *format, ...)
 {
-    const char *any = strchr(config->host, ':') ? "[::]" : "0.0.0.0";
+    char buffer[PATH_MAX];
+    struct strbuf value = strbuf_from_buffer(buffer, sizeof(buffer));
+    va_list arguments;
 
-    strbuf_format(text,
-                  SETUP_GARAGE_MARKER "%s"
-                                      "metadata_dir = \"%s/meta\"\n"
-                                      "data_dir = \"%s/data\"\n"
-                                      "db_engine = \"lmdb\"\n"
-                                      "data_fsync = true\n"
-                                      "metadata_fsync = true\n"
-                                      "metadata_auto_snapshot_interval = \"6h\"\n"
-                                      "block_size = \"10MiB\"\n"
-                                      "rpc_timeout_msec = 60000\n"
-                                      "replication_factor = %d\n"
-                                      "consistency_mode = \"consistent\"\n"
-                                      "rpc_bind_addr = \"%s:%d\"\n"
-                                      "rpc_public_addr = \"",
-                  config->peers, config->directory, config->directory, MANAGED_STORE_COPIES, any,
-                  MANAGED_STORE_RPC_PORT);
-    setup_garage_config_format_rpc_address(config->host, text);
-    strbuf_format(text,
-                  "\"\n"
-                  "rpc_secret = \"%s\"\n"
-                  "[s3_api]\n"
-                  "s3_region = \"" SETUP_GARAGE_REGION "\"\n"
-                  "api_bind_addr = \"%s:%d\"\n"
-                  "[admin]\n"
-                  "api_bind_addr = \"127.0.0.1:%d\"\n"
-                  "admin_token = \"%s\"\n",
-                  config->rpc_secret, any, MANAGED_STORE_S3_PORT, MANAGED_STORE_ADMIN_PORT,
-                  config->admin_token);
+    if (editor->result < 0 || (rule == DEFAULT && toml_edit_has(editor->text, key, NULL)))
+        return;
+    va_start(arguments, format);
+    strbuf_vformat(&value, format, arguments);
+    va_end(arguments);
+    editor->result = toml_edit_set(editor->text, key, buffer, editor->err);
 }
 
-void setup_garage_config_format_unit(const struct setup_garage_config *config, struct strbuf *text)
+/* Garage refuses to start with both a secret and its file. */
+static int check_no_secret_files(const struct strbuf *text, struct err *err)
 {
-    strbuf_format(text,
-                  SETUP_GARAGE_MARKER
-                  "[Unit]\n"
-                  "Description=Garage, the storage of the container registry\n"
-                  "After=network.target\n"
-                  "RequiresMountsFor=%s\n"
-                  "# Without its disk, Garage would start as a new, empty server.\n"
-                  "AssertPathIsDirectory=%s/meta\n"
-                  "StartLimitIntervalSec=0\n"
-                  "\n"
-                  "[Service]\n"
-                  "User=" MANAGED_STORE_USER "\n"
-                  "Environment=RUST_LOG=garage=warn\n"
-                  "ExecStart=%s --config " GARAGE_TOML_PATH " server\n"
-                  "Restart=always\n"
-                  "RestartSec=1s\n"
-                  "LimitNOFILE=65536\n"
-                  "LimitCORE=0\n"
-                  "ReadWritePaths=%s\n",
-                  config->directory, config->directory, config->program, config->directory);
-    strbuf_add(text, "CapabilityBoundingSet=\n"
-                     "NoNewPrivileges=yes\n"
-                     "ProtectSystem=strict\n"
-                     "ProtectHome=read-only\n"
-                     "PrivateDevices=yes\n"
-                     "ProtectKernelTunables=yes\n"
-                     "ProtectKernelModules=yes\n"
-                     "ProtectKernelLogs=yes\n"
-                     "ProtectControlGroups=yes\n"
-                     "ProtectClock=yes\n"
-                     "ProtectHostname=yes\n"
-                     "RestrictAddressFamilies=AF_UNIX AF_NETLINK AF_INET AF_INET6\n"
-                     "RestrictNamespaces=yes\n"
-                     "RestrictRealtime=yes\n"
-                     "RestrictSUIDSGID=yes\n"
-                     "LockPersonality=yes\n"
-                     "MemoryDenyWriteExecute=yes\n"
-                     "SystemCallArchitectures=native\n"
-                     "SystemCallFilter=@system-service\n"
-                     "SystemCallErrorNumber=EPERM\n"
-                     "\n"
-                     "[Install]\n"
-                     "WantedBy=multi-user.target\n");
+    static const char *const keys[] = {"rpc_secret_file", "admin.admin_token_file"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        if (!toml_edit_has(text, keys[i], NULL))
+            continue;
+        strbuf_format_message(err->text, sizeof(err->text), "has %s, but regha sets that secret",
+                              keys[i]);
+        return -EINVAL;
+    }
+    return 0;
+}
+
+/* regha 0.2.0 enforced this size, and wrote no timeout. */
+static bool has_former_block_size(const struct strbuf *text)
+{
+    return toml_edit_has(text, "block_size", "\"10MiB\"") &&
+           !toml_edit_has(text, "rpc_timeout_msec", NULL);
+}
+
+int setup_garage_config_update(const struct setup_garage_config *config, struct strbuf *text,
+                               struct err *err)
+{
+    const char *any = strchr(config->host, ':') ? "[::]" : "0.0.0.0";
+    struct editor editor = {text, err, check_no_secret_files(text, err)};
+    char address_buffer[128];
+    struct strbuf address = strbuf_from_buffer(address_buffer, sizeof(address_buffer));
+
+    setup_garage_config_format_rpc_address(config->host, &address);
+    if (text->length == 0)
+        strbuf_add(text, SETUP_GARAGE_MARKER);
+    set(&editor, REQUIRED, "metadata_dir", "\"%s/meta\"", config->directory);
+    /* After a change of either, Garage would no longer find its data. */
+    set(&editor, DEFAULT, "data_dir", "\"%s/data\"", config->directory);
+    set(&editor, DEFAULT, "db_engine", "\"lmdb\"");
+    set(&editor, REQUIRED, "data_fsync", "true");
+    set(&editor, REQUIRED, "metadata_fsync", "true");
+    set(&editor, DEFAULT, "metadata_auto_snapshot_interval", "\"6h\"");
+    set(&editor, has_former_block_size(text) ? REQUIRED : DEFAULT, "block_size", BLOCK_SIZE);
+    set(&editor, DEFAULT, "rpc_timeout_msec", "%d", RPC_TIMEOUT_MS);
+    set(&editor, REQUIRED, "replication_factor", "%d", MANAGED_STORE_COPIES);
+    set(&editor, REQUIRED, "consistency_mode", "\"consistent\"");
+    set(&editor, REQUIRED, "rpc_bind_addr", "\"%s:%d\"", any, MANAGED_STORE_RPC_PORT);
+    set(&editor, REQUIRED, "rpc_public_addr", "\"%s\"", address.data);
+    set(&editor, REQUIRED, "rpc_secret", "\"%s\"", config->rpc_secret);
+    set(&editor, REQUIRED, "s3_api.s3_region", "\"" SETUP_GARAGE_REGION "\"");
+    set(&editor, REQUIRED, "s3_api.api_bind_addr", "\"%s:%d\"", any, MANAGED_STORE_S3_PORT);
+    set(&editor, DEFAULT, "admin.api_bind_addr", "\"127.0.0.1:%d\"", MANAGED_STORE_ADMIN_PORT);
+    set(&editor, REQUIRED, "admin.admin_token", "\"%s\"", config->admin_token);
+    return editor.result;
 }
 
 static bool has_line(const char *text, const char *line, size_t length)
@@ -113,6 +118,7 @@ static bool has_line(const char *text, const char *line, size_t length)
 
 bool setup_garage_config_has_lines(const char *text, const char *wanted)
 {
+    text += string_bom_bytes(text);
     for (; *wanted != '\0'; wanted += strcspn(wanted, "\n"), wanted += *wanted == '\n')
         if (*wanted != '\n' && !has_line(text, wanted, strcspn(wanted, "\n")))
             return false;

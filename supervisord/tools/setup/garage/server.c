@@ -10,10 +10,13 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/privileges.h"
+#include "base/os/process.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/syntax/toml_edit.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/machine.h"
@@ -21,6 +24,7 @@
 #define UNIT_PATH        "/etc/systemd/system/" MANAGED_STORE_UNIT
 #define ID_FILE_NAME     "regha-store-id"
 #define START_TIMEOUT_NS (60 * NS_PER_S)
+#define PEERS_BYTES      8192
 #define NOT_OURS         "regha changes only a Garage that it has created; "
 
 static const char *const subdirectories[] = {"meta", "data"};
@@ -45,7 +49,7 @@ static void format_peers(const struct setup_garage_server *server, struct strbuf
     const struct admin_layout_record *record = &server->files.record;
     char host[ADDRESS_TEXT_BYTES];
 
-    strbuf_add(line, SETUP_GARAGE_PEERS_KEY "[");
+    strbuf_add(line, "[");
     for (size_t i = 0; i < record->role_count; i++) {
         const int node = settings_find_node(server->settings, record->roles[i].node);
 
@@ -56,42 +60,61 @@ static void format_peers(const struct setup_garage_server *server, struct strbuf
             address_format_host(&server->settings->nodes[node].address, host), line);
         strbuf_add(line, "\", ");
     }
-    strbuf_add(line, "]\n");
+    strbuf_add(line, "]");
 }
 
-struct texts {
-    char toml[SETUP_GARAGE_TEXT_BYTES], unit[SETUP_GARAGE_TEXT_BYTES];
+/* garage.toml as it is on the disk, and as it should be. */
+struct config_file {
+    struct file file;
+    char wanted[SETUP_GARAGE_TEXT_BYTES];
+    bool has_new_settings, has_new_peers; /* Only the former needs a restart. */
 };
 
-static void format_texts(const struct setup_garage_server *server, bool has_peers,
-                         struct texts *ret_texts)
+static void free_config_file(struct config_file *config)
+{
+    file_free(&config->file);
+    explicit_bzero(config->wanted, sizeof(config->wanted));
+}
+
+static int plan_config_file(const struct setup_garage_server *server, struct config_file *config,
+                            struct err *err)
 {
     const struct settings *settings = server->settings;
-    char host[ADDRESS_TEXT_BYTES], peers_text[SETUP_GARAGE_TEXT_BYTES / 2] = "";
-    struct strbuf peers = strbuf_from_buffer(peers_text, sizeof(peers_text));
-    struct strbuf toml = strbuf_from_buffer(ret_texts->toml, sizeof(ret_texts->toml));
-    struct strbuf unit = strbuf_from_buffer(ret_texts->unit, sizeof(ret_texts->unit));
-    const struct setup_garage_config config = {
-        .program = server->program,
+    const char *current = read_text(GARAGE_TOML_PATH, &config->file);
+    char host[ADDRESS_TEXT_BYTES], peers_buffer[PEERS_BYTES];
+    struct strbuf peers = strbuf_from_buffer(peers_buffer, sizeof(peers_buffer));
+    struct strbuf text = strbuf_from_buffer(config->wanted, sizeof(config->wanted));
+    const struct setup_garage_config values = {
         .directory = admin_garage_files_get_directory(settings),
         .host = address_format_host(&settings->nodes[settings->self_index].address, host),
         .rpc_secret = server->files.rpc_secret,
-        .admin_token = server->files.api.token,
-        .peers = peers_text};
+        .admin_token = server->files.api.token};
+    char metadata_dir[PATH_MAX];
 
-    if (has_peers)
-        format_peers(server, &peers);
-    setup_garage_config_format_toml(&config, &toml);
-    setup_garage_config_format_unit(&config, &unit);
+    strbuf_add(&text, current);
+    if (text.is_truncated)
+        return err_set(err, EFBIG, GARAGE_TOML_PATH " is larger than %d bytes",
+                       SETUP_GARAGE_TEXT_BYTES - 1);
+    /* The operator may have taken over the Garage of a former cluster. */
+    snprintf(metadata_dir, sizeof(metadata_dir), "\"%s/meta\"", values.directory);
+    if (toml_edit_has(&text, "metadata_dir", NULL) &&
+        !toml_edit_has(&text, "metadata_dir", metadata_dir))
+        return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " names another directory");
+    int r = setup_garage_config_update(&values, &text, err);
+    config->has_new_settings = strcmp(current, text.data) != 0;
+    format_peers(server, &peers);
+    config->has_new_peers = !toml_edit_has(&text, "bootstrap_peers", peers.data);
+    if (r == 0)
+        r = toml_edit_set(&text, "bootstrap_peers", peers.data, err);
+    return r < 0 ? err_set(err, -r, GARAGE_TOML_PATH " %s; correct or delete it", err->text) : 0;
 }
 
 /* Inspection. */
 
-/* Some builds print a commit instead of a version, so the version of the admin API counts. */
 static int check_program(const char *program, struct err *err)
 {
     const char *problem = setup_garage_config_validate_path(program);
-    char schema[4096];
+    struct admin_version version;
 
     if (problem)
         return err_set(err, EINVAL, "the path of Garage %s", problem);
@@ -103,9 +126,13 @@ static int check_program(const char *program, struct err *err)
     if (strcmp(strrchr(program, '/'), "/garage") != 0)
         return err_set(err, EINVAL, "%s must be named garage, or regha cannot find its process",
                        program);
-    if (!setup_command_query(schema, sizeof(schema), "%s admin-api-schema", program) ||
-        !strstr(schema, "\"version\": \"v2."))
+    if (!admin_version_query(program, &version) || version.support == ADMIN_VERSION_UNSUPPORTED)
         return err_set(err, ENOTSUP, "%s is not Garage 2, or cannot run on this machine", program);
+    if (version.support == ADMIN_VERSION_UNTESTED)
+        fprintf(stderr,
+                "Warning: regha was tested with Garage " MANAGED_STORE_TESTED_VERSION
+                ", but %s is Garage %s.\n",
+                program, version.text);
     return 0;
 }
 
@@ -179,7 +206,8 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     CLEANUP(file_free) struct file unit_file = {.bytes = NULL};
     const char *toml = read_text(GARAGE_TOML_PATH, &toml_file);
     const char *unit = read_text(UNIT_PATH, &unit_file);
-    struct texts wanted;
+    CLEANUP(free_config_file) struct config_file config = {.has_new_settings = false};
+    char ignored[1];
 
     if (!setup_command_has_systemd())
         return err_set(err, ENOTSUP, "regha can run Garage only on a machine with systemd");
@@ -192,17 +220,16 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
         r = choose_program(server, unit, err);
     if (r == 0)
         r = inspect_directory(server, err);
+    if (r == 0)
+        r = plan_config_file(server, &config, err);
+    if (r == 0)
+        r = process_find_program("", "garage-unit", server->unit_script, err);
     if (r < 0)
         return r;
-    format_texts(server, false, &wanted);
-    /* The operator may have taken over the Garage of a former cluster. */
-    char line[PATH_MAX];
-    snprintf(line, sizeof(line), "metadata_dir = \"%s/meta\"",
-             admin_garage_files_get_directory(server->settings));
-    if (toml[0] != '\0' && !setup_garage_config_has_lines(toml, line))
-        return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " names another directory");
-    server->writes_config = !setup_garage_config_has_lines(toml, wanted.toml);
-    server->writes_unit = !setup_garage_config_has_lines(unit, wanted.unit);
+    server->writes_config = config.has_new_settings;
+    server->writes_unit =
+        !setup_command_query(ignored, sizeof(ignored), "%s check %s %s", server->unit_script,
+                             server->program, admin_garage_files_get_directory(server->settings));
     struct admin_layout_status status;
     struct err ignored_err;
     server->starts = server->creates_directories || server->writes_config || server->writes_unit ||
@@ -268,17 +295,16 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
 
 static int write_files(const struct setup_garage_server *server, struct err *err)
 {
-    struct texts texts;
-    int r = 0;
+    CLEANUP(free_config_file) struct config_file config = {.has_new_settings = false};
+    int r = plan_config_file(server, &config, err);
 
-    format_texts(server, true, &texts);
-    if (server->writes_config && access(GARAGE_TOML_PATH, F_OK) == 0)
+    if (r == 0 && config.has_new_settings && config.file.bytes)
         r = admin_disk_keep_copy(GARAGE_TOML_PATH, stdout, err);
-    if (r == 0 && server->writes_config)
-        r = write_file(GARAGE_TOML_PATH, texts.toml, 0640, err);
+    if (r == 0 && (config.has_new_settings || config.has_new_peers))
+        r = write_file(GARAGE_TOML_PATH, config.wanted, 0640, err);
     if (r == 0 && server->writes_unit)
-        r = write_file(UNIT_PATH, texts.unit, 0644, err);
-    explicit_bzero(&texts, sizeof(texts));
+        r = setup_command_run(err, "%s write %s %s", server->unit_script, server->program,
+                              admin_garage_files_get_directory(server->settings));
     return r;
 }
 
@@ -319,22 +345,15 @@ int setup_garage_server_install(const struct setup_garage_server *server,
 
 int setup_garage_server_save_peers(const struct setup_garage_server *server, struct err *err)
 {
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    const char *toml = read_text(GARAGE_TOML_PATH, &file);
-    const char *start_of_line = strstr(toml, "\n" SETUP_GARAGE_PEERS_KEY);
-    const char *rest = start_of_line ? strstr(start_of_line, "]\n") : NULL;
-    char line[SETUP_GARAGE_TEXT_BYTES / 2];
-    struct strbuf peers = strbuf_from_buffer(line, sizeof(line));
+    CLEANUP(free_config_file) struct config_file config = {.has_new_settings = false};
+    int r = plan_config_file(server, &config, err);
 
-    format_peers(server, &peers);
-    if (!rest || setup_garage_config_has_lines(toml, line))
-        return 0;
-    if (asprintf(&text, "%.*s\n%s%s", (int)(start_of_line - toml), toml, line, rest + 2) < 0)
-        return err_set(err, ENOMEM, "out of memory");
-    const int r = write_file(GARAGE_TOML_PATH, text, 0640, err);
+    /* New settings are left for the next run, which restarts the server. */
+    if (r < 0 || !config.has_new_peers || config.has_new_settings)
+        return r;
+    r = write_file(GARAGE_TOML_PATH, config.wanted, 0640, err);
     /* The running server knows these peers, so a newer file must not suggest a restart. */
-    const struct timespec times[] = {file.stat.st_atim, file.stat.st_mtim};
+    const struct timespec times[] = {config.file.stat.st_atim, config.file.stat.st_mtim};
     if (r == 0)
         (void)utimensat(AT_FDCWD, GARAGE_TOML_PATH, times, 0);
     return r;

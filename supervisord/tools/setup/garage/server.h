@@ -18,7 +18,7 @@ struct setup_garage_server {
     bool may_be_empty;             /* This node founds or joins the cluster. */
 
     struct admin_garage_files files;
-    char program[PATH_MAX];
+    char program[PATH_MAX], unit_script[PATH_MAX];
     bool creates_directories, writes_config, writes_unit, starts;
 };
 
