@@ -54,6 +54,7 @@ class GarageUnit(unittest.TestCase):
         self.unit.write_text(edited)
         self.assertIn("was edited", self.run_script("upgrade"))
         self.run_script("check", *PATHS)
+        self.run_script("check", PATHS[0], "/srv/other", status=1)
         self.run_script("check", "/opt/garage", PATHS[1], status=1)
         self.run_script("write", "/opt/garage", PATHS[1])
         self.assertEqual((self.root / f"{UNIT}.before-setup").read_text(), edited)

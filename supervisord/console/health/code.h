@@ -285,7 +285,7 @@
     CODE(GARAGE_VERSION_UNTESTED, "garage-version-untested",                                       \
          "reghactl verify --deep after each change of the nodes, or upgrade regha")                \
     CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \
-         "reghactl setup --yes, which restarts Garage, on one node at a time")                     \
+         "reghactl setup --yes, then run reghactl wait 1h redundant before the next node")         \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \

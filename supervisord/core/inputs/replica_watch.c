@@ -112,6 +112,9 @@ static void request_catch_up_for_waits(struct world *world)
 {
     struct monotime *check_after = &world->replica.request.check_after;
 
+    /* Frequent waits must not keep postponing a catch-up that has not begun. */
+    if (world->replica.report.progress.has_metadata_of.ns <= check_after->ns)
+        return;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const int64_t age_ns = node->status.replica.wait_age_ms * NS_PER_MS;

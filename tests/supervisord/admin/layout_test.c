@@ -270,9 +270,25 @@ static void test_a_recovery_claims_a_layout_of_all_nodes_with_the_survivor(void 
     assert_int_equal(decide(), ADMIN_LAYOUT_REFUSE);
 }
 
+static void test_a_server_that_is_being_filled_is_no_survivor(void **unused)
+{
+    (void)unused;
+    begin(3, 2);
+    status.servers[1].is_up = status.servers[2].is_up = false;
+    record = (struct admin_layout_record){.is_pending = true, .claimant = "n1"};
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+    record = (struct admin_layout_record){.is_pending = true, .claimant = "n2"};
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_CLAIM);
+    record.is_removal = true;
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+    record = (struct admin_layout_record){.is_recovery = true, .roles[0].id = "id-n2"};
+    assert_int_equal(plan_recovery(), ADMIN_LAYOUT_REFUSE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_server_that_is_being_filled_is_no_survivor),
         cmocka_unit_test(test_a_recovery_needs_the_last_complete_copy),
         cmocka_unit_test(test_a_recovery_claims_a_layout_of_all_nodes_with_the_survivor),
         cmocka_unit_test(test_the_first_layout_waits_for_all_nodes),

@@ -212,7 +212,7 @@ static void test_a_wait_on_any_node_gets_one_new_catch_up(void **unused)
     fixture.peers[0].status.replica.wait_age_ms = 1000;
     poll_after(1);
     const struct monotime check_after = request.check_after;
-    fixture.peers[0].status.replica.wait_age_ms = 1500; /* A delayed heartbeat. */
+    fixture.peers[0].status.replica.wait_age_ms = 1; /* Another wait. */
     poll_after(1);
     assert_int_equal(request.check_after.ns, check_after.ns);
     assert_int_equal(world->replica.copies, REPLICA_COPIES_COMPLETE);

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests setup's edits of garage.toml, and its reading of Garage's version. */
+/* Tests setup's edits of garage.toml, and its queries of Garage. */
 #include <errno.h>
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/macro.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/syntax/toml_edit.h"
+#include "supervisord/tools/admin/garage/api.h"
 #include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/setup/garage/config.h"
 
@@ -127,9 +130,35 @@ static void test_versions_are_classified(void **unused)
     assert_false(admin_version_query("true", &version));
 }
 
+static void test_the_admin_port_stays_on_loopback(void **unused)
+{
+    (void)unused;
+    assert_int_equal(update("[admin]\napi_bind_addr = \"[::]:3903\""), 0);
+    assert_non_null(strstr(buffer, "[::]:3903"));
+    assert_int_equal(update("[admin]\napi_bind_addr = \"10.0.0.11:3903\""), 0);
+    assert_non_null(strstr(buffer, "127.0.0.1:3903"));
+}
+
+static void test_a_listening_server_is_found(void **unused)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t length = sizeof(address);
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    (void)unused;
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, length), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &length), 0);
+    assert_false(admin_api_is_port_open("127.0.0.1", ntohs(address.sin_port)));
+    assert_int_equal(listen(fd, 1), 0);
+    assert_true(admin_api_is_port_open("127.0.0.1", ntohs(address.sin_port)));
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_admin_port_stays_on_loopback),
+        cmocka_unit_test(test_a_listening_server_is_found),
         cmocka_unit_test(test_an_edit_keeps_all_other_bytes),
         cmocka_unit_test(test_a_new_file_is_complete_and_stable),
         cmocka_unit_test(test_only_required_settings_are_replaced),

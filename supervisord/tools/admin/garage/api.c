@@ -56,6 +56,24 @@ static CURLcode perform(const struct admin_api *api, const char *call, const cha
     return code;
 }
 
+bool admin_api_is_port_open(const char *host, uint16_t port)
+{
+    CURL *curl = curl_easy_init();
+    char url[ADMIN_API_CALL_BYTES];
+
+    if (!curl)
+        return false;
+    snprintf(url, sizeof(url), strchr(host, ':') ? "http://[%s]:%d" : "http://%s:%d", host, port);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, 2L);
+    const CURLcode code = curl_easy_perform(curl);
+    curl_easy_cleanup(curl);
+    return code == CURLE_OK;
+}
+
 static int fail(struct err *err, int code, const char *call, const char *message)
 {
     const int r =

@@ -25,6 +25,9 @@ void admin_api_free_answer(struct json_object **answer); /* For CLEANUP(). */
 int admin_api_call(const struct admin_api *api, const char *call, const char *body,
                    struct json_object **ret_answer, struct err *err);
 
+/* Whether the server at `host` accepts a TCP connection to `port` within two seconds. */
+bool admin_api_is_port_open(const char *host, uint16_t port);
+
 struct admin_api_server_call {
     const char *call, *id, *body;
 };

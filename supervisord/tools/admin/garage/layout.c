@@ -110,6 +110,19 @@ static void decide_first_layout(const struct admin_layout_inputs *inputs,
     }
 }
 
+/* Returns false if `claim` has no role for the server `id`. */
+static bool move_role_to_front(struct admin_layout_record *claim, const char *id)
+{
+    const struct admin_layout_role *found = admin_layout_find_role(claim, id);
+
+    if (!found)
+        return false;
+    const struct admin_layout_role role = *found;
+    claim->roles[found - claim->roles] = claim->roles[0];
+    claim->roles[0] = role;
+    return true;
+}
+
 static void decide_recovery(const struct admin_layout_inputs *inputs,
                             struct admin_layout_step *step)
 {
@@ -134,11 +147,20 @@ static void decide_recovery(const struct admin_layout_inputs *inputs,
         }
         add_role(&step->claim, node->name, server);
     }
-    if (admin_layout_find_role(&step->claim, survivor->id))
+    if (move_role_to_front(&step->claim, survivor->id))
         choose(step, ADMIN_LAYOUT_CLAIM, "recovering the images from %s", survivor->node);
     else
         choose(step, ADMIN_LAYOUT_REFUSE, "%s no longer has the disk with the surviving copy",
                survivor->node);
+}
+
+/* A server has its role before it has the images. */
+static bool may_lack_images(const struct admin_layout_record *record,
+                            const struct admin_layout_role *role)
+{
+    if (record->is_recovery)
+        return strcmp(record->roles[0].id, role->id) != 0;
+    return record->is_pending && (record->is_removal || strcmp(record->claimant, role->node) == 0);
 }
 
 void admin_layout_plan_recovery(const struct admin_layout_record *record,
@@ -167,8 +189,11 @@ void admin_layout_plan_recovery(const struct admin_layout_record *record,
     if (claim->role_count == 0)
         choose(ret_step, ADMIN_LAYOUT_REFUSE,
                "this node has no copy of the images; run the command on the surviving node");
-    else if (record->is_recovery && !record->is_pending &&
-             admin_layout_find_role(record, status->own_id))
+    else if (may_lack_images(record, &claim->roles[0]))
+        choose(ret_step, ADMIN_LAYOUT_REFUSE,
+               "this node may lack images, because %s has not finished a change of the storage",
+               record->claimant);
+    else if (record->is_recovery && !record->is_pending)
         choose(ret_step, ADMIN_LAYOUT_DONE, "the recovery has already begun");
     else if (role_count != MANAGED_STORE_COPIES)
         choose(
@@ -181,7 +206,7 @@ void admin_layout_plan_recovery(const struct admin_layout_record *record,
             "the storage server of %s is running; for one lost disk, use `reghactl node replace`",
             running->role.node);
     else
-        choose(ret_step, ADMIN_LAYOUT_CLAIM, "the copies on %s are given up for good", names);
+        choose(ret_step, ADMIN_LAYOUT_CLAIM, "the copies on %s are given up", names);
 }
 
 /* Fills `claim` with the roles that the servers should have. Returns whether they differ. */
@@ -370,6 +395,7 @@ void admin_layout_decide(const struct admin_layout_inputs *inputs,
         return;
     }
     const bool differs = status->version > 0 && plan_roles(inputs, claim);
+    claim->is_recovery = record->is_recovery && move_role_to_front(claim, record->roles[0].id);
     if (record->is_pending ? may_supersede(inputs, claim) : differs) {
         check_claim(inputs, ret_step);
     } else if (!record->is_pending) {

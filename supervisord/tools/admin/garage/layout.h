@@ -37,8 +37,8 @@ struct admin_layout_record {
     uint64_t version;
     bool is_pending;
     bool needs_bucket;
-    bool is_removal; /* A server will be switched off, and may have the only copy of a block. */
-    bool is_recovery;
+    bool is_removal;  /* A server will be switched off, and may have the only copy of a block. */
+    bool is_recovery; /* The first role is that of the survivor. */
     char claimant[ADMIN_LAYOUT_NAME_BYTES];
     size_t role_count;
     struct admin_layout_role roles[ADMIN_LAYOUT_ROLES_MAX];

@@ -76,6 +76,21 @@ static bool has_former_block_size(const struct strbuf *text)
            !toml_edit_has(text, "rpc_timeout_msec", NULL);
 }
 
+/* regha needs the port on loopback, and an operator may also want it for Garage's metrics. */
+static bool has_admin_port_on_all_addresses(const struct strbuf *text)
+{
+    static const char *const hosts[] = {"0.0.0.0", "[::]"};
+    char value[32];
+
+    for (size_t i = 0; i < ARRAY_SIZE(hosts); i++) {
+        strbuf_format_message(value, sizeof(value), "\"%s:%d\"", hosts[i],
+                              MANAGED_STORE_ADMIN_PORT);
+        if (toml_edit_has(text, "admin.api_bind_addr", value))
+            return true;
+    }
+    return false;
+}
+
 int setup_garage_config_update(const struct setup_garage_config *config, struct strbuf *text,
                                struct err *err)
 {
@@ -103,7 +118,8 @@ int setup_garage_config_update(const struct setup_garage_config *config, struct 
     set(&editor, REQUIRED, "rpc_secret", "\"%s\"", config->rpc_secret);
     set(&editor, REQUIRED, "s3_api.s3_region", "\"" SETUP_GARAGE_REGION "\"");
     set(&editor, REQUIRED, "s3_api.api_bind_addr", "\"%s:%d\"", any, MANAGED_STORE_S3_PORT);
-    set(&editor, DEFAULT, "admin.api_bind_addr", "\"127.0.0.1:%d\"", MANAGED_STORE_ADMIN_PORT);
+    set(&editor, has_admin_port_on_all_addresses(text) ? DEFAULT : REQUIRED, "admin.api_bind_addr",
+        "\"127.0.0.1:%d\"", MANAGED_STORE_ADMIN_PORT);
     set(&editor, REQUIRED, "admin.admin_token", "\"%s\"", config->admin_token);
     return editor.result;
 }

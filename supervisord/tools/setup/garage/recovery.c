@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/nodes/invite.h"
@@ -13,6 +14,25 @@
 static void free_change(struct admin_change **change)
 {
     admin_change_free(*change);
+}
+
+/* This node's Garage also counts a server as down if it is the one that is cut off. */
+static int check_other_servers_are_stopped(const struct settings *settings, struct err *err)
+{
+    char host[ADDRESS_TEXT_BYTES];
+
+    for (size_t i = 0; i < settings->node_count; i++) {
+        const struct settings_node *node = &settings->nodes[i];
+
+        if ((int)i != settings->self_index && !node->is_witness &&
+            admin_api_is_port_open(address_format_host(&node->address, host),
+                                   MANAGED_STORE_S3_PORT))
+            return err_set(
+                err, EPERM,
+                "a storage server is running on %s, and may have newer images; stop it if its disk is lost",
+                node->name);
+    }
+    return 0;
 }
 
 static int plan(const struct admin_change *change, struct admin_layout_step *ret_step,
@@ -27,6 +47,8 @@ static int plan(const struct admin_change *change, struct admin_layout_step *ret
     if (r < 0)
         return r;
     admin_layout_plan_recovery(&server.files.record, &status, ret_step);
+    if (ret_step->action == ADMIN_LAYOUT_CLAIM)
+        return check_other_servers_are_stopped(change->settings, err);
     return ret_step->action == ADMIN_LAYOUT_REFUSE
                ? err_set(err, EPERM, "%s", ret_step->reason.text)
                : 0;
@@ -79,6 +101,8 @@ static int restart_server(const struct admin_change *change, struct err *err)
     struct admin_layout_status status;
     const int r = setup_garage_server_inspect(&server, &change->files, err);
 
+    /* An interrupted run may have written the new secret without a restart. */
+    server.starts = true;
     return r < 0 ? r : setup_garage_server_install(&server, &status, err);
 }
 
