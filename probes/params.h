@@ -145,6 +145,8 @@ struct probe_params {
     char registry_name[PROBE_NAME_BYTES];
     /* The server may be another host, so it gets a login only if it has the registry's TLS key. */
     bool pins_registry_key;
+    /* Where regha-issuer listens, if the realm names a reverse proxy; otherwise 0. */
+    uint16_t issuer_port;
     /* Trust `ca_file` in addition to the system's CAs instead of replacing them. */
     bool also_trust_system_cas;
     /*

@@ -264,17 +264,23 @@ bool probe_request_is_own_issuer(const struct probe_auth_challenge *auth_challen
     return strcmp(auth_challenge->service, ISSUER_NAME) == 0;
 }
 
-/* regha's issuer runs next to each registry, so a local probe does not depend on the VIP. */
+/* regha's issuer runs next to each registry, so a local probe needs neither the VIP nor a proxy. */
 static void append_realm(struct strbuf *out, const struct probe_params *params,
                          const struct probe_auth_challenge *auth_challenge)
 {
     const char *const realm = auth_challenge->realm;
     const struct url_substring realm_host = url_split(realm).host;
+    const struct url_substring own_host = url_split(params->url).host;
+    const bool is_own_issuer = probe_request_is_own_issuer(auth_challenge);
 
+    if (is_own_issuer && params->issuer_port != 0) {
+        strbuf_add_bytes(out, params->url,
+                         (size_t)(own_host.start - params->url) + own_host.length);
+        strbuf_format(out, ":%u" ISSUER_TOKEN_PATH, params->issuer_port);
+        return;
+    }
     strbuf_add_bytes(out, realm, (size_t)(realm_host.start - realm));
-    append_host(
-        out, probe_request_is_own_issuer(auth_challenge) ? url_split(params->url).host : realm_host,
-        "");
+    append_host(out, is_own_issuer ? own_host : realm_host, "");
     strbuf_add(out, realm_host.start + realm_host.length);
 }
 

@@ -8,6 +8,7 @@ from check_run import Aside, run
 GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
              ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
 MAIN_DOWNLOADS = (("tests/lab/kit", "import garage; garage.find()"),
+                  ("tests/boot", "import client_machine; client_machine.find_basic_programs()"),
                   ("tests/boot", "import machine; machine.make_root(print)"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),

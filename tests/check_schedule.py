@@ -19,7 +19,7 @@ HEAVY_S = {
     "lab/gc/gc": 150,
     "boot/units": 120,
     "sanitized lab/failover/kill": 110,
-    "boot/operate": 100,
+    "boot/operate": 115,
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,

@@ -83,7 +83,11 @@ static size_t get_yaml_key_length(const char *line)
 
 static bool is_free_of_secrets(const char *line, size_t length)
 {
-    return !redact_is_secret_name(line, length) && !memchr(line, '@', length) &&
+    /* A realm often contains "token", but the registry sends it to every client. */
+    const bool is_realm =
+        string_has_prefix(line + strspn(line, " "), "realm:") && !memchr(line, '#', length);
+
+    return (is_realm || !redact_is_secret_name(line, length)) && !memchr(line, '@', length) &&
            !memchr(line, '{', length) && !memchr(line, '$', length);
 }
 

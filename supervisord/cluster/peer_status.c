@@ -222,8 +222,9 @@ enum tag {
      * end the item after the text or the code, and stop reading at the NUL there.
      */
     TLV_HEALTH_ISSUE = 33,
-    TLV_STORE_DISK = 34,  /* Used and free bytes (8 each). */
-    TLV_PUSH_TOKENS = 44, /* No value. Present while a token of the node permits pushes. */
+    TLV_STORE_DISK = 34,     /* Used and free bytes (8 each). */
+    TLV_PUSH_TOKENS = 44,    /* No value. Present while a token of the node permits pushes. */
+    TLV_SUPPORTS_PROXY = 48, /* No value. */
     /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_BACKUP_TIMES = 50,
 };
@@ -550,6 +551,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     append_tlv_if(&writer, TLV_PUSH_TOKENS, status->has_push_tokens);
     tlv_put_number(&writer, status->settings_hash, 4);
     append_tlv(&writer, TLV_SETTINGS_HASH);
+    append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
     encode_advert_sources(&writer, status);
     encode_backup_times(&writer, status);
     tlv_put_number(&writer, status->wall_clock_s, 4);
@@ -814,6 +816,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
     if (tag == TLV_NODE_STATUS)
         parse_node_status(tlv, status);
+    else if (tag == TLV_SUPPORTS_PROXY)
+        status->supports_proxy = true;
     else if (tag == TLV_REGHA_VERSION)
         tlv_get_text(tlv, status->version, sizeof(status->version));
     else if (tag == TLV_VRIDS_ELIGIBLE_FOR_ACTIVE)

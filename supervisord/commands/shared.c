@@ -200,6 +200,18 @@ static const char *find_node_without_extended_grants(const struct world *world)
     return "-";
 }
 
+/* Once a proxy is in use, a node that is down must not block further changes. */
+static bool can_use_proxy(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->settings.is_behind_proxy)
+            return true;
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->status.supports_proxy)
+            return false;
+    return true;
+}
+
 /* `seconds` is the caller's time since 1970. */
 static bool is_outvoted(const struct world *world, const char *seconds)
 {
@@ -242,6 +254,8 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "no-grants") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    find_node_without_extended_grants(replication->world));
+    if (strcmp(action, "supports-proxy") == 0)
+        return answer(call, can_use_proxy(replication->world));
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
     if (!replication->shared.agreement)

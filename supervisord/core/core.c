@@ -20,6 +20,7 @@
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
+#include "supervisord/core/inputs/name_watch.h"
 #include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
@@ -324,6 +325,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     core->world.processes[WORLD_PROCESS_REGHAD].stats = state;
     host_watch_poll_missing_address(core);
     host_watch_poll_edits(core, now);
+    name_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);
     core_renewal_request_if_expired(core, now);
     gc_coordinator_run_periodic_checks(core, now);
@@ -528,6 +530,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     loop_timer_init(&core->once_per_second_timer, "tick", run_periodic_tasks, core);
     loop_timer_init(&core->readiness_poll_timer, "ready probe", poll_starting_registries, core);
     host_watch_init(core);
+    name_watch_init(core);
     int r = read_settings(core, false, 0, errors, &settings);
     if (r < 0)
         return r;
@@ -570,6 +573,7 @@ void core_close(struct core *core)
     loop_timer_cancel(core->loop, &core->once_per_second_timer);
     loop_timer_cancel(core->loop, &core->readiness_poll_timer);
     host_watch_fini(core);
+    name_watch_fini(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundle_replication_free(core->bundles);
     breakers_free(core);

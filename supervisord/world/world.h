@@ -20,6 +20,7 @@
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/name_lookup.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
@@ -208,6 +209,12 @@ struct world_registry {
      */
     bool is_readonly_mode_adopted;
     int64_t ready_pid; /* PID of the registry that was seen to be ready; 0 if none. */
+    /* The last lookup of the registry's public name, which may have changed since. */
+    struct {
+        char name[PROBE_HOST_BYTES];
+        enum name_lookup_result result;
+        struct monotime repeat_at;
+    } lookup;
 
     struct world_hook_tracker hooks;
     /*

@@ -30,6 +30,7 @@ PATIENCE_S = 600  # of a command; a busy machine may need it
 # apt 3, of Debian 13, begins its question with a capital letter.
 ANSWERS = {"[sudo] password for me:": PASSWORD, "ontinue? [Y/n]": "", "continue connecting (yes/no": "yes",
            "'s password:": PASSWORD, "Addresses of all nodes": "", "Address that clients use": VIP,
+           "Name that clients use": "",
            "Access key of": KEY, "secret key (not shown)": SECRET, "change it for all? [Y/n]": "",
            "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y"}
 MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...13}}:9000/srv/minio"
@@ -188,6 +189,8 @@ class Client:
         self.namespace, self.folder, self.settings = namespace, folder, folder / "etc/containers"
         (folder / "bin").mkdir(parents=True)
         run("cp", "-a", "/etc", folder / "etc")
+        shutil.rmtree(folder / "etc/ca-certificates/update.d", ignore_errors=True)  # its hooks write outside /etc
+        (folder / "trusted").mkdir()
         (folder / "bin/docker").write_text('#!/bin/sh\n[ "$1" = pull ] && store=/mnt/pull || store=/mnt/push\n'
                                            '[ "$1" = login ] && set -- "$@" --password-stdin\n'
                                            'export REGISTRY_AUTH_FILE=/mnt/auth.json\n'
@@ -202,7 +205,8 @@ class Client:
     def run(self, line, seconds=PATIENCE_S):
         """With files of its own in /mnt and /etc, which nobody else sees."""
         return run("ip", "netns", "exec", self.namespace, "sh", "-c", f"mount --bind {self.folder} /mnt && mount --bind "
-                   f"/mnt/etc /etc && PATH=/mnt/bin:$PATH && {line}", seconds=seconds)
+                   "/mnt/etc /etc && mount --bind /mnt/trusted /usr/local/share/ca-certificates && "
+                   f"PATH=/mnt/bin:$PATH && {line}", seconds=seconds)
 
     def paste(self, told, hands):
         """Runs the commands that setup printed for clients, and enters the password if there is one."""

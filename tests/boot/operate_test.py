@@ -11,6 +11,7 @@ import socket
 
 import pytest
 
+from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
 from machine import wait_for
 from operate import (
     CLUSTER_KEY,
@@ -24,11 +25,17 @@ from operate import (
     issue_certificate,
     under_load,
 )
-from recommended import VIP
+from recommended import NAME, VIP
 from registry_client import StatusError, make_image
 from traffic import authorization, in_namespace
 
 CI_LOGIN = ("ci", "a password of one's own")
+
+
+@pytest.fixture(scope="module")
+def recommended(open_cluster):
+    with open_cluster() as cluster:
+        yield cluster.create("--public-name", NAME)
 
 
 @pytest.fixture
@@ -38,7 +45,7 @@ def cluster(recommended):
 
 
 def connect(cluster, node, port):
-    """A verified connection to one node. The certificate names only the VIP."""
+    """A verified connection to one node. The certificate names no node."""
     plain = in_namespace(cluster.lan.name, socket.create_connection, (node.address, port), 60)
     connection = http.client.HTTPConnection(VIP, port)
     connection.sock = cluster.client.tls.wrap_socket(plain, server_hostname=VIP)
@@ -62,6 +69,14 @@ def served_certificates(cluster):
         with connect(cluster, node, 5000) as connection:
             certificates.add(connection.sock.getpeercert(binary_form=True))
     return certificates
+
+
+def test_crane_and_a_build_need_only_the_printed_commands(recommended):
+    """clients_test.py has the other clients."""
+    with ClientMachine(find_basic_programs()) as client:
+        client.start(recommended.lan, "10.0.0.201").start_docker()
+        client.paste(printed_commands(recommended.members[1]), recommended.client.login[1])
+        client.run_job(f"{JOBS['crane']}; {JOBS['build']}")
 
 
 def test_add_limit_and_remove_a_user(cluster):

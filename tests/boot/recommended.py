@@ -21,6 +21,7 @@ from run import BUILD, ROOT, expect, from_lab, say
 from traffic import LAYER_BYTES, in_namespace
 
 VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
+NAME = "registry.example.org"  # for --public-name; no DNS server knows it
 ADDRESSES = {f"n{number}": f"10.0.0.{10 + number}" for number in range(1, 5)}
 FIRST_NODES = ("n1", "n2", "n3")
 DIRECTORY = "/var/lib/garage"
@@ -227,10 +228,11 @@ class RecommendedCluster(BootedCluster):
         nodes = ",".join(f"{name}={ADDRESSES[name]}" for name in FIRST_NODES)
         return f"reghactl setup --recommended --yes --nodes {nodes} --address {VIP} --create-store {DIRECTORY}"
 
-    def create(self):
+    def create(self, *options):
+        """`options` are added to the first setup."""
         self.boot(*FIRST_NODES)
         first, *others = self.members = [self.nodes[name] for name in FIRST_NODES]
-        result = json.loads(first.run(*self.setup_command().split(), "--json", seconds=COMMAND_TIMEOUT_S))
+        result = json.loads(first.run(*self.setup_command().split(), *options, "--json", seconds=COMMAND_TIMEOUT_S))
         for node in others:
             node.shell(f"reghactl setup --join - <<<{result['token']}")
         self.log_in(result["password"])

@@ -135,7 +135,11 @@ class Command:
         fields = dict(re.findall(r'(\w+)="([^"]*)"', challenge))
         realm = urllib.parse.urlsplit(fields["realm"])
         query = urllib.parse.urlencode({"service": fields["service"], "scope": fields["scope"].split()}, doseq=True)
-        with contextlib.closing(self._client.connect(realm.netloc)) as issuer:
+        # This host cannot resolve a name in the realm. A realm without a port names a proxy, which is bypassed.
+        host = realm.netloc
+        if not realm.hostname[0].isdigit():
+            host = f"{self._client.host.rpartition(':')[0]}:{realm.port or 5002}"
+        with contextlib.closing(self._client.connect(host)) as issuer:
             issuer.request("GET", f"{realm.path}?{query}", headers=authorization(self._client.login))
             response = issuer.getresponse()
             if response.status != 200:

@@ -44,9 +44,9 @@ def say(text):
     print(text, flush=True)
 
 
-def from_lab(expression):
+def from_lab(expression, modules="garage, golang, guide, recipe, registry"):
     """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import garage, golang, guide, json, recipe, registry; print(json.dumps({expression}))"],
+    done = subprocess.run([sys.executable, "-B", "-c", f"import json, {modules}; print(json.dumps({expression}))"],
                           cwd=ROOT / "tests/lab/kit", stdout=subprocess.PIPE, text=True, check=True)
     return json.loads(done.stdout.splitlines()[-1])
 

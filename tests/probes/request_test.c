@@ -226,6 +226,20 @@ static void test_server_name_replaces_url_host(void **unused)
     }
 }
 
+static void test_own_issuer_is_reached_without_the_proxy(void **unused)
+{
+    struct probe_params params = make_params(REGISTRY, "http://[::1]:5000/prefix", "a:1");
+    const struct probe_auth_challenge challenge = {PROBE_AUTH_SCHEME_BEARER, "https://proxy/token",
+                                                   "regha-issuer"};
+    char url[PROBE_REQUEST_URL_BYTES];
+
+    (void)unused;
+    params.issuer_port = 5002;
+    assert_true(probe_request_build_token_url(&params, &challenge, url));
+    assert_string_equal(url,
+                        "http://[::1]:5002/token?service=regha-issuer&scope=repository%3Aa%3Apull");
+}
+
 static void test_builds_escaped_token_urls(void **unused)
 {
     struct probe_params params = make_params(REGISTRY, "http://h", "lib.rary/a_b-c:1.0");
@@ -299,6 +313,7 @@ int main(void)
         cmocka_unit_test(test_builds_and_validates_s3_requests),
         cmocka_unit_test(test_server_name_replaces_url_host),
         cmocka_unit_test(test_builds_escaped_token_urls),
+        cmocka_unit_test(test_own_issuer_is_reached_without_the_proxy),
         cmocka_unit_test(test_recognizes_same_origin),
         cmocka_unit_test(test_builds_debug_health_url),
     };

@@ -90,6 +90,9 @@ set_tests_properties(lab/setup_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 L
 add_test(NAME lab/setup_tuning COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/tuning_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_tuning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
+add_test(NAME lab/setup_names COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/names_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/setup_names PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
 foreach(case a_join_file ansible)
   add_test(NAME lab/setup_with_${case} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_${case})

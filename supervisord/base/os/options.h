@@ -12,7 +12,7 @@
 #define OPTIONS_EXIT_SUCCESSFULLY 1 /* --help or --version was handled; exit successfully. */
 #define OPTIONS_USAGE_ERROR       2 /* Exit status for an invalid command line. */
 
-#define OPTIONS_ENTRIES_MAX 32
+#define OPTIONS_ENTRIES_MAX 48
 
 /* One option. Exactly one of `flag`, `mode`, `value`, `buffer` and `list` is set. */
 struct options_entry {

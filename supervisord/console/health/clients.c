@@ -2,6 +2,7 @@
 #include "supervisord/console/health/clients.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/strbuf.h"
 #include "supervisord/world/client_ports.h"
@@ -73,10 +74,27 @@ static void check_local_ports(struct health_report *report, const struct world_r
                             "other nodes cannot connect to TCP port %s on this node", numbers);
 }
 
+/* Only a notice, because the clients may have another DNS server than this node. */
+static void check_public_name(struct health_report *report, const struct world_registry *registry)
+{
+    const struct settings_registry *settings = &registry->settings;
+    const bool is_other_host = registry->lookup.result == NAME_LOOKUP_OTHER_HOST;
+
+    if (strcmp(registry->lookup.name, settings->public_name) != 0 ||
+        registry->lookup.result == NAME_LOOKUP_VIP || (is_other_host && settings->is_behind_proxy))
+        return;
+    health_report_set_current_object(report, "registry", settings->params.name);
+    health_report_set_hint_detail(report, "%s", settings->public_name);
+    health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_NAME_UNRESOLVED,
+                            "clients log in at %s, which does not resolve%s on this node",
+                            settings->public_name, is_other_host ? " to a VIP" : "");
+}
+
 void health_clients_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
         check_for_outage(report, report->world->registries[i]);
         check_local_ports(report, report->world->registries[i]);
+        check_public_name(report, report->world->registries[i]);
     }
 }

@@ -192,6 +192,9 @@
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
     CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(NAME_UNRESOLVED, "name-unresolved",                                                       \
+         "getent hosts {detail}, then correct DNS or /etc/hosts, or run reghactl setup "           \
+         "--public-name NAME")                                                                     \
     CODE(UPSTREAM_UNREACHABLE, "upstream-unreachable",                                             \
          "proxy.remoteurl in config.yml, then restore the connection to that registry")            \
     /* Registry configuration */                                                                   \

@@ -144,7 +144,9 @@ struct core {
     /* Runs the readiness probe frequently while a registry starts. */
     struct loop_timer readiness_poll_timer;
     struct loop_timer network_scan_timer; /* Rescans this host's networks after a change. */
-    struct child_job edit_scan;           /* Looks for edits that were not applied. */
+    struct child_job name_lookup;
+    char looked_up_name[PROBE_HOST_BYTES];
+    struct child_job edit_scan; /* Looks for edits that were not applied. */
     struct monotime next_edit_scan_at;
     bool has_loaded_edits; /* The operator has reloaded such edits. */
     /* Called after a settings change, to reopen listening sockets whose address has changed. */

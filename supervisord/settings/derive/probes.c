@@ -395,6 +395,21 @@ static void add_issuer_probe(const struct registry_probe_context *context)
         append_required_probe(context->defaults, router, added_probe->name);
 }
 
+/* The proxy's failure must not fail a node, so the probes log in at the issuer itself. */
+static void bypass_proxy(const struct registry_probe_context *context)
+{
+    struct settings *settings = context->defaults->settings;
+    struct url url;
+
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        struct probe_params *probe = &settings->probes[i];
+
+        if (probe->type == PROBE_TYPE_REGISTRY && url_parse(probe->url, &url) == URL_OK &&
+            url.port == context->info->port)
+            probe->issuer_port = context->registry->issuer_port;
+    }
+}
+
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
 static const struct probe_params *find_minio_probe(const struct settings *settings,
                                                    enum probe_minio_check check, const char *url)
@@ -703,6 +718,8 @@ void settings_probes_add_readiness_probe(struct defaults_context *defaults,
     link_readiness_probe(&context);
     if (registry->issuer_port != 0)
         add_issuer_probe(&context);
+    if (registry->is_behind_proxy)
+        bypass_proxy(&context);
     for (size_t i = 0; i < info->endpoint_count && !info->has_roles; i++)
         if (info->endpoints[i].kind == REGISTRY_ENDPOINT_TOKEN_SERVER)
             add_token_server_probe(&context, &info->endpoints[i]);

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/settings/derive/defaults.h"
 
+#include <netinet/in.h>
+#include <stdio.h>
+
 #include "base/net/issuer_names.h"
 #include "base/net/url.h"
 #include "base/string_list.h"
@@ -20,16 +23,22 @@ static const char *find_problem(const struct settings *settings,
     const uint16_t port = info->issuer_port;
     bool is_port_taken = port == info->port || port == info->debug_port ||
                          port == settings->metrics.port || port == settings->cluster.port;
+    const bool proxy_adds_tls = info->is_behind_proxy && info->token_server_uses_tls;
 
+    if (info->is_behind_proxy && port < IPPORT_RESERVED)
+        return "auth.token must have a port from 1024 to 65535, the service " ISSUER_NAME
+               ", a realm that ends in " ISSUER_TOKEN_PATH " and no autoredirect";
     if (port == 0 || info->htpasswd_path[0] == '\0' || info->signing_key_path[0] == '\0')
         return "auth.token must have htpasswd, signingkey, the service " ISSUER_NAME
                ", a realm that ends in " ISSUER_TOKEN_PATH " and no autoredirect";
-    if (info->uses_letsencrypt || info->token_server_uses_tls != info->uses_tls)
+    if (info->uses_letsencrypt ||
+        (info->token_server_uses_tls != info->uses_tls && !proxy_adds_tls))
         return "auth.token.realm must use https if and only if http.tls names a certificate";
     for (const struct settings_registry *other = settings->registries; other < registry; other++)
         is_port_taken |= other->issuer_port == port;
     if (is_port_taken)
-        return "auth.token.realm must have a port that nothing else uses";
+        return info->is_behind_proxy ? "auth.token.port must be a port that nothing else uses"
+                                     : "auth.token.realm must have a port that nothing else uses";
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         if (string_list_contains(registry->local_files, registry->local_files_bytes, paths[i]))
             return "local_files must not list the users, the signing key or the TLS files";
@@ -78,9 +87,12 @@ void settings_roles_derive(struct defaults_context *defaults, struct settings_re
         return;
     }
     registry->issuer_port = info->issuer_port;
-    if (url_parse(info->token_realm, &realm) == URL_OK &&
-        address_parse(realm.host, &address) == 0 &&
-        !defaults_find_router_by_vip(defaults, &address))
+    registry->is_behind_proxy = info->is_behind_proxy;
+    if (url_parse(info->token_realm, &realm) != URL_OK)
+        return;
+    if (address_parse(realm.host, &address) < 0)
+        snprintf(registry->public_name, sizeof(registry->public_name), "%s", realm.host);
+    else if (!info->is_behind_proxy && !defaults_find_router_by_vip(defaults, &address))
         report_config_warning(defaults, path,
                               "%s sends clients to %s for their login, which is not a VIP: run "
                               "reghactl user enable-roles --host ADDRESS",

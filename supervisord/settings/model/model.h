@@ -214,7 +214,9 @@ struct settings_registry {
     uint16_t anonymous_repositories_bytes;
     char anonymous_repositories[1024];
     int64_t token_lifetime_ns;
-    uint16_t issuer_port; /* 0 if the registry has no roles. */
+    uint16_t issuer_port;               /* 0 if the registry has no roles. */
+    bool is_behind_proxy;               /* Clients log in through a reverse proxy. */
+    char public_name[PROBE_HOST_BYTES]; /* The DNS name at which clients log in, or "". */
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;

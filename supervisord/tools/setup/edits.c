@@ -16,6 +16,7 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/setup/config.h"
@@ -424,6 +425,16 @@ static int check_values_take_effect(const struct setup_machine *machine,
                    overridden);
 }
 
+void setup_edits_set_names(const struct setup_options *options, struct admin_change *change)
+{
+    struct err ignored_err;
+
+    change->public_name = options->public_name[0] != '\0' ? options->public_name : NULL;
+    for (size_t i = 0; i < options->dns_name_count && !change->default_name; i++)
+        if (admin_public_name_validate(options->dns_names[i], &ignored_err) == 0)
+            change->default_name = options->dns_names[i];
+}
+
 static int stage_certificate(const struct setup_machine *machine,
                              const struct setup_options *options, struct admin_change *change,
                              struct err *err)
@@ -432,10 +443,19 @@ static int stage_certificate(const struct setup_machine *machine,
         .certificate_path = options->certificate_path,
         .key_path = options->private_key_path,
         .dns_names = options->dns_names,
-        .dns_name_count = options->dns_name_count};
+        .dns_name_count = options->dns_name_count,
+        .constrains_new_ca = options->constrains_ca};
+    const struct admin_file *ca = options->requires_constrained_ca
+                                      ? admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH)
+                                      : NULL;
     const bool has_new_address =
         strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
 
+    if (ca && !admin_ca_is_constrained(ca->data))
+        return err_set(
+            err, EPERM,
+            "only a new CA can get constraints: run `reghactl certificate replace-ca --permit %s`",
+            options->answers.virtual_address);
     if (options->enables[SETUP_FEATURE_TLS])
         return admin_certificate_enable(change, &certificate, err);
     return has_new_address && machine->registry.uses_tls
@@ -450,6 +470,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
     int r = stage_regha_config(machine, options, change, err);
 
     ret_password->text[0] = '\0';
+    setup_edits_set_names(options, change);
     if (r >= 0)
         r = stage_registry_config(machine, &options->answers, change, err);
     if (r >= 0)

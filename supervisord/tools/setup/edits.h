@@ -21,4 +21,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
 bool setup_edits_changes_storage(const struct setup_machine *machine,
                                  const struct setup_answers *answers);
 
+/* Passes the operator's DNS names to a change. setup_edits_stage() does that too. */
+void setup_edits_set_names(const struct setup_options *options, struct admin_change *change);
+
 #endif

@@ -54,7 +54,9 @@ static const char usage[] =
     "      --folder PATH       store the images in this directory instead of S3\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
-    "      --dns-name NAME     add NAME to that certificate; may be repeated\n"
+    "      --public-name NAME  the DNS name that clients use, for the certificate and the login\n"
+    "      --dns-name NAME     add NAME to the certificate; may be repeated\n"
+    "      --constrain-ca      limit a new CA to these names and the VIP, as --public-name does\n"
     "      --certificate FILE  serve TLS with this certificate chain instead\n"
     "      --certificate-key FILE  its private key\n"
     "      --login USER        require a login, and add USER with a generated password\n"
@@ -109,6 +111,15 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
     return status;
 }
 
+static void add_implied_options(struct setup_options *options)
+{
+    options->constrains_ca = options->requires_constrained_ca;
+    options->enables[SETUP_FEATURE_TLS] |=
+        options->certificate_path || options->dns_name_count > 0 ||
+        options->public_name[0] != '\0' || options->constrains_ca;
+    options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
+}
+
 /* Returns 0 to continue, -1 to exit successfully (--help, --version), or an exit status. */
 static int parse_options(int argc, char **argv, struct setup_options *options)
 {
@@ -141,6 +152,8 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"tls", .flag = &options->enables[SETUP_FEATURE_TLS]},
         {"dns-name", .list = options->dns_names, &options->dns_name_count,
          SETUP_OPTIONS_DNS_NAMES_MAX},
+        {"public-name", OPTIONS_BUFFER(options->public_name)},
+        {"constrain-ca", .flag = &options->requires_constrained_ca},
         {"login", OPTIONS_BUFFER(options->login_user)},
         {"storage-ca", .value = &options->storage_ca_path},
         {"open-firewall", .flag = &options->opens_firewall},
@@ -165,8 +178,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
          strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
                              options->storage_ca_path) < 0))
         return report_usage_error("the value of --storage-ca is empty or too long");
-    options->enables[SETUP_FEATURE_TLS] |= options->certificate_path || options->dns_name_count > 0;
-    options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
+    add_implied_options(options);
     return secret_path ? read_secret_key(secret_path, answers) : 0;
 }
 

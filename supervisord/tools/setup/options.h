@@ -32,6 +32,9 @@ struct setup_options {
     bool recovers_store;
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
+    char public_name[256];             /* The DNS name that clients use, or "". */
+    bool constrains_ca;                /* A new CA gets name constraints. */
+    bool requires_constrained_ca;      /* An existing CA must have them. */
     bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
     char login_user[128];              /* The user to add with SETUP_FEATURE_LOGIN. */
     bool selects_recommended;

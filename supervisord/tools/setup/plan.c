@@ -12,6 +12,7 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/drop_ins.h"
@@ -64,6 +65,8 @@ static int commit_files(struct setup_plan *plan, struct admin_call *call, struct
     r = setup_edits_stage(plan->machine, plan->options, change, &password, err);
     if (r == 0 && call->is_dry_run)
         r = read_result(plan, &change->files, err);
+    if (r == 0 && call->is_dry_run && plan->settings->registry_count > 0)
+        r = admin_certificate_get_client_url(change, &plan->client_url, err);
     if (r == 0)
         r = admin_change_commit(change, err);
     /* After a timeout the change may still take effect. */

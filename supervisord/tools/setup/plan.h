@@ -3,6 +3,7 @@
 #ifndef SUPERVISORD_SETUP_PLAN_H
 #define SUPERVISORD_SETUP_PLAN_H
 
+#include "base/net/url.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/firewall.h"
@@ -15,6 +16,7 @@ struct setup_plan {
     /* regha.conf and the first registry's config.yml as they will be. */
     struct settings *settings;
     struct registry_config_info registry;
+    struct url client_url; /* The host is "" if it is unknown, and for a join. */
 
     bool creates_bucket, tests_bucket;
     struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */

@@ -6,6 +6,7 @@
 
 #include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/garage/store.h"
@@ -238,6 +239,29 @@ static int select_features(const struct setup_machine *machine, struct setup_opt
     return 0;
 }
 
+static int ask_for_public_name(const struct setup_machine *machine, struct setup_options *options,
+                               struct err *err)
+{
+    char *name = options->public_name;
+    const bool needs_name = options->enables[SETUP_FEATURE_TLS] ||
+                            (options->enables[SETUP_FEATURE_ROLES] && machine->registry.uses_tls);
+
+    if (!needs_name || name[0] != '\0' || options->dns_name_count > 0)
+        return 0;
+    puts("Some clients need a name for the registry. It also works without a DNS server.\n"
+         "To add or change it later, you must give every client a new CA.");
+    for (;;) {
+        if (setup_prompt_text(
+                "Name that clients use (such as registry.example.org; empty for none)", name,
+                sizeof(options->public_name), err) < 0)
+            return -ECANCELED;
+        if (name[0] == '\0' || admin_public_name_validate(name, err) == 0)
+            return 0;
+        printf("  %s\n", err->text);
+        name[0] = '\0';
+    }
+}
+
 int setup_questions_complete(const struct setup_machine *machine, struct setup_options *options,
                              bool is_interactive, struct err *err)
 {
@@ -274,5 +298,9 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (has_bucket >= 0 &&
         (options->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
         r = select_features(machine, options, !options->selects_recommended, err);
+    options->constrains_ca |= is_interactive;
+    if (r == 0 && has_bucket >= 0 && is_interactive &&
+        (!setup_machine_is_configured(machine) || !machine->registry.uses_tls))
+        r = ask_for_public_name(machine, options, err);
     return r < 0 ? r : has_bucket;
 }

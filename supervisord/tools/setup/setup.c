@@ -115,12 +115,13 @@ static int check_option_combination(const struct setup_options *options, struct 
         return err_set(err, EINVAL, "--snapshot needs --restore");
     if (!options->certificate_path != !options->private_key_path)
         return err_set(err, EINVAL, "--certificate and --certificate-key must be used together");
-    if (options->certificate_path && options->dns_name_count > 0)
-        return err_set(err, EINVAL, "--dns-name cannot change the names in --certificate");
+    if (options->certificate_path && options->requires_constrained_ca)
+        return err_set(err, EINVAL, "--constrain-ca cannot be combined with --certificate");
     if (options->join_source &&
         ((options->enables[SETUP_FEATURE_TLS] && !options->certificate_path) ||
          options->enables[SETUP_FEATURE_LOGIN] || options->enables[SETUP_FEATURE_SHARED_CONFIG] ||
-         options->selects_recommended))
+         options->selects_recommended || options->dns_name_count > 0 ||
+         options->public_name[0] != '\0'))
         return err_set(
             err, EINVAL,
             "--join takes the TLS, login and shared-configuration settings from the cluster; "

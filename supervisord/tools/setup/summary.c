@@ -12,6 +12,7 @@
 #include "base/net/tcp_probe.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/issuer/token.h"
+#include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -140,6 +141,7 @@ static int print_client_instructions(const struct setup_plan *plan, struct admin
 
     if (r < 0)
         return r;
+    setup_edits_set_names(plan->options, change);
     puts("\nOn each client, paste:\n");
     r = admin_certificate_print_client_instructions(change, user[0] ? user : NULL, stdout, err);
     admin_change_free(change);
@@ -235,12 +237,62 @@ static void warn_about_tag_links(const struct setup_plan *plan)
             stderr);
 }
 
+static void warn_about_name(const struct setup_plan *plan)
+{
+    const char *name = plan->client_url.host;
+    const bool is_behind_proxy = plan->registry.is_behind_proxy;
+    struct address address;
+
+    if (name[0] == '\0' || address_parse(name, &address) == 0)
+        return;
+    const enum name_lookup_result result = name_lookup_run(plan->settings, name);
+    if (result == NAME_LOOKUP_FAILED || (result == NAME_LOOKUP_OTHER_HOST && !is_behind_proxy))
+        fprintf(stderr,
+                "\nWarning: %s does not resolve to %s on this node.\n"
+                "Set that in DNS, or in /etc/hosts of the nodes and the clients.\n",
+                name, is_behind_proxy ? "the proxy" : plan->options->answers.virtual_address);
+}
+
+static void warn_about_upload_host(const struct setup_plan *plan)
+{
+    const char *name = plan->client_url.host;
+    struct url uploads;
+
+    if (plan->options->public_name[0] != '\0' &&
+        url_parse(plan->registry.external_url, &uploads) == URL_OK &&
+        strcasecmp(uploads.host, name) != 0)
+        fprintf(stderr,
+                "\nWarning: http.host in config.yml directs uploads to %s, so pushes to %s\n"
+                "can fail. Remove that key, and run `reghactl apply`.\n",
+                uploads.host, name);
+}
+
+static void warn_about_realm_address(const struct setup_plan *plan)
+{
+    struct address address;
+    struct url realm;
+
+    if (!plan->machine->join && !plan->registry.is_behind_proxy &&
+        url_parse(plan->registry.token_realm, &realm) == URL_OK &&
+        address_parse(realm.host, &address) == 0)
+        fprintf(stderr,
+                "\nNote: clients log in at %s. crane, syft, other users of go-containerregistry\n"
+                "and Distribution 3 mirrors refuse a private address, and clients behind "
+                "a port forward\n"
+                "cannot reach it. For those, run `reghactl setup --public-name NAME`.\n"
+                "A constrained CA must be replaced for that.\n",
+                realm.host);
+}
+
 void setup_summary_warn(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
 
     warn_about_directory(plan);
     warn_about_tag_links(plan);
+    warn_about_name(plan);
+    warn_about_upload_host(plan);
+    warn_about_realm_address(plan);
     if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
         fprintf(
             stderr,

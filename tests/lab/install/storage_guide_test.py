@@ -165,7 +165,7 @@ def test_other_s3_storage(current_cluster):
         wait_for("the store", lambda: node.run("curl", "-sf", "https://s3.example.org/minio/health/cluster",
                                                check=False).returncode == 0, 90, 0.2)
         answer_prompts(node, guide.blocks("Other S3 storage")[0], {
-            "all nodes": node.address, "clients use": VIP, "Access key": minio.USER, "secret key": minio.PASSWORD,
+            "all nodes": node.address, "Address that": VIP, "Access key": minio.USER, "secret key": minio.PASSWORD,
             "TLS": "n", "login": "n", "these changes": "y"})
         node.start()
         node.ctl("wait", "2m", "ready", "registry", seconds=150)

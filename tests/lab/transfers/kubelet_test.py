@@ -4,42 +4,17 @@
 There is no API server, so the pods are static, and the kubelet's own login file replaces the pull secret.
 """
 import json
-import pathlib
 import re
 
 import pytest
 
 import client_programs
 import guide
+import kubelet
 from cluster import REGISTRY
 from default_cluster import RolesCluster
 from machine import PATH, LabError, wait_for
 from real_clients import ClientMachine
-
-# The kubelet sets these unless they have these values. The worker sees them as private files.
-HOST_SYSCTLS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
-                "kernel/keys/root_maxkeys": 1000000, "kernel/keys/root_maxbytes": 25000000}
-# containerd's stock configuration runs "runc". This one creates no cgroup, and asks for no lower OOM score.
-RUNTIME = """#!/usr/bin/python3
-import json, os, sys
-if "--bundle" in sys.argv:
-    path = sys.argv[sys.argv.index("--bundle") + 1] + "/config.json"
-    spec = json.load(open(path))
-    spec["ociVersion"] = "1.0.2"  # the newest that Debian 12's crun accepts
-    spec["process"].pop("oomScoreAdj", None)
-    json.dump(spec, open(path, "w"))
-os.execv("/usr/bin/crun", ["crun", "--cgroup-manager=disabled", *sys.argv[1:]])
-"""
-KUBELET_CONFIG = {
-    "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "staticPodPath": "/run/pods",
-    "containerRuntimeEndpoint": "unix:///run/containerd/containerd.sock", "volumePluginDir": "/run/volume-plugins",
-    "enableServer": False, "address": "127.0.0.1", "readOnlyPort": 10255,
-    "authentication": {"webhook": {"enabled": False}}, "authorization": {"mode": "AlwaysAllow"},
-    # The worker shares the host's kernel, and must not manage its resources.
-    "cgroupsPerQOS": False, "enforceNodeAllocatable": [], "failCgroupV1": False, "failSwapOn": False, "oomScoreAdj": 0,
-    "makeIPTablesUtilChains": False, "localStorageCapacityIsolation": False, "imageGCHighThresholdPercent": 100,
-    "evictionHard": {"memory.available": "1Mi"},
-}
 
 pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=RolesCluster)]
 
@@ -50,21 +25,7 @@ class Worker(ClientMachine):
                     client_programs.fetch("kubernetes-node", "kubelet"))
         super().__init__(cluster, "worker", "192.0.2.210", f"/opt:{programs[0]}:{programs[1]}:{PATH}")
         del self.environment["SSL_CERT_FILE"]  # only the recipe makes containerd trust the CA
-        self._protect_host()
-        self.shell("cat >/opt/runc; chmod +x /opt/runc; ip route add default dev eth0", text_in=RUNTIME)
-        self.shell("cc -static -x c -o /opt/idle -", text_in="#include <unistd.h>\nint main(void) { return pause(); }")
-
-    def _protect_host(self):
-        mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
-        for _, path, kind, options, *_ in (mount for mount in mounts if mount[1].startswith("/sys/fs/cgroup")):
-            if kind == "cgroup2" and path != "/sys/fs/cgroup":
-                continue  # crun refuses to run if it sees both versions of cgroups
-            read_only = "" if kind == "tmpfs" else f"; mount -o remount,bind,ro {path}"
-            self.shell(f"mkdir -p {path}; mount -t {kind} -o {options.replace('ro,', '')} none {path}{read_only}")
-        self.shell("mount -t tmpfs none /var/log; mount -t tmpfs none /var/tmp; "
-                   "for d in /proc/sys/{fs,kernel,vm}; do mount --bind -o ro $d $d; done")
-        for name, value in HOST_SYSCTLS.items():
-            self.shell(f"file=$(mktemp); echo {value} >$file; mount --bind $file /proc/sys/{name}")
+        self.shell(kubelet.preparation())
 
     def build_image(self, name, megabytes):
         """Writes /opt/image.tar, an image that does nothing."""
@@ -84,7 +45,7 @@ class Worker(ClientMachine):
         sandbox = re.search(r"registry\.k8s\.io/pause:[\d.]+", self.shell("containerd config dump").stdout)[0]
         self.build_image(sandbox, 0)
         self.shell("ctr --namespace k8s.io images import /opt/image.tar")
-        self.shell("mkdir /run/pods /var/lib/kubelet; cat >/run/kubelet.json", text_in=json.dumps(KUBELET_CONFIG))
+        self.shell("mkdir /run/pods /var/lib/kubelet; cat >/run/kubelet.json", text_in=json.dumps(kubelet.CONFIG))
         output = self.cluster.nodes[0].run("sh", "-ec", guide.blocks("Kubernetes")[1], seconds=180).stdout
         user, password = re.search(r"^Password of (\S+) .*: (\S+)$", output, re.M).groups()
         login = "--authfile /var/lib/kubelet/config.json"

@@ -136,6 +136,23 @@ static void test_rejects_what_is_not_a_name(void **state)
     assert_int_equal(admin_ca_add_name(&names, "*.example.org", &err), 0);
 }
 
+static void test_constraints_survive_the_renewal_of_the_ca(void **state)
+{
+    const time_t later = START + 3000 * DAY;
+    struct admin_ca_names permitted = {.count = 0};
+
+    (void)state;
+    assert_int_equal(admin_ca_add_name(&permitted, "2001:db8::100", &err), 0);
+    assert_int_equal(admin_ca_add_name(&permitted, "*.registry.example", &err), 0);
+    assert_int_equal(admin_ca_create(&ca, &permitted, START, &err), 0);
+    assert_int_equal(renew_if_due(later, "2001:db8::100", "*.registry.example"), 1);
+    assert_true(client_accepts(ca.certificate, "2001:db8::100", later));
+    assert_true(client_accepts(ca.certificate, "a.registry.example", later));
+    assert_int_equal(renew_if_due(later, "2001:db8::101", NULL), -EPERM);
+    assert_int_equal(renew_if_due(later, "10.0.0.100", NULL), -EPERM);
+    assert_int_equal(renew_if_due(later, "2001:db8::100", "myregistry.example"), -EPERM);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +160,7 @@ int main(void)
         cmocka_unit_test_teardown(test_follows_a_changed_vip, free_pairs),
         cmocka_unit_test_teardown(test_old_and_new_ca_certificate_overlap, free_pairs),
         cmocka_unit_test_teardown(test_never_replaces_a_ca_whose_key_is_missing, free_pairs),
+        cmocka_unit_test_teardown(test_constraints_survive_the_renewal_of_the_ca, free_pairs),
         cmocka_unit_test(test_rejects_what_is_not_a_name),
     };
 

@@ -387,6 +387,11 @@ static bool inject_registry_fault(int code)
     case HEALTH_CODE_CERTIFICATE_EXPIRED:
         registry_probe->certificate_expiry_s = world->wall_ns / NS_PER_S - 60;
         return true;
+    case HEALTH_CODE_NAME_UNRESOLVED:
+        SET_TEXT(registry->settings.public_name, "registry.example.org");
+        SET_TEXT(registry->lookup.name, "registry.example.org");
+        registry->lookup.result = NAME_LOOKUP_FAILED;
+        return true;
     case HEALTH_CODE_UPSTREAM_UNREACHABLE:
         SET_TEXT(registry->settings.upstream_probe_name, "minio-read");
         storage_probe->health = PROBE_HEALTH_DOWN;

@@ -233,7 +233,7 @@ def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user"] if choice == "" else [])
+    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user", "Name that clients use"] if choice == "" else [])
     for question, answer in (*((question, choice) for question in questions), ("Make these changes", "y")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())

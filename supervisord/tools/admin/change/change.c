@@ -11,6 +11,7 @@
 #include "supervisord/cluster/retired.h"
 #include "supervisord/tools/admin/change/local.h"
 #include "supervisord/tools/admin/config/audit.h"
+#include "supervisord/tools/admin/config/clients.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/report.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -326,7 +327,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
     struct admin_call *call = change->call;
     const struct admin_certificate_check check = {call, &change->base, &change->files,
-                                                  change->arena};
+                                                  change->arena,
+                                                  change->public_name || change->default_name};
     int r = admin_stage_validate(&change->files, call->out, &settings, err);
 
     if (r == 0)
@@ -335,6 +337,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_paths(change, settings, err);
     if (r == 0)
         r = check_grants(change, settings, err);
+    if (r == 0)
+        r = admin_clients_check_proxy(settings, err);
     if (r < 0)
         return r;
     if (change->is_shared)

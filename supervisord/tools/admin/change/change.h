@@ -30,6 +30,10 @@ struct admin_change {
     bool may_be_unconfirmed;
     /* Set by the caller: without a shared configuration, refuse if this node is out of date. */
     bool needs_current_files;
+    /* Set by the caller, or NULL: the DNS name for clients, even if the realm has another. */
+    const char *public_name;
+    /* Set by the caller, or NULL: the name to use unless the configuration has a usable one. */
+    const char *default_name;
 
     /* Private. */
     struct arena *arena;

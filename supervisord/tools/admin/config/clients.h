@@ -6,6 +6,7 @@
 #ifndef SUPERVISORD_ADMIN_CONFIG_CLIENTS_H
 #define SUPERVISORD_ADMIN_CONFIG_CLIENTS_H
 
+#include "supervisord/settings/settings.h"
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
@@ -16,5 +17,8 @@
  */
 int admin_clients_check_edits(const struct admin_call *call, const struct admin_snapshot *files,
                               const struct admin_snapshot *shared, struct err *err);
+
+/* Refuses a realm at a reverse proxy while a node would try to listen on the proxy's port. */
+int admin_clients_check_proxy(const struct settings *settings, struct err *err);
 
 #endif

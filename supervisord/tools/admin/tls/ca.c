@@ -22,6 +22,9 @@
 #define SERIAL_BITS     127
 #define DNS_LABEL_BYTES 63
 #define DNS_LABEL_CHARS "abcdefghijklmnopqrstuvwxyz0123456789-_"
+#define NO_DOMAIN       "invalid" /* Never resolves (RFC 6761 section 6.4). */
+#define IPV4_HOST_MASK  "255.255.255.255"
+#define IPV6_HOST_MASK  "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"
 
 struct extension {
     int nid;
@@ -157,11 +160,11 @@ static X509 *new_certificate(EVP_PKEY *key, time_t now, int days)
     return NULL;
 }
 
-static bool set_common_name(X509 *certificate, const char *name)
+static bool set_subject(X509 *certificate, int nid, const char *name)
 {
     X509_NAME *subject = X509_NAME_new();
     const bool is_set = subject &&
-                        X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_ASC,
+                        X509_NAME_add_entry_by_NID(subject, nid, MBSTRING_ASC,
                                                    (const unsigned char *)name, -1, -1, 0) &&
                         X509_set_subject_name(certificate, subject);
 
@@ -169,8 +172,7 @@ static bool set_common_name(X509 *certificate, const char *name)
     return is_set;
 }
 
-static bool sign(X509 *certificate, const struct extension *extensions, X509 *issuer,
-                 EVP_PKEY *issuer_key)
+static bool add_extensions(X509 *certificate, const struct extension *extensions, X509 *issuer)
 {
     X509V3_CTX context;
 
@@ -185,7 +187,14 @@ static bool sign(X509 *certificate, const struct extension *extensions, X509 *is
         if (!is_added)
             return false;
     }
-    return X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
+    return true;
+}
+
+static bool sign(X509 *certificate, const struct extension *extensions, X509 *issuer,
+                 EVP_PKEY *issuer_key)
+{
+    return add_extensions(certificate, extensions, issuer) &&
+           X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) &&
            X509_sign(certificate, issuer_key, EVP_sha256()) > 0;
 }
 
@@ -201,17 +210,155 @@ static bool keep_start(X509 *next, const X509 *previous)
            X509_set1_notBefore(next, X509_get0_notBefore(previous));
 }
 
+/* A kind of name that the constraints do not mention would be unrestricted. */
+static bool add_constraints(X509 *ca, const struct admin_ca_names *permitted)
+{
+    char value[(ADMIN_CA_NAMES_MAX + 1) * (ADMIN_CA_NAME_BYTES + sizeof(",permitted;DNS:"))];
+    struct strbuf text = strbuf_from_buffer(value, sizeof(value));
+    const struct extension extensions[] = {
+        {NID_name_constraints, value}, {NID_ext_key_usage, "serverAuth"}, {NID_undef, NULL}};
+    bool has_dns_name = false, has_ipv4 = false, has_ipv6 = false;
+    struct address address;
+
+    strbuf_add(&text, "critical");
+    for (size_t i = 0; i < permitted->count; i++) {
+        const char *name = permitted->names[i];
+
+        if (address_parse(name, &address) < 0) {
+            strbuf_format(&text, ",permitted;DNS:%s", name + strspn(name, "*."));
+            has_dns_name = true;
+        } else if (address.family == AF_INET) {
+            strbuf_format(&text, ",permitted;IP:%s/" IPV4_HOST_MASK, name);
+            has_ipv4 = true;
+        } else {
+            strbuf_format(&text, ",permitted;IP:%s/" IPV6_HOST_MASK, name);
+            has_ipv6 = true;
+        }
+    }
+    if (!has_dns_name)
+        strbuf_add(&text, ",permitted;DNS:" NO_DOMAIN);
+    if (!has_ipv4)
+        strbuf_add(&text, ",excluded;IP:0.0.0.0/0.0.0.0");
+    if (!has_ipv6)
+        strbuf_add(&text, ",excluded;IP:::/::");
+    return add_extensions(ca, extensions, ca);
+}
+
+static bool copy_extension(X509 *to, const X509 *from, int nid)
+{
+    const int index = X509_get_ext_by_NID(from, nid, -1);
+
+    return index < 0 || X509_add_ext(to, X509_get_ext(from, index), -1);
+}
+
+static bool set_constraints(X509 *next, const X509 *previous,
+                            const struct admin_ca_names *permitted)
+{
+    if (previous)
+        return copy_extension(next, previous, NID_name_constraints) &&
+               copy_extension(next, previous, NID_ext_key_usage);
+    return !permitted || add_constraints(next, permitted);
+}
+
+static bool has_constraints(const X509 *ca)
+{
+    return X509_get_ext_by_NID(ca, NID_name_constraints, -1) >= 0;
+}
+
+bool admin_ca_is_constrained(const char *certificate)
+{
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects ca = admin_pem_decode_leniently(certificate, NULL);
+
+    return ca.certificate_count > 0 && has_constraints(ca.certificates[0]);
+}
+
+void admin_ca_add_permitted_domains(struct admin_ca_names *names, const char *certificate)
+{
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects ca = admin_pem_decode_leniently(certificate, NULL);
+    char text[ADMIN_CA_NAME_BYTES];
+    struct err ignored_err;
+
+    if (ca.certificate_count == 0)
+        return;
+    NAME_CONSTRAINTS *constraints =
+        X509_get_ext_d2i(ca.certificates[0], NID_name_constraints, NULL, NULL);
+    for (int i = 0; constraints && i < sk_GENERAL_SUBTREE_num(constraints->permittedSubtrees);
+         i++) {
+        const GENERAL_SUBTREE *subtree =
+            sk_GENERAL_SUBTREE_value(constraints->permittedSubtrees, i);
+
+        format_general_name(subtree->base, false, text);
+        if (strcmp(text, NO_DOMAIN) != 0)
+            (void)admin_ca_add_name(names, text, &ignored_err);
+    }
+    NAME_CONSTRAINTS_free(constraints);
+}
+
+static void append_alt_name(struct strbuf *text, const char *name)
+{
+    struct address address;
+
+    strbuf_add_item(text, ",", "%s:%s", address_parse(name, &address) == 0 ? "IP" : "DNS", name);
+}
+
+/* OpenSSL checks only whole certificates against constraints, so this signs one and discards it. */
+static bool is_permitted(const struct admin_pem_objects *ca, const char *name)
+{
+    NAME_CONSTRAINTS *constraints =
+        X509_get_ext_d2i(ca->certificates[0], NID_name_constraints, NULL, NULL);
+    char alt_name[sizeof("DNS:") + ADMIN_CA_NAME_BYTES];
+    struct strbuf text = strbuf_from_buffer(alt_name, sizeof(alt_name));
+    const struct extension extensions[] = {{NID_subject_alt_name, alt_name}, {NID_undef, NULL}};
+
+    if (!constraints)
+        return true;
+    append_alt_name(&text, name);
+    X509 *sample = new_certificate(ca->key, 0, 0);
+    /* Reading the flags makes OpenSSL decode the sample's names. */
+    const bool is_valid = sample && sign(sample, extensions, ca->certificates[0], ca->key) &&
+                          !(X509_get_extension_flags(sample) & EXFLAG_INVALID) &&
+                          NAME_CONSTRAINTS_check(sample, constraints) == X509_V_OK;
+    X509_free(sample);
+    NAME_CONSTRAINTS_free(constraints);
+    return is_valid;
+}
+
+/* Fails for a name outside the CA's constraints, or removes it if the request allows that. */
+static int apply_constraints(const struct admin_pem_objects *ca,
+                             const struct admin_ca_request *request, struct admin_ca_names *names,
+                             struct err *err)
+{
+    size_t kept_count = 0;
+
+    for (size_t i = 0; i < names->count; i++) {
+        const char *name = names->names[i];
+
+        if (is_permitted(ca, name))
+            memmove(names->names[kept_count++], name, ADMIN_CA_NAME_BYTES);
+        else if (!request->may_drop_names || admin_ca_has_name(request->names, name))
+            return err_set(err, EPERM,
+                           "the CA's name constraints exclude %s; first replace the CA with "
+                           "`reghactl certificate replace-ca --permit %s`",
+                           name, name);
+    }
+    names->count = kept_count;
+    return 0;
+}
+
 /* Signs the CA's next certificate, which becomes the first of at most two. */
-static bool sign_ca_certificate(struct admin_pem_objects *ca, time_t now)
+static bool sign_ca_certificate(struct admin_pem_objects *ca,
+                                const struct admin_ca_names *permitted, time_t now)
 {
     X509 *previous = ca->certificates[0], *next = new_certificate(ca->key, now, CA_DAYS);
     char name[32];
 
     /* The random part distinguishes the CAs of several clusters in a client's trust store. */
     snprintf(name, sizeof(name), "regha CA %08x", (unsigned)randombytes_random());
-    if (!next || !keep_start(next, previous) ||
+    if (!next || !keep_start(next, previous) || !set_constraints(next, previous, permitted) ||
         !(previous ? X509_set_subject_name(next, X509_get_subject_name(previous))
-                   : set_common_name(next, name)) ||
+                   : set_subject(next, NID_commonName, name)) ||
         !sign(next, ca_extensions, next, ca->key)) {
         X509_free(next);
         return false;
@@ -225,8 +372,8 @@ static bool sign_ca_certificate(struct admin_pem_objects *ca, time_t now)
 }
 
 /* Decodes the CA, and creates or renews it. Returns 1 if `pair` changed. */
-static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_objects *ca,
-                   struct err *err)
+static int load_ca(struct admin_pem_pair *pair, const struct admin_ca_names *permitted, time_t now,
+                   struct admin_pem_objects *ca, struct err *err)
 {
     struct err cause;
 
@@ -244,7 +391,7 @@ static int load_ca(struct admin_pem_pair *pair, time_t now, struct admin_pem_obj
              admin_pem_get_time(X509_get0_notAfter(ca->certificates[0])) - now >
                  CA_RENEWAL_DAYS * SECONDS_PER_DAY)
         return 0;
-    if (!sign_ca_certificate(ca, now))
+    if (!sign_ca_certificate(ca, permitted, now))
         return err_set(err, EIO, "cannot create the CA's certificate");
     const int r = admin_pem_encode_pair(ca, pair, err);
     return r < 0 ? r : 1;
@@ -268,15 +415,15 @@ static int issue(const struct admin_pem_objects *ca, const struct admin_ca_reque
     };
     CLEANUP(admin_pem_free_objects)
     struct admin_pem_objects server = {.key = generate_key(), .certificate_count = 1};
-    struct address address;
+    /* Without a DNS name, GnuTLS would check a common name against the constraints. */
+    const int subject_nid =
+        has_constraints(ca->certificates[0]) ? NID_organizationName : NID_commonName;
 
     for (size_t i = 0; i < names->count; i++)
-        strbuf_format(&text, "%s%s:%s", i > 0 ? "," : "",
-                      address_parse(names->names[i], &address) == 0 ? "IP" : "DNS",
-                      names->names[i]);
+        append_alt_name(&text, names->names[i]);
     server.certificates[0] = new_certificate(server.key, request->now, SERVER_DAYS);
     if (!server.certificates[0] || !keep_start(server.certificates[0], expired) ||
-        !set_common_name(server.certificates[0], "regha registry") ||
+        !set_subject(server.certificates[0], subject_nid, "regha registry") ||
         !sign(server.certificates[0], extensions, ca->certificates[0], ca->key))
         return err_set(err, EIO, "cannot create the registry's certificate");
     return admin_pem_encode_pair(&server, pair, err);
@@ -292,7 +439,7 @@ int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err)
     X509 *certificate = new_certificate(signer.key, BACKDATE_DAYS * SECONDS_PER_DAY, SIGNER_DAYS);
 
     signer.certificates[0] = certificate;
-    if (!certificate || !set_common_name(certificate, "regha token issuer") ||
+    if (!certificate || !set_subject(certificate, NID_commonName, "regha token issuer") ||
         !sign(certificate, extensions, certificate, signer.key))
         return err_set(err, EIO, "cannot create the signing key");
     return admin_pem_encode_pair(&signer, pair, err);
@@ -344,28 +491,34 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
     CLEANUP(admin_pem_free_objects)
     struct admin_pem_objects current = admin_pem_decode_leniently(server->certificate, server->key);
     struct admin_ca_names names = *request->names;
-    const int is_ca_changed = load_ca(ca, request->now, &issuer, err);
+    const X509 *previous = current.certificates[0];
 
+    if (previous)
+        admin_ca_add_certificate_names(&names, previous, false);
+    const struct admin_ca_names *permitted = request->may_drop_names ? request->names : &names;
+    const int is_ca_changed =
+        load_ca(ca, request->constrains_new_ca ? permitted : NULL, request->now, &issuer, err);
     if (is_ca_changed < 0)
         return is_ca_changed;
     if (request->only_if_due && is_signed_by(&current, &issuer) && !is_due(&current, request))
         return is_ca_changed;
-    const X509 *previous = current.certificates[0];
-    if (previous)
-        admin_ca_add_certificate_names(&names, previous, false);
+    int r = apply_constraints(&issuer, request, &names, err);
+    if (r < 0)
+        return r;
     const bool has_expired =
         previous && admin_pem_get_time(X509_get0_notAfter(previous)) < request->now;
-    const int r = issue(&issuer, &(struct admin_ca_request){.names = &names, .now = request->now},
-                        has_expired ? previous : NULL, server, err);
+    r = issue(&issuer, &(struct admin_ca_request){.names = &names, .now = request->now},
+              has_expired ? previous : NULL, server, err);
     return r < 0 ? r : 1;
 }
 
-int admin_ca_create(struct admin_pem_pair *ret_ca, time_t now, struct err *err)
+int admin_ca_create(struct admin_pem_pair *ret_ca, const struct admin_ca_names *permitted,
+                    time_t now, struct err *err)
 {
     CLEANUP(admin_pem_free_objects) struct admin_pem_objects objects = {.key = NULL};
 
     *ret_ca = (struct admin_pem_pair){NULL, NULL};
-    return load_ca(ret_ca, now, &objects, err) < 0 ? -EIO : 0;
+    return load_ca(ret_ca, permitted, now, &objects, err) < 0 ? -EIO : 0;
 }
 
 bool admin_ca_is_from_the_future(const struct admin_pem_pair *ca, time_t now)

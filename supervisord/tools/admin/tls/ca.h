@@ -5,6 +5,9 @@
  * A CA keeps its key and name. Before its certificate expires, the CA signs a new one, so
  * that the old and the new CA certificate both verify the registry while clients are updated. The
  * CA's file holds the current certificate, followed by the previous one.
+ *
+ * A constrained CA is valid only for TLS servers with certain addresses, and with certain DNS names
+ * or names below them (RFC 5280 section 4.2.1.10). Only a new CA can have other constraints.
  */
 #ifndef SUPERVISORD_ADMIN_TLS_CA_H
 #define SUPERVISORD_ADMIN_TLS_CA_H
@@ -44,6 +47,10 @@ struct admin_ca_request {
     time_t now;
     /* Keep a certificate of this CA that has all names and a third of its lifetime left. */
     bool only_if_due;
+    bool
+        constrains_new_ca; /* A CA that is created now is valid only for the certificate's names. */
+    /* Omit the previous certificate's names that the CA does not permit, instead of failing. */
+    bool may_drop_names;
 };
 
 /*
@@ -60,7 +67,15 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
  */
 int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err);
 
-int admin_ca_create(struct admin_pem_pair *ret_ca, time_t now, struct err *err);
+/* `permitted` is NULL for a CA without constraints. */
+int admin_ca_create(struct admin_pem_pair *ret_ca, const struct admin_ca_names *permitted,
+                    time_t now, struct err *err);
+
+/* `certificate` is PEM, or NULL. */
+bool admin_ca_is_constrained(const char *certificate);
+
+/* Adds the DNS names that the constraints of a CA permit, each with its subdomains. */
+void admin_ca_add_permitted_domains(struct admin_ca_names *names, const char *certificate);
 
 /* Whether none of the CA's certificates is valid yet, which suggests that the clock is behind. */
 bool admin_ca_is_from_the_future(const struct admin_pem_pair *ca, time_t now);

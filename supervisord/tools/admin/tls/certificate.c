@@ -9,6 +9,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/tls/client.h"
+#include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 
 int admin_certificate_load(const struct admin_target *target, struct admin_certificate_files *files,
@@ -69,7 +70,8 @@ static int collect_names(const struct admin_target *target,
     char text[ADDRESS_TEXT_BYTES];
     const struct address *vip;
     struct url url;
-    int r = 0;
+    const char *public_name = target->change->public_name;
+    int r = public_name ? admin_ca_add_name(names, public_name, err) : 0;
 
     for (size_t i = 0; r == 0 && i < options->dns_name_count; i++)
         r = admin_ca_add_name(names, options->dns_names[i], err);
@@ -127,8 +129,20 @@ static int store_server(struct admin_target *target, const struct admin_pem_pair
     if (key < 0)
         return key;
     const int config = configure_tls(target, certificate_path, key_path, err);
-    const int realm = config < 0 ? config : admin_roles_update_realm(target, err);
-    return realm < 0 ? realm : certificate || key || config || realm;
+    return config < 0 ? config : certificate || key || config;
+}
+
+/* A user's wildcard may have covered the realm's name, and plain HTTP needed no certificate. */
+static int add_realm_name(const struct admin_target *target, struct admin_ca_names *names,
+                          struct err *err)
+{
+    struct address address;
+    struct url realm;
+
+    if (target->change->public_name || url_parse(target->info.token_realm, &realm) != URL_OK ||
+        address_parse(realm.host, &address) == 0)
+        return 0;
+    return admin_ca_add_name(names, realm.host, err);
 }
 
 static int store_ca(const struct admin_target *target, const struct admin_pem_pair *ca,
@@ -165,7 +179,12 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
                              const struct admin_certificate_options *options, struct err *err)
 {
     struct admin_ca_names names = {.count = 0};
-    const struct admin_ca_request request = {&names, time(NULL), !options->renews_early};
+    const struct admin_ca_request request = {.names = &names,
+                                             .now = time(NULL),
+                                             .only_if_due = !options->renews_early,
+                                             .constrains_new_ca = options->constrains_new_ca ||
+                                                                  target->change->public_name,
+                                             .may_drop_names = options->replaces_user_certificate};
     const struct admin_call *call = target->change->call;
     struct err clock_err;
     /* First, because a renewal changes the CA's dates. */
@@ -173,6 +192,8 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
         call->is_forced && !options->is_automatic ? 0 : check_clock(target, &files->ca, &clock_err);
     int r = collect_names(target, options, &names, err);
 
+    if (r == 0 && !files->is_from_own_ca && !options->renews_early)
+        r = add_realm_name(target, &names, err);
     if (r == 0)
         r = admin_ca_renew(&files->ca, &files->server, &request, err);
     if (r <= 0)
@@ -187,8 +208,37 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
     return r < 0 ? r : 1;
 }
 
-int admin_certificate_set(struct admin_target *target,
-                          const struct admin_certificate_options *options, struct err *err)
+/* Returns a name from the operator for which the registry's certificate is not valid, or NULL. */
+static const char *find_missing_name(const struct admin_target *target,
+                                     const struct admin_certificate_options *options)
+{
+    const char *public_name = target->change->public_name;
+    char host[URL_HOST_BYTES];
+
+    if (public_name && !admin_public_name_try(target, public_name, host))
+        return public_name;
+    for (size_t i = 0; i < options->dns_name_count; i++)
+        if (!admin_public_name_try(target, options->dns_names[i], host))
+            return options->dns_names[i];
+    return NULL;
+}
+
+static int install_user_pair(struct admin_target *target,
+                             const struct admin_certificate_options *options, struct err *err)
+{
+    CLEANUP(admin_pem_free_pair) struct admin_pem_pair server = {NULL, NULL};
+    int r = admin_pem_read_pair(options->certificate_path, options->key_path, &server, err);
+
+    if (r == 0)
+        r = store_server(target, &server, err);
+    const char *missing = r < 0 ? NULL : find_missing_name(target, options);
+    return missing ? err_set(err, EINVAL, "%s is not valid for the host %s",
+                             options->certificate_path, missing)
+                   : r;
+}
+
+static int update_certificate(struct admin_target *target,
+                              const struct admin_certificate_options *options, struct err *err)
 {
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
@@ -198,21 +248,33 @@ int admin_certificate_set(struct admin_target *target,
         return err_set(err, EPERM,
                        "the registry obtains its own certificate: remove http.tls.letsencrypt from "
                        "config.yml first");
-    if (options->certificate_path) {
-        r = admin_pem_read_pair(options->certificate_path, options->key_path, &files.server, err);
-        return r < 0 ? r : store_server(target, &files.server, err);
-    }
+    if (options->certificate_path)
+        return install_user_pair(target, options, err);
     r = admin_certificate_load(target, &files, err);
     if (r < 0)
         return r;
     if (!target->info.uses_tls || files.is_from_own_ca || options->replaces_user_certificate)
         return issue_from_own_ca(target, &files, options, err);
-    if (options->dns_name_count == 0 && !options->renews_early)
+    if (!find_missing_name(target, options) && !options->renews_early)
         return 0;
     return err_set(err, EPERM,
                    "regha's CA did not issue %s; replace it with `reghactl certificate install "
                    "CERT KEY` or `reghactl certificate install --own-ca`",
                    target->info.certificate_path);
+}
+
+int admin_certificate_set(struct admin_target *target,
+                          const struct admin_certificate_options *options, struct err *err)
+{
+    const char *public_name = target->change->public_name;
+
+    if (public_name && admin_public_name_validate(public_name, err) < 0)
+        return -EINVAL;
+    const int certificate = update_certificate(target, options, err);
+    if (certificate < 0 || (certificate == 0 && !public_name))
+        return certificate;
+    const int realm = admin_roles_update_realm(target, err);
+    return realm < 0 ? realm : certificate || realm;
 }
 
 int admin_certificate_enable(struct admin_change *change,
@@ -265,7 +327,44 @@ int admin_certificate_renew_due(struct admin_change *change, bool only_if_active
     return is_changed;
 }
 
-int admin_certificate_add_next_ca(struct admin_change *change, struct err *err)
+/* Adds the names for which the own CA would issue the certificate of the registry `name`. */
+static int add_names_in_use(struct admin_change *change, const char *name,
+                            struct admin_ca_names *names, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    int r = admin_target_open(change, name, &target, err);
+
+    if (r == 0)
+        r = admin_certificate_load(&target, &files, err);
+    if (r < 0)
+        return r;
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects server = admin_pem_decode_leniently(files.server.certificate, NULL);
+    if (files.is_from_own_ca)
+        admin_ca_add_certificate_names(names, server.certificates[0], false);
+    return collect_names(&target, &(struct admin_certificate_options){.dns_name_count = 0}, names,
+                         err);
+}
+
+static int create_next_ca(struct admin_change *change,
+                          const struct admin_ca_names *additional_names,
+                          struct admin_pem_pair *ret_ca, struct err *err)
+{
+    const struct admin_file *old = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);
+    struct admin_ca_names permitted = *additional_names;
+    int r = 0;
+
+    if (permitted.count == 0 && !admin_ca_is_constrained(old->data))
+        return admin_ca_create(ret_ca, NULL, time(NULL), err);
+    for (size_t i = 0; r == 0 && change->settings && i < change->settings->registry_count; i++)
+        r = add_names_in_use(change, change->settings->registries[i].params.name, &permitted, err);
+    return r < 0 ? r : admin_ca_create(ret_ca, &permitted, time(NULL), err);
+}
+
+int admin_certificate_add_next_ca(struct admin_change *change,
+                                  const struct admin_ca_names *additional_names, struct err *err)
 {
     CLEANUP(admin_pem_free_pair) struct admin_pem_pair ca = {NULL, NULL};
 
@@ -275,7 +374,7 @@ int admin_certificate_add_next_ca(struct admin_change *change, struct err *err)
         return err_set(err, EPERM,
                        "a replacement is in progress: add --finish to complete it, or --force to "
                        "start again with another CA (necessary if a node was removed meanwhile)");
-    int r = admin_ca_create(&ca, time(NULL), err);
+    int r = create_next_ca(change, additional_names, &ca, err);
     if (r == 0)
         r = admin_change_put(change, ADMIN_CA_NEXT_KEY_PATH, ca.key, ADMIN_ACCESS_ROOT, err);
     return r < 0 ? r
@@ -291,8 +390,9 @@ static int reissue(struct admin_target *target, const void *old_ca, struct err *
 
     if (r < 0 || !admin_ca_is_issuer(old_ca, &files.server))
         return r;
-    return issue_from_own_ca(target, &files,
-                             &(struct admin_certificate_options){.renews_early = true}, err);
+    const int issued = issue_from_own_ca(
+        target, &files, &(struct admin_certificate_options){.renews_early = true}, err);
+    return issued < 0 ? issued : admin_roles_update_realm(target, err);
 }
 
 int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
@@ -318,22 +418,31 @@ int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
     return r < 0 ? r : 0;
 }
 
-/* Finds the certificate's first DNS name that a remote client can use. */
-static bool find_dns_name(const struct admin_pem_pair *server, char ret_name[ADMIN_CA_NAME_BYTES])
+static struct url select_client_url(const struct admin_target *target,
+                                    const struct admin_certificate_files *files)
 {
-    CLEANUP(admin_pem_free_objects)
-    struct admin_pem_objects objects = admin_pem_decode_leniently(server->certificate, NULL);
-    struct admin_ca_names names = {.count = 0};
+    struct url url = {.port = target->info.port};
 
-    if (objects.certificate_count > 0)
-        admin_ca_add_certificate_names(&names, objects.certificates[0], false);
-    for (size_t i = 0; i < names.count; i++) {
-        if (names.names[i][0] != '*' && !registry_endpoint_is_loopback(names.names[i])) {
-            memcpy(ret_name, names.names[i], ADMIN_CA_NAME_BYTES);
-            return true;
-        }
-    }
-    return false;
+    if (target->info.is_behind_proxy && url_parse(target->info.token_realm, &url) == URL_OK)
+        return url;
+    snprintf(url.scheme, sizeof(url.scheme), "%s", target->info.uses_tls ? "https" : "http");
+    (void)admin_public_name_select_for_images(target, files->is_from_own_ca, url.host);
+    return url;
+}
+
+int admin_certificate_get_client_url(struct admin_change *change, struct url *ret_url,
+                                     struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    int r = admin_target_open(change, NULL, &target, err);
+
+    if (r == 0)
+        r = admin_certificate_load(&target, &files, err);
+    if (r == 0)
+        *ret_url = select_client_url(&target, &files);
+    return r;
 }
 
 int admin_certificate_print_instructions(const struct admin_target *target, const char *user,
@@ -342,18 +451,23 @@ int admin_certificate_print_instructions(const struct admin_target *target, cons
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
     const struct address *vip = get_vip(target, 0);
-    char host[ADMIN_CA_NAME_BYTES] = "HOST";
+    char vip_text[ADDRESS_TEXT_BYTES];
+    struct address address;
     const int r = admin_certificate_load(target, &files, err);
 
     if (r < 0)
         return r;
-    if (!find_dns_name(&files.server, host) && vip)
-        address_format_host(vip, host);
+    const struct url url = select_client_url(target, &files);
+    const bool is_name_of_vip = vip && !target->info.is_behind_proxy && url.host[0] != '\0' &&
+                                address_parse(url.host, &address) < 0;
     const struct admin_client_registry registry = {
-        .host = host,
-        .port = target->info.port,
-        .uses_tls = target->info.uses_tls,
-        .ca_certificate = files.is_from_own_ca ? files.ca.certificate : NULL,
+        .host = url.host[0] != '\0' ? url.host : "HOST",
+        .address = is_name_of_vip ? address_format_host(vip, vip_text) : NULL,
+        .port = url.port,
+        .uses_tls = strcmp(url.scheme, "https") == 0,
+        /* The clients of a proxy see only its certificate. */
+        .ca_certificate =
+            files.is_from_own_ca && !target->info.is_behind_proxy ? files.ca.certificate : NULL,
         .next_ca_certificate = files.next_ca,
         .requires_login = target->info.auth_backend[0] != '\0',
         .user = user};

@@ -6,6 +6,7 @@
 #ifndef SUPERVISORD_ADMIN_TLS_CERTIFICATE_H
 #define SUPERVISORD_ADMIN_TLS_CERTIFICATE_H
 
+#include "base/net/url.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/tls/ca.h"
 
@@ -23,9 +24,11 @@ void admin_certificate_free(struct admin_certificate_files *files);
 struct admin_certificate_options {
     /* The user's pair. If the paths are NULL, the own CA issues a certificate for the VIPs. */
     const char *certificate_path, *key_path;
-    const char *const *dns_names; /* Additional names for the own CA's certificate. */
+    const char *const
+        *dns_names; /* The own CA adds these, and a user's certificate must have them. */
     size_t dns_name_count;
     bool renews_early;              /* Issue a certificate even if the present one is not due. */
+    bool constrains_new_ca;         /* A public name in the change implies this. */
     bool is_automatic;              /* A wrong clock postpones the renewal, and is no error. */
     bool replaces_user_certificate; /* Otherwise the own CA leaves a user's certificate alone. */
 };
@@ -47,9 +50,16 @@ int admin_certificate_renew_due(struct admin_change *change, bool only_if_active
 /*
  * The two steps of replacing the own CA: create the next CA, which clients then trust too; and
  * reissue all certificates of the old CA with it. Both return 0 or a negative errno.
+ * The next CA has constraints if the old one has, or if `additional_names` is not empty. They
+ * permit these names and those that are in use.
  */
-int admin_certificate_add_next_ca(struct admin_change *change, struct err *err);
+int admin_certificate_add_next_ca(struct admin_change *change,
+                                  const struct admin_ca_names *additional_names, struct err *err);
 int admin_certificate_use_next_ca(struct admin_change *change, struct err *err);
+
+/* Finds the host and port in the first registry's image names. The host is "" if it is unknown. */
+int admin_certificate_get_client_url(struct admin_change *change, struct url *ret_url,
+                                     struct err *err);
 
 /* Prints admin_client_print_instructions() for the target. `user` may be NULL. */
 int admin_certificate_print_instructions(const struct admin_target *target, const char *user,

@@ -2,7 +2,6 @@
 #include "supervisord/tools/admin/tls/certificate_check.h"
 
 #include <errno.h>
-#include <netdb.h>
 #include <string.h>
 
 #include <openssl/x509v3.h>
@@ -10,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/net/certificate.h"
 #include "base/strbuf.h"
+#include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/tls/ca.h"
 
@@ -57,27 +57,9 @@ static bool has_name(const struct chain *chain, const char *name)
                                    &(struct certificate_host){.name = name});
 }
 
-static bool resolves_to(const char *name, const struct address *vip)
-{
-    struct addrinfo *entries = NULL;
-    bool is_match = false;
-
-    if (getaddrinfo(name, NULL, NULL, &entries) != 0)
-        return false;
-    for (const struct addrinfo *entry = entries; entry; entry = entry->ai_next) {
-        struct sockaddr_storage storage = {.ss_family = AF_UNSPEC};
-
-        memcpy(&storage, entry->ai_addr, entry->ai_addrlen);
-        const struct address address = address_from_sockaddr(&storage);
-        is_match |= address_is_same(&address, vip);
-    }
-    freeaddrinfo(entries);
-    return is_match;
-}
-
 /* Without http.host, the previous certificate is the only record of the names that clients use. */
 static bool is_for_another_host(const struct chain *old, const struct chain *new,
-                                const struct address *vip)
+                                const struct settings *settings)
 {
     if (old->names.count == 0 || old->is_forced || new->info.tls_server_name[0] != '\0')
         return false;
@@ -85,7 +67,8 @@ static bool is_for_another_host(const struct chain *old, const struct chain *new
         if (has_name(new, old->names.names[i]))
             return false;
     for (size_t i = 0; i < new->names.count; i++)
-        if (has_name(old, new->names.names[i]) || resolves_to(new->names.names[i], vip))
+        if (has_name(old, new->names.names[i]) ||
+            name_lookup_run(settings, new->names.names[i]) == NAME_LOOKUP_VIP)
             return false;
     return true;
 }
@@ -119,7 +102,8 @@ static int mark_as_forced(const struct admin_certificate_check *check, const str
 }
 
 static int check_registry(const struct admin_certificate_check *check,
-                          const struct settings_registry *registry, struct err *err)
+                          const struct settings *settings, const struct settings_registry *registry,
+                          struct err *err)
 {
     CLEANUP(free_chain) struct chain old = {.text = NULL};
     CLEANUP(free_chain) struct chain new = {.text = NULL};
@@ -135,8 +119,8 @@ static int check_registry(const struct admin_certificate_check *check,
     if (has_lost_intermediate(&old, &new))
         strbuf_format_message(reason, sizeof(new.report.reason),
                               CERTIFICATE_INCOMPLETE_CHAIN_REASON);
-    else if (new.report.verdict < CERTIFICATE_EXPIRED &&
-             is_for_another_host(&old, &new, &registry->vip))
+    else if (new.report.verdict < CERTIFICATE_EXPIRED && !check->has_confirmed_name &&
+             is_for_another_host(&old, &new, settings))
         strbuf_format_message(reason, sizeof(new.report.reason),
                               "names neither the VIP nor %s, as the current one does",
                               old.names.names[0]);
@@ -160,6 +144,6 @@ int admin_certificate_check_run(const struct admin_certificate_check *check,
     int r = 0;
 
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
-        r = check_registry(check, &settings->registries[i], err);
+        r = check_registry(check, settings, &settings->registries[i], err);
     return r;
 }

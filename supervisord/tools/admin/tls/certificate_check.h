@@ -12,6 +12,7 @@ struct admin_certificate_check {
     const struct admin_snapshot *base;
     struct admin_snapshot *files; /* A forced certificate gets CERTIFICATE_FORCED_LINE. */
     struct arena *arena;
+    bool has_confirmed_name; /* The operator has named a host of the new certificate. */
 };
 
 /*

@@ -168,10 +168,17 @@ static int print_ca(struct admin_target *target, const void *unused, struct err 
     return 0;
 }
 
+struct set_arguments {
+    struct admin_certificate_options options;
+    const char *public_name;
+};
+
 static int set_and_commit(struct admin_target *target, const void *argument, struct err *err)
 {
-    const struct admin_certificate_options *options = argument;
+    const struct set_arguments *arguments = argument;
+    const struct admin_certificate_options *options = &arguments->options;
 
+    target->change->public_name = arguments->public_name;
     if (options->renews_early && !target->info.uses_tls)
         return err_set(err, EPERM, NO_TLS_MESSAGE);
     int r = admin_certificate_set(target, options, err);
@@ -196,7 +203,8 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
     return r;
 }
 
-static int replace_ca(struct admin_call *call, bool finishes, struct err *err)
+static int replace_ca(struct admin_call *call, bool finishes,
+                      const struct admin_ca_names *permitted, struct err *err)
 {
     struct admin_change *change;
     int r = admin_change_begin(call, &change, err);
@@ -205,7 +213,7 @@ static int replace_ca(struct admin_call *call, bool finishes, struct err *err)
         return r;
     change->needs_current_files = true;
     r = finishes ? admin_certificate_use_next_ca(change, err)
-                 : admin_certificate_add_next_ca(change, err);
+                 : admin_certificate_add_next_ca(change, permitted, err);
     if (r == 0)
         r = admin_change_commit(change, err);
     admin_change_free(change);
@@ -216,6 +224,18 @@ static int replace_ca(struct admin_call *call, bool finishes, struct err *err)
     return r;
 }
 
+static int run_replace_ca(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    const bool finishes = admin_target_take_flag(&argc, argv, "--finish");
+    struct admin_ca_names permitted = {.count = 0};
+    const char *name;
+
+    while (!finishes && (name = admin_target_take_value(&argc, argv, "--permit")))
+        if (admin_ca_add_name(&permitted, name, err) < 0)
+            return -EINVAL;
+    return argc == 1 ? replace_ca(call, finishes, &permitted, err) : ADMIN_CALL_USAGE_ERROR;
+}
+
 int admin_certificate_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     const char *registry = admin_target_take_option(&argc, argv);
@@ -223,17 +243,16 @@ int admin_certificate_command_run(struct admin_call *call, int argc, char **argv
     const bool if_active = if_due && admin_target_take_flag(&argc, argv, "--if-active");
     const char *verb = argc > 0 ? argv[0] : "";
     const bool is_install = strcmp(verb, "install") == 0;
+    const char *public_name =
+        is_install ? admin_target_take_value(&argc, argv, "--public-name") : NULL;
     struct admin_certificate_options options = {.renews_early =
                                                     argc == 1 && strcmp(verb, "renew") == 0};
 
     if (if_due)
         return options.renews_early && !registry ? renew_due(call, if_active, err)
                                                  : ADMIN_CALL_USAGE_ERROR;
-    if (strcmp(verb, "replace-ca") == 0) {
-        const bool finishes = admin_target_take_flag(&argc, argv, "--finish");
-
-        return argc == 1 && !registry ? replace_ca(call, finishes, err) : ADMIN_CALL_USAGE_ERROR;
-    }
+    if (strcmp(verb, "replace-ca") == 0)
+        return registry ? ADMIN_CALL_USAGE_ERROR : run_replace_ca(call, argc, argv, err);
     if (argc == 1 && strcmp(verb, "show") == 0)
         return admin_target_run(call, registry, show, NULL, err);
     if (argc == 1 && strcmp(verb, "ca") == 0)
@@ -246,5 +265,6 @@ int admin_certificate_command_run(struct admin_call *call, int argc, char **argv
     } else if (!options.renews_early) {
         return ADMIN_CALL_USAGE_ERROR;
     }
-    return admin_target_run(call, registry, set_and_commit, &options, err);
+    return admin_target_run(call, registry, set_and_commit,
+                            &(struct set_arguments){options, public_name}, err);
 }

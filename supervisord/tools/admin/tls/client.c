@@ -35,7 +35,55 @@ static const char *get_sudo_prefix(void)
     return getenv("SUDO_USER") ? "sudo " : "";
 }
 
-/* All three tools read certs.d for each pull, so none needs a restart. */
+static void print_hosts_command(const struct admin_client_registry *registry, FILE *out)
+{
+    fprintf(out,
+            "# Unless DNS has the name, add it to /etc/hosts. Correct an outdated entry by hand:\n"
+            "getent hosts %s || printf '\\n%s %s\\n' | %stee -a /etc/hosts\n",
+            registry->host, registry->address, registry->host, get_sudo_prefix());
+}
+
+static void print_system_trust_commands(const char *authority,
+                                        const struct admin_client_registry *registry, FILE *out)
+{
+    /* The file keeps its name when the registry gets another, so no former CA is left behind. */
+    const char *host = registry->address ? registry->address : registry->host;
+    struct admin_ca_names domains = {.count = 0};
+
+    admin_ca_add_permitted_domains(&domains, registry->ca_certificate);
+    admin_ca_add_permitted_domains(&domains, registry->next_ca_certificate);
+    fputs("# Trust it in builds and all other tools. It is valid only for the VIPs\n", out);
+    for (size_t i = 0; i < domains.count; i++)
+        fprintf(out, "# and for %s with all its subdomains\n", domains.names[i]);
+    fprintf(out,
+            "store=/usr/local/share/ca-certificates update=update-ca-certificates\n"
+            "[ ! -d /etc/pki/ca-trust ] || store=/etc/pki/ca-trust/source/anchors "
+            "update=update-ca-trust\n"
+            "%sinstall -D -m 644 \"/etc/docker/certs.d/%s/ca.crt\" \"$store/regha-%s.crt\"\n"
+            "%s$update\n",
+            get_sudo_prefix(), authority, host, get_sudo_prefix());
+}
+
+/* By default the docker command fetches a build's tokens itself, and it does not read certs.d. */
+static void print_variables(const char *authority, FILE *out)
+{
+    fprintf(out,
+            "# This CA can sign for any host, so keep it out of the trust store of the system.\n"
+            "# Run crane, helm, oras, cosign and syft with\n"
+            "#   SSL_CERT_FILE=/etc/docker/certs.d/%s/ca.crt\n"
+            "# docker build needs this variable, so add it to your profile too:\n"
+            "export BUILDKIT_NO_CLIENT_TOKEN=1\n",
+            authority);
+}
+
+static bool is_safe_for_system_store(const struct admin_client_registry *registry)
+{
+    return admin_ca_is_constrained(registry->ca_certificate) &&
+           (!registry->next_ca_certificate ||
+            admin_ca_is_constrained(registry->next_ca_certificate));
+}
+
+/* All three tools read certs.d for each pull, so a pull needs no restart. */
 static void print_ca_commands(const char *authority, const struct admin_client_registry *registry,
                               FILE *out)
 {
@@ -47,6 +95,12 @@ static void print_ca_commands(const char *authority, const struct admin_client_r
     admin_client_print_ca(registry->ca_certificate, registry->next_ca_certificate, out);
     fputs("EOF\ndone\n"
           "# If containerd used plain HTTP until now, also delete its hosts.toml there.\n",
+          out);
+    if (is_safe_for_system_store(registry))
+        print_system_trust_commands(authority, registry, out);
+    else
+        print_variables(authority, out);
+    fputs("# If a build still gets an x509 error, restart docker. Version 20.10 needs that.\n",
           out);
 }
 
@@ -94,6 +148,8 @@ void admin_client_print_instructions(const struct admin_client_registry *registr
     struct strbuf text = strbuf_from_buffer(authority, sizeof(authority));
 
     format_authority(registry, &text);
+    if (registry->address)
+        print_hosts_command(registry, out);
     if (!registry->uses_tls)
         print_plain_http_commands(authority, out);
     else if (registry->ca_certificate)
@@ -101,7 +157,8 @@ void admin_client_print_instructions(const struct admin_client_registry *registr
     else
         fprintf(out,
                 "# If a private CA issued the certificate, copy the CA certificate to\n"
-                "#   /etc/{docker,containers,containerd}/certs.d/%s/ca.crt\n",
+                "#   /etc/{docker,containers,containerd}/certs.d/%s/ca.crt\n"
+                "# and, for builds and other tools, add it to the trust store of the system.\n",
                 authority);
     fputs("# containerd reads certs.d only with config_path = \"/etc/containerd/certs.d\" in the\n"
           "# registry section of its config.toml, and ctr only with --hosts-dir.\n",

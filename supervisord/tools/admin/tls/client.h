@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* client - the shell commands that make docker, podman and containerd use the registry. */
+/* client - the shell commands that make a client machine use the registry. */
 #ifndef SUPERVISORD_ADMIN_TLS_CLIENT_H
 #define SUPERVISORD_ADMIN_TLS_CLIENT_H
 
@@ -7,7 +7,8 @@
 #include <stdio.h>
 
 struct admin_client_registry {
-    const char *host; /* DNS name or IP address, without brackets. */
+    const char *host;    /* DNS name or IP address, without brackets. */
+    const char *address; /* The address of a DNS name, for /etc/hosts; or NULL. */
     unsigned port;
     bool uses_tls;
     /* Content of the CA's file if the cluster's own CA issued the certificate, or NULL. */

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <openssl/x509v3.h>
-
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/net/issuer_names.h"
@@ -17,9 +15,12 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/keys/signing_key.h"
 #include "supervisord/tools/admin/tls/ca.h"
+#include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/login.h"
 
 #define ISSUER_START_TIMEOUT_NS (5 * NS_PER_S) /* reghad may just have started. */
+#define HTTP_PORT               80
+#define HTTPS_PORT              443
 
 static bool is_port_used(const struct admin_target *target, uint16_t port)
 {
@@ -48,88 +49,97 @@ static uint16_t select_port(const struct admin_target *target)
     return target->info.issuer_port != 0 ? target->info.issuer_port : port;
 }
 
-/* The hosts at which clients could log in, the best one first. */
-static void list_hosts(const struct admin_target *target, const X509 *certificate,
-                       struct admin_ca_names *hosts)
+/* The values of auth.token.realm and auth.token.port. */
+struct realm_keys {
+    char url[REGISTRY_PATH_BYTES];
+    char port[sizeof("65535")]; /* "" without a proxy. */
+};
+
+static int select_host(const struct admin_target *target, const char *requested,
+                       char ret_host[URL_HOST_BYTES], struct err *err)
 {
-    const char *const urls[] = {target->info.token_realm, target->info.external_url};
-    char text[ADDRESS_TEXT_BYTES];
-    struct err ignored_err;
-    struct url url;
+    struct admin_ca_names names = {.count = 0};
 
-    for (size_t i = 0; i < ARRAY_SIZE(urls); i++)
-        if (url_parse(urls[i], &url) == URL_OK)
-            (void)admin_ca_add_name(hosts, url.host, &ignored_err);
-    /* A client that uses a DNS name also reaches the VIP, but not every client can resolve that name. */
-    for (size_t i = 0; i < target->settings->router_count; i++) {
-        const struct vrrp_params *router = &target->settings->routers[i].params;
-
-        if (strcmp(router->name, target->registry->router_name) == 0 && router->address_count > 0)
-            (void)admin_ca_add_name(
-                hosts, address_format_host(vrrp_params_client_facing_address(router), text),
-                &ignored_err);
-    }
-    if (certificate)
-        admin_ca_add_certificate_names(hosts, certificate, true);
+    if (!requested && !admin_public_name_select_for_realm(target, ret_host))
+        return err_set(err, EPERM,
+                       "the certificate does not show which name clients use: give it with "
+                       "--public-name NAME, or to user enable-roles with --host NAME");
+    if (!requested || admin_public_name_try(target, requested, ret_host))
+        return 0;
+    if (admin_ca_add_name(&names, requested, err) < 0)
+        return -EINVAL;
+    return err_set(err, EPERM,
+                   "clients need a host to log in at that the certificate names and that is "
+                   "neither a wildcard nor localhost; for a new name, run reghactl setup "
+                   "--public-name NAME");
 }
 
-static bool is_usable_host(X509 *certificate, const char *host)
+/* The proxy has its own certificate, so the registry's need not name it. */
+static int select_proxy(const struct admin_target *target, const char *requested,
+                        struct url *ret_url, struct err *err)
 {
-    return host[0] != '*' && !registry_endpoint_is_loopback(host) &&
-           (!certificate || X509_check_ip_asc(certificate, host, 0) == 1 ||
-            X509_check_host(certificate, host, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1);
+    if (url_parse(requested ? requested : target->info.token_realm, ret_url) != URL_OK ||
+        !string_has_prefix(ret_url->scheme, "http") || (requested && ret_url->has_path) ||
+        registry_endpoint_is_loopback(ret_url->host))
+        return err_set(err, EINVAL,
+                       "the proxy must be a URL such as https://registry.example.org, without a "
+                       "path and not on localhost");
+    /* Clients compare the realm's host and port with the registry's as text. */
+    if (ret_url->port == (strcmp(ret_url->scheme, "https") == 0 ? HTTPS_PORT : HTTP_PORT))
+        ret_url->port = 0;
+    return target->change->public_name ? select_host(target, NULL, ret_url->host, err) : 0;
 }
 
 static int format_realm(const struct admin_target *target, const struct admin_roles_realm *realm,
-                        char url[REGISTRY_PATH_BYTES], struct err *err)
+                        struct realm_keys *ret_keys, struct err *err)
 {
-    const struct admin_file *file =
-        target->info.uses_tls ? admin_change_get(target->change, target->info.certificate_path)
-                              : NULL;
-    CLEANUP(admin_pem_free_objects) struct admin_pem_objects server = {.key = NULL};
-    struct admin_ca_names hosts = {.count = 0};
+    const struct registry_config_info *info = &target->info;
+    const bool uses_proxy = realm->proxy_url || (info->is_behind_proxy && !realm->host);
+    const uint16_t port = realm->port != 0 ? realm->port : select_port(target);
+    struct url url = {.port = port};
 
-    if (file)
-        (void)admin_pem_decode(file->data, file->length, &server, err);
-    if (target->info.uses_tls && server.certificate_count == 0)
+    if (info->uses_tls && !admin_change_get(target->change, info->certificate_path))
         return err_set(err, EPERM,
                        "roles need the registry's certificate among the cluster's files, "
                        "not in local_files or from http.tls.letsencrypt");
-    if (!realm->host)
-        list_hosts(target, server.certificates[0], &hosts);
-    else if (admin_ca_add_name(&hosts, realm->host, err) < 0)
-        return -EINVAL;
-    for (size_t i = 0; i < hosts.count; i++) {
-        const bool is_ipv6 = strchr(hosts.names[i], ':');
+    snprintf(url.scheme, sizeof(url.scheme), "%s", info->uses_tls ? "https" : "http");
+    const int r = uses_proxy ? select_proxy(target, realm->proxy_url, &url, err)
+                             : select_host(target, realm->host, url.host, err);
+    if (r < 0)
+        return r;
+    snprintf(ret_keys->url, sizeof(ret_keys->url), "%s://%s" ISSUER_TOKEN_PATH, url.scheme,
+             url_format_authority(url.host, url.port).text);
+    ret_keys->port[0] = '\0';
+    if (uses_proxy)
+        snprintf(ret_keys->port, sizeof(ret_keys->port), "%u", port);
+    return 0;
+}
 
-        if (is_usable_host(server.certificates[0], hosts.names[i]) &&
-            strbuf_format_exact(url, REGISTRY_PATH_BYTES, "http%s://%s%s%s:%u" ISSUER_TOKEN_PATH,
-                                file ? "s" : "", is_ipv6 ? "[" : "", hosts.names[i],
-                                is_ipv6 ? "]" : "",
-                                realm->port != 0 ? realm->port : select_port(target)) == 0)
-            return 0;
-    }
-    return err_set(
-        err, EPERM,
-        "clients need a host to log in at that the certificate names and that is neither "
-        "a wildcard nor localhost: give one with reghactl user enable-roles --host NAME");
+static int store_realm(struct admin_target *target, const struct realm_keys *realm, struct err *err)
+{
+    const struct admin_target_key keys[] = {{.path = "auth.token.realm", .value = realm->url},
+                                            {.path = "auth.token.port",
+                                             .value = realm->port[0] != '\0' ? realm->port : NULL,
+                                             .is_yaml = true},
+                                            {.path = NULL}};
+
+    return admin_target_set_keys(target, keys, err);
 }
 
 static int set_realm(struct admin_target *target, const struct admin_roles_realm *realm,
                      struct err *err)
 {
-    char url[REGISTRY_PATH_BYTES];
-    const struct admin_target_key keys[] = {{.path = "auth.token.realm", .value = url},
-                                            {.path = NULL}};
-    const int r = format_realm(target, realm, url, err);
+    struct realm_keys keys = {.url = ""};
+    const int r = format_realm(target, realm, &keys, err);
 
-    return r < 0 ? r : admin_target_set_keys(target, keys, err);
+    return r < 0 ? r : store_realm(target, &keys, err);
 }
 
 int admin_roles_update_realm(struct admin_target *target, struct err *err)
 {
-    return target->info.has_roles ? set_realm(target, &(struct admin_roles_realm){NULL, 0}, err)
-                                  : 0;
+    return target->info.has_roles
+               ? set_realm(target, &(struct admin_roles_realm){.host = NULL}, err)
+               : 0;
 }
 
 static int check_nodes(const struct settings *settings, struct err *err)
@@ -155,9 +165,10 @@ static int turn_on(struct admin_target *target, const struct admin_roles_realm *
                    struct err *err)
 {
     CLEANUP(admin_login_free) struct admin_login login = {.target = target};
-    char url[REGISTRY_PATH_BYTES], certificate_path[PATH_MAX], key_path[PATH_MAX];
+    struct realm_keys new_realm = {.url = ""};
+    char certificate_path[PATH_MAX], key_path[PATH_MAX];
     const struct admin_target_key keys[] = {
-        {.path = "auth.token.realm", .value = url},
+        {.path = "auth.token.realm", .value = new_realm.url},
         {.path = "auth.token.service", .value = ISSUER_NAME},
         {.path = "auth.token.issuer", .value = ISSUER_NAME},
         {.path = "auth.token.rootcertbundle",
@@ -170,14 +181,15 @@ static int turn_on(struct admin_target *target, const struct admin_roles_realm *
     int r = admin_login_load(&login, err);
 
     if (r == 0)
-        r = format_realm(target, realm, url, err);
+        r = format_realm(target, realm, &new_realm, err);
     if (r == 0)
         r = check_nodes(target->settings, err);
     if (r == 0)
         r = admin_login_store(&login, err);
     if (r < 0)
         return r;
-    if (admin_target_set_keys(target, keys, err) < 0 || strcmp(target->info.token_realm, url) != 0)
+    if (admin_target_set_keys(target, keys, err) < 0 || store_realm(target, &new_realm, err) < 0 ||
+        strcmp(target->info.token_realm, new_realm.url) != 0)
         return err_set(
             err, EPERM,
             "cannot replace auth.htpasswd in %.100s; is it set by REGISTRY_AUTH variables?",
@@ -195,12 +207,13 @@ int admin_roles_set(struct admin_target *target, const struct admin_roles_realm 
         return err_set(err, EINVAL, "port %u is in use", realm->port);
     if (info->has_roles)
         return set_realm(target, realm, err);
-    if (!realm->host && url_parse(info->external_url, &external) == URL_OK &&
+    if (!realm->host && !realm->proxy_url && url_parse(info->external_url, &external) == URL_OK &&
         external.port != info->port)
         return err_set(
             err, EPERM,
-            "http.host names a proxy, but clients must reach the issuer's port too: name "
-            "the host for that with reghactl user enable-roles --host NAME");
+            "http.host names a proxy, but clients must reach the issuer's port too: run "
+            "reghactl user enable-roles with --proxy URL if the proxy forwards " ISSUER_TOKEN_PATH
+            ", or else with --host NAME");
     return turn_on(target, realm, err);
 }
 
@@ -209,7 +222,7 @@ int admin_roles_enable(struct admin_change *change, struct err *err)
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
     const int r = admin_target_open(change, NULL, &target, err);
 
-    return r < 0 ? r : admin_roles_set(&target, &(struct admin_roles_realm){NULL, 0}, err);
+    return r < 0 ? r : admin_roles_set(&target, &(struct admin_roles_realm){.host = NULL}, err);
 }
 
 int admin_roles_get_port(struct admin_change *change, struct err *err)

@@ -18,8 +18,9 @@
 
 /* Where clients log in. NULL and 0 keep the present value, or select one. */
 struct admin_roles_realm {
-    const char *host;
-    uint16_t port;
+    const char *host;      /* Clients connect to the issuer itself. */
+    const char *proxy_url; /* Or they connect to this reverse proxy. */
+    uint16_t port;         /* The issuer listens here. */
 };
 
 /* Turns the roles on, or changes the realm. Existing users become admins. */
@@ -32,7 +33,7 @@ int admin_roles_enable(struct admin_change *change, struct err *err);
 /* Returns the port that the first registry's issuer has or would get, or a negative errno. */
 int admin_roles_get_port(struct admin_change *change, struct err *err);
 
-/* Adapts the realm to a new certificate. Does nothing without roles. */
+/* Adapts the realm to a new certificate or public name. Does nothing without roles. */
 int admin_roles_update_realm(struct admin_target *target, struct err *err);
 
 #endif

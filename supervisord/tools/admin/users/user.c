@@ -313,7 +313,10 @@ static int run_enable_roles(struct admin_target *target, const void *argument, s
 
     if (r < 0)
         return r;
-    fprintf(call->out, "Clients must reach TCP port %u, because they log in at %s\n",
+    fprintf(call->out,
+            info->is_behind_proxy
+                ? "The proxy must reach TCP port %u, because clients log in at %s\n"
+                : "Clients must reach TCP port %u, because they log in at %s\n",
             info->issuer_port, info->token_realm);
     if (replaces_login)
         fputs("Note: " ADMIN_ROLES_INTERRUPTION_TEXT "\n", call->out);
@@ -337,9 +340,13 @@ static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, s
 
     realm->host = admin_target_take_value(argc, argv, "--host");
     realm->port = port ? url_parse_port(port, strlen(port)) : 0;
+    realm->proxy_url = admin_target_take_value(argc, argv, "--proxy");
+    if (realm->host && realm->proxy_url)
+        return err_set(err, EINVAL, "--host cannot be combined with --proxy");
     return !port || realm->port >= IPPORT_RESERVED
                ? 0
-               : err_set(err, EINVAL, "--port must be from 1024 to 65535");
+               : err_set(err, EINVAL,
+                         "--port must be from 1024 to 65535; for a reverse proxy, use --proxy URL");
 }
 
 int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *err)

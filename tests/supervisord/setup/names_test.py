@@ -1,0 +1,197 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The public name, the CA's constraints and a proxy's URL, while regha does not run: names_test.py PROGRAMS."""
+
+import os
+import pathlib
+import pty
+import re
+import subprocess
+import sys
+import tempfile
+
+from program_test import ADDRESS, ENVIRONMENT, NODE, Stage, hear
+
+NAME = "registry.example.org"
+CONFIG = "/etc/docker/registry/config.yml"
+FIRST_SETUP = f"setup --recommended --nodes {NODE} --address {ADDRESS} --folder /var/lib/images"
+PAIR = "--certificate own.crt --certificate-key own.key"
+
+
+class Node(Stage):
+    def shell(self, script, fails=False):
+        done = self.machine.run("sh", "-ec", f"cd {self.folder}; {script}", check=False, seconds=120)
+        assert (done.returncode != 0) == fails, f"{script}: {done.stdout}{done.stderr}"
+        return done.stdout + done.stderr
+
+    def ctl(self, line, fails=False):
+        output = self.shell(f"reghactl {line}" + " --yes" * line.startswith("setup"), fails)
+        self.shell("rm -rf /etc/regha/shared")  # A shared change would need reghad.
+        return output
+
+    def refuses(self, line, cause):
+        before = self.contents()
+        output = self.ctl(line, fails=True)
+        assert cause in output and self.contents() == before, output
+        return output
+
+    def contents(self):
+        return {path: path.read_bytes() for path in map(pathlib.Path, self.files()) if path.is_file()}
+
+    def reset(self):
+        self.shell("rm -rf /run/systemd /etc/regha /etc/docker/registry/* /etc/hosts /etc/resolv.conf")
+
+    def realm(self):
+        return re.search("realm: '(.*)'", self.read(CONFIG))[1]
+
+    def issue(self, names, options=""):
+        self.shell(
+            "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /O=test -keyout own.key "
+            f"-out own.crt -addext 'subjectAltName={names}' -addext basicConstraints=CA:FALSE {options}"
+        )
+
+
+def everything_follows_the_name(node):
+    output = node.ctl(f"{FIRST_SETUP} --public-name Registry.Example.org.")
+    assert node.realm() == f"https://{NAME}:5002/token"
+    for text in (node.realm(), f"admin {NAME}:5000", f"{NAME} does not resolve", "update-ca-certificates"):
+        assert text in output, output
+    assert f"for {NAME} with all its subdomains" in output and f"regha-{ADDRESS}.crt" in output, output
+    add_host = re.search("^getent .*", output, re.M)[0]
+    node.shell(f"printf '127.0.0.1 localhost' >/etc/hosts; {add_host}; {add_host}")
+    assert node.read("/etc/hosts") == f"127.0.0.1 localhost\n{ADDRESS} {NAME}\n"
+    output = node.ctl(f"setup --public-name {NAME}")
+    assert "Nothing to change" in output and "resolve" not in output and "crane" not in output, output
+    for wrong in ("'*.example.org'", "localhost", ADDRESS, f"https://{NAME}", f"{NAME}:5000", "a." * 64 + "org"):
+        node.refuses(f"setup --public-name {wrong}", "DNS name")
+
+
+def only_the_public_name_moves_a_realm(node):
+    output = node.ctl(FIRST_SETUP)
+    assert "Note: clients log in at" in output and "BUILDKIT_NO_CLIENT_TOKEN" in output, output
+    assert "update-ca" not in output, output
+    node.refuses("setup --constrain-ca", "replace-ca --permit")
+    node.ctl(f"setup --dns-name other.example.org --dns-name {NAME}")
+    assert node.realm() == f"https://{ADDRESS}:5002/token"
+    node.shell(f"sed -i '/^http:/a\\  host: https://{ADDRESS}:5000' {CONFIG}")
+    output = node.ctl(f"setup --public-name {NAME}")
+    assert f"directs uploads to {ADDRESS}" in output, output
+    assert f"https://{NAME}:5002/token instead of https://{ADDRESS}:5002/token" in output, output
+    assert "not shown" not in output and f"USER {NAME}:5000" in node.ctl("setup"), output
+
+
+def only_an_unambiguous_name_is_taken(node):
+    for names in ("DNS:*.example.org,DNS:example.org", "DNS:*.example.org", f"DNS:www.example.org,DNS:{NAME}"):
+        node.issue(names)
+        node.refuses(f"{FIRST_SETUP} {PAIR}", "--public-name")
+    node.shell(f"echo {ADDRESS} {NAME} >/etc/hosts")
+    assert f"log in at https://{NAME}:" in node.ctl(f"{FIRST_SETUP} {PAIR} --dry-run")
+    node.reset()
+    node.issue(f"IP:{ADDRESS},DNS:localhost,DNS:{NAME}")
+    assert f"log in at https://{NAME}:" in node.ctl(f"{FIRST_SETUP} {PAIR} --dry-run")
+
+
+def a_wildcard_gets_its_name(node):
+    node.issue("DNS:*.example.org,DNS:example.org")
+    node.refuses(f"{FIRST_SETUP} {PAIR} --public-name a.b.example.org", "not valid for")
+    assert f"admin {NAME}:5000" in node.ctl(f"{FIRST_SETUP} {PAIR} --dns-name {NAME}")
+    node.issue("DNS:example.org,DNS:*.example.org")
+    node.ctl("certificate install own.crt own.key")
+    assert node.realm() == f"https://{NAME}:5002/token"
+    node.ctl("setup --public-name images.example.org")
+    assert node.realm() == "https://images.example.org:5002/token"
+
+
+def a_wildcard_replaces_the_own_ca_and_back(node):
+    node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
+    node.issue("DNS:*.example.org,DNS:example.org")
+    node.ctl("certificate install own.crt own.key")
+    assert "no longer valid for *.example.org" in node.ctl("certificate install --own-ca")
+    assert node.realm() == f"https://{NAME}:5002/token"
+
+
+def constraints_bind_the_key_of_the_ca(node):
+    def verify(names, fails):
+        node.issue(names, "-CA /etc/regha/ca.crt -CAkey /etc/regha/ca.key")
+        assert ("subtree violation" in node.shell("openssl verify -CAfile /etc/regha/ca.crt own.crt", fails)) == fails
+
+    node.ctl(f"{FIRST_SETUP} --constrain-ca")
+    assert "Name Constraints: critical" in node.shell("openssl x509 -text -in /etc/regha/ca.crt")
+    verify(f"IP:{ADDRESS}", fails=False)
+    for names in (f"DNS:{NAME}", f"IP:{NODE}", "IP:2001:db8::1"):
+        verify(names, fails=True)
+    for line in (f"setup --public-name {NAME}", "setup --address 192.0.2.101"):
+        node.shell(re.search("`(.*)`", node.refuses(line, "name constraints exclude"))[1])
+        node.ctl("certificate replace-ca --finish")
+        node.ctl(line)
+    node.ctl("certificate replace-ca")
+    node.ctl("certificate replace-ca --finish")
+    verify(f"DNS:{NAME},IP:192.0.2.101", fails=False)
+    verify("DNS:example.org", fails=True)
+
+
+def the_realm_can_name_a_proxy(node):
+    node.ctl(FIRST_SETUP)
+    for wrong in (NAME, f"https://{NAME}/v2", "https://localhost", f"tcp://{NAME}:1", f"https://me@{NAME}"):
+        node.refuses(f"user enable-roles --proxy {wrong}", "must be a URL")
+    node.refuses(f"user enable-roles --proxy http://{NAME}", "must use https")
+    node.ctl(f"user enable-roles --proxy https://{NAME}:443/")
+    node.ctl("certificate renew")
+    assert "TCP port 6000" in node.ctl("user enable-roles --port 6000")
+    assert node.realm() == f"https://{NAME}/token"
+    output = node.ctl("setup")
+    assert f"USER {NAME}\n" in output and "getent" not in output and "If a private CA" in output, output
+    for wrong in ("443", "many", "5000", "[1]", "70000"):
+        node.shell(f"sed -i 's/ port: .*/ port: {wrong}/' {CONFIG}")
+        assert re.search("auth.token.* port", node.shell("reghad -t", fails=True)), wrong
+    node.shell(f"""sed -i 's/ port: .*/ port: "6000" # quoted/' {CONFIG}""")
+    node.ctl(f"user enable-roles --host {ADDRESS}")
+    assert node.realm() == f"https://{ADDRESS}:6000/token" and " port:" not in node.read(CONFIG)
+
+
+def a_terminal_asks_for_the_name(node):
+    for name in (NAME, ""):
+        node.reset()
+        master, terminal = pty.openpty()
+        words = node.machine.enter_words(["reghactl", *FIRST_SETUP.split()])
+        process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=ENVIRONMENT)
+        os.close(terminal)
+        for question, answer in (("Name that", "https://a"), ("not a DNS name", name), ("Make these changes", "y")):
+            hear(master, "", question)
+            os.write(master, f"{answer}\n".encode())
+        assert "update-ca-certificates" in hear(master, "", "shown only now")
+        assert process.wait(120) == 0 and node.realm() == f"https://{name or ADDRESS}:5002/token"
+        os.close(master)
+
+
+CASES = (
+    everything_follows_the_name,
+    only_the_public_name_moves_a_realm,
+    only_an_unambiguous_name_is_taken,
+    a_wildcard_gets_its_name,
+    a_wildcard_replaces_the_own_ca_and_back,
+    constraints_bind_the_key_of_the_ca,
+    the_realm_can_name_a_proxy,
+    a_terminal_asks_for_the_name,
+)
+
+
+def main():
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="regha-names-") as directory:
+        os.chmod(directory, 0o755)
+        node = Node(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
+        try:
+            node.begin()
+            for case in CASES:
+                node.reset()
+                case(node)
+                print(f"ok {case.__name__}", flush=True)
+        finally:
+            node.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
