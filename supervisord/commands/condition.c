@@ -15,6 +15,12 @@
 #define WAIT_MINUTES_MAX            10
 #define REDUNDANCY_WAIT_MINUTES_MAX 60 /* Garage alone can take more than ten minutes. */
 
+/* A shorter wait could end before the check that it has started, and so would never succeed. */
+static bool allows_new_catch_ups(int64_t timeout_ns)
+{
+    return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;
+}
+
 /*
  * Tests a condition on the named virtual router, registry, probe or node. Returns the name of its
  * current state, or NULL if it does not exist.
@@ -161,8 +167,8 @@ static int poll_redundancy(struct command_call *call)
     struct core *core = call->context->core;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     struct err err;
-    /* `wait 0s` leaves no time for a new check of the copies. */
-    const bool needs_catch_ups = call->pending_state.deadline.ns > call->started_at.ns;
+    const bool needs_catch_ups =
+        allows_new_catch_ups(monotime_since(call->started_at, call->pending_state.deadline));
 
     spare_check_request(&core->spare_check, call->now);
     if (world_redundancy_check(&core->world, call->now, &err) < 0 ||
@@ -205,7 +211,7 @@ int command_condition_wait(struct command_call *call)
             call, WORLD_COMMAND_USAGE_ERROR,
             "invalid timeout \"%.40s\"; expected a duration such as 30s, at most %dm", timeout_text,
             minutes_max);
-    if (is_redundancy && timeout_ns > 0)
+    if (is_redundancy && allows_new_catch_ups(timeout_ns))
         call->context->core->world.replica.wait_started_at = call->started_at;
     (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
     return poll(call);

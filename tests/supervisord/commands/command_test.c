@@ -938,6 +938,9 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     make_cluster_redundant();
     expect("wait 10m redundant", WORLD_COMMAND_DONE,
            "the cluster can tolerate the loss of one node (waited 0 s)\n");
+    assert_int_equal(world->replica.wait_started_at.ns, 0);
+    (void)run_command("wait 1h redundant");
+    assert_int_not_equal(world->replica.wait_started_at.ns, 0);
     fixture->peers[3].is_reachable = false;
     expect_not_redundant("node n4 is unreachable");
     fixture->peers[3].status_received_at.ns = 1;
