@@ -57,7 +57,7 @@ def test_setup_recognizes_its_garage(cluster):
     own_line = "compression_level = 2 # The operator's.\n"
     node.path("/etc/garage.toml").write_text(own_line + node.read("/etc/garage.toml"))
     node.shell("reghactl setup --yes")
-    assert own_line in node.read("/etc/garage.toml") and 'block_size = "1MiB"' in node.read("/etc/garage.toml")
+    assert own_line in node.read("/etc/garage.toml")
     cluster.wait_healthy()
     assert json.loads(node.read(LAYOUT))["version"] == layout["version"]
     assert "cannot hold 3 copies" in node.try_shell("reghactl node remove n1")[1]

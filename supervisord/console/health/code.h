@@ -273,7 +273,7 @@
     CODE(STORAGE_DISK_UNTESTED, "storage-disk-untested",                                           \
          "journalctl -u regha-monitor, then fix the named error")                                  \
     CODE(STORAGE_CATCHING_UP, "storage-catching-up",                                               \
-         "reghactl wait 10m redundant; start any storage server that is down")                     \
+         "reghactl wait 1h redundant; start any storage server that is down")                      \
     CODE(STORAGE_BLOCKS_MISSING, "storage-blocks-missing",                                         \
          "garage block list-errors, then run reghactl verify --deep")                              \
     CODE(STORAGE_BLOCKS_UNCHECKED, "storage-blocks-unchecked",                                     \
@@ -288,7 +288,7 @@
     CODE(GARAGE_VERSION_UNTESTED, "garage-version-untested",                                       \
          "reghactl verify --deep after each change of the nodes, or upgrade regha")                \
     CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \
-         "reghactl setup --yes, then run reghactl wait 1h redundant before the next node")         \
+         "/etc/garage.toml, then set them and restart Garage, one node at a time")                 \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \

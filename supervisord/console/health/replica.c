@@ -109,5 +109,5 @@ void health_replica_report_server_issues(struct health_report *report)
     if (has_settings && garage->server.toml.rpc_timeout_ms == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_SETTINGS_OUTDATED,
-            "garage.toml predates the recommended block_size and rpc_timeout_msec");
+            "garage.toml lacks the recommended block_size = \"1MiB\" and rpc_timeout_msec = 60000");
 }

@@ -86,12 +86,13 @@ static void test_only_required_settings_are_replaced(void **unused)
     assert_true(toml_edit_has(&text, "admin.admin_token", "\"token\""));
 }
 
-static void test_the_former_block_size_is_replaced_once(void **unused)
+static void test_only_a_new_file_is_tuned(void **unused)
 {
     (void)unused;
-    assert_int_equal(update("block_size = \"10MiB\"\n"), 0);
+    assert_int_equal(update(""), 0);
     assert_true(toml_edit_has(&text, "block_size", "\"1MiB\""));
-    assert_int_equal(update("block_size = \"10MiB\"\nrpc_timeout_msec = 60000\n"), 0);
+    assert_int_equal(update("block_size = \"10MiB\"\n"), 0);
+    assert_false(toml_edit_has(&text, "rpc_timeout_msec", NULL));
     assert_true(toml_edit_has(&text, "block_size", "\"10MiB\""));
 }
 
@@ -162,7 +163,7 @@ int main(void)
         cmocka_unit_test(test_an_edit_keeps_all_other_bytes),
         cmocka_unit_test(test_a_new_file_is_complete_and_stable),
         cmocka_unit_test(test_only_required_settings_are_replaced),
-        cmocka_unit_test(test_the_former_block_size_is_replaced_once),
+        cmocka_unit_test(test_only_a_new_file_is_tuned),
         cmocka_unit_test(test_errors_name_the_cause),
         cmocka_unit_test(test_versions_are_classified),
     };

@@ -69,13 +69,6 @@ static int check_no_secret_files(const struct strbuf *text, struct err *err)
     return 0;
 }
 
-/* regha 0.2.0 enforced this size, and wrote no timeout. */
-static bool has_former_block_size(const struct strbuf *text)
-{
-    return toml_edit_has(text, "block_size", "\"10MiB\"") &&
-           !toml_edit_has(text, "rpc_timeout_msec", NULL);
-}
-
 /* regha needs the port on loopback, and an operator may also want it for Garage's metrics. */
 static bool has_admin_port_on_all_addresses(const struct strbuf *text)
 {
@@ -95,12 +88,13 @@ int setup_garage_config_update(const struct setup_garage_config *config, struct 
                                struct err *err)
 {
     const char *any = strchr(config->host, ':') ? "[::]" : "0.0.0.0";
+    const bool is_new = text->length == 0;
     struct editor editor = {text, err, check_no_secret_files(text, err)};
     char address_buffer[128];
     struct strbuf address = strbuf_from_buffer(address_buffer, sizeof(address_buffer));
 
     setup_garage_config_format_rpc_address(config->host, &address);
-    if (text->length == 0)
+    if (is_new)
         strbuf_add(text, SETUP_GARAGE_MARKER);
     set(&editor, REQUIRED, "metadata_dir", "\"%s/meta\"", config->directory);
     /* After a change of either, Garage would no longer find its data. */
@@ -109,8 +103,11 @@ int setup_garage_config_update(const struct setup_garage_config *config, struct 
     set(&editor, REQUIRED, "data_fsync", "true");
     set(&editor, REQUIRED, "metadata_fsync", "true");
     set(&editor, DEFAULT, "metadata_auto_snapshot_interval", "\"6h\"");
-    set(&editor, has_former_block_size(text) ? REQUIRED : DEFAULT, "block_size", BLOCK_SIZE);
-    set(&editor, DEFAULT, "rpc_timeout_msec", "%d", RPC_TIMEOUT_MS);
+    /* A change restarts the server, and a script may repeat setup on all nodes at once. */
+    if (is_new) {
+        set(&editor, DEFAULT, "block_size", BLOCK_SIZE);
+        set(&editor, DEFAULT, "rpc_timeout_msec", "%d", RPC_TIMEOUT_MS);
+    }
     set(&editor, REQUIRED, "replication_factor", "%d", MANAGED_STORE_COPIES);
     set(&editor, REQUIRED, "consistency_mode", "\"consistent\"");
     set(&editor, REQUIRED, "rpc_bind_addr", "\"%s:%d\"", any, MANAGED_STORE_RPC_PORT);
