@@ -66,6 +66,22 @@ def fresh_client(cluster, address, public_ca=None, dns_record=None):
         yield client
 
 
+def test_remedies_for_an_unconstrained_ca(open_cluster):
+    """Older clusters have such a CA, and no name. Docker starts last, in place of the advised restart."""
+    with open_cluster() as cluster, ClientMachine(find_all_programs()) as client:
+        node = cluster.create().members[1]
+        node.shell(f"reghactl setup --yes --public-name {NAME}")
+        commands = printed_commands(node)
+        client.start(cluster.lan, "10.0.0.201").shell(commands.rpartition("\n")[0])
+        client.start_docker()
+        client.paste(commands, cluster.client.login[1])
+        variable = re.search(r"SSL_CERT_FILE=(.*)", commands)
+        client.environment["SSL_CERT_FILE"] = variable[1]
+        for name in ("crane", "helm", "oras", "syft"):
+            client.run_job(JOBS[name])
+        client.run_job(f"unset SSL_CERT_FILE; {JOBS['build']}")
+
+
 class AllClients:
     @pytest.mark.parametrize("name", JOBS)
     def test_job(self, client, name):
@@ -137,6 +153,8 @@ class TestWildcard(AllClients):
         node.write("/etc/docker/registry/cache.yml", config.replace("https://registry-1.docker.io", f"http://{upstream}"))
         text = node.read(REGHA_CONF).replace("vrid =", 'requires = ("registry-read"); vrid =')
         node.write(REGHA_CONF, re.sub(r"(?ms)^(registries = \(.*?\})\s*\);", rf"\1, {entry} );", text))
+        (preparation,) = recipe("Beside private images", "sh")
+        cluster.on_all(lambda member: member.shell(preparation))
         node.shell("reghactl apply")
         cluster.wait_healthy()
         pull = f"crane copy $BASE {upstream}/library/app; docker pull images.example.org:5003/library/app"
