@@ -10,6 +10,7 @@ regha:
     regha_package: regha.deb # the package file on the controller; omit it if regha is installed
     regha_garage_package: garage.deb # from etc/garage-package; omit it if Garage is installed or not used
     regha_address: 10.0.0.100
+    # regha_public_name: registry.example.org # crane and syft need a name
     # Setup creates the storage here. For existing S3 storage, set regha_access_key and regha_secret_key instead.
     regha_store_directory: /var/lib/garage
     regha_user: admin

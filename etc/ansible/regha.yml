@@ -64,12 +64,13 @@
     # Secrets go through standard input, because every user can read a command line.
     - name: Set up the cluster on the first node
       ansible.builtin.command:
-        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--recommended'] + options + store + dry_run }}"
+        argv: "{{ ['reghactl', '-j', 'setup', '--yes', '--open-firewall', '--recommended'] + options + store + naming + dry_run }}"
         stdin: "{{ regha_secret_key | default(omit) }}"
       vars:
         store: >-
           {{ ['--create-store=' + regha_store_directory] if regha_store_directory is defined
              else ['--access-key=' + regha_access_key, '--secret-file=-'] }}
+        naming: "{{ ['--public-name=' + regha_public_name] if regha_public_name is defined else [] }}"
         options:
           - --shared-config # prints a join token for the other hosts in every run
           - --nodes={{ nodes }}
