@@ -248,8 +248,9 @@ static int ask_for_public_name(const struct setup_machine *machine, struct setup
 
     if (!needs_name || name[0] != '\0' || options->dns_name_count > 0)
         return 0;
-    puts("Some clients need a name for the registry. It also works without a DNS server.\n"
-         "To add or change it later, you must give every client a new CA.");
+    puts("Some clients need a name for the registry. It also works without a DNS server.");
+    if (options->enables[SETUP_FEATURE_TLS] && !options->certificate_path)
+        puts("To add or change it later, you must give every client a new CA.");
     for (;;) {
         if (setup_prompt_text(
                 "Name that clients use (such as registry.example.org; empty for none)", name,

@@ -15,6 +15,7 @@
 #include "supervisord/tools/admin/nodes/join.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/admin/users/rights.h"
 #include "supervisord/tools/backup/archive.h"
 #include "supervisord/tools/setup/prompt.h"
 
@@ -82,8 +83,9 @@ static void print_users(const struct admin_snapshot *files, const struct registr
     for (const char *cursor = file->data; htpasswd_next(&cursor, &user);) {
         if (htpasswd_has_name(&user, HTPASSWD_PROBE_USER))
             continue;
-        printf("    %.*s (%s)\n", (int)user.name_length, user.name,
-               htpasswd_get_role_name(user.rights.role));
+        printf("    %.*s (", (int)user.name_length, user.name);
+        admin_rights_print(&user.rights, stdout);
+        puts(")");
         if (list)
             json_object_array_add(list,
                                   json_object_new_string_len(user.name, (int)user.name_length));

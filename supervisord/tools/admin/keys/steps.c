@@ -22,6 +22,7 @@ enum step {
     OWN_GARAGE,
     S3_KEY,
     DIRECTORY,
+    BACKUP,
     OTHER,
     STEP_COUNT
 };
@@ -48,6 +49,9 @@ static const char *const texts[STEP_COUNT] = {
                "process. This interrupts nothing.",
     [DIRECTORY] = "Storage directory: end the machine's access on the file server. This interrupts "
                   "nothing.",
+    [BACKUP] =
+        "Backup: end the machine's access to its directory, or give its bucket a new key and "
+        "repeat `reghactl backup init` with --force. Keep the old recovery key too.",
     [OTHER] = "Secrets that you added to config.yml or " ADMIN_CREDENTIALS_DIR ": change them and "
               "run `reghactl apply`. A new http.secret fails the uploads in progress.",
 };
@@ -80,6 +84,7 @@ static void find_steps(struct admin_change *change, bool is_needed[STEP_COUNT])
         is_needed[registry->store.managed_directory[0] != '\0' ? OWN_GARAGE : S3_SERVER] |=
             storage.driver == REGISTRY_STORAGE_S3 && info.s3_url[0] != '\0';
         is_needed[DIRECTORY] |= storage.driver == REGISTRY_STORAGE_FILESYSTEM;
+        is_needed[BACKUP] |= registry->backup.location[0] != '\0';
         is_needed[OTHER] |= info.has_http_secret || info.is_pull_through_cache ||
                             storage.redis.password[0] != '\0' ||
                             storage.driver == REGISTRY_STORAGE_OTHER_DRIVER;
