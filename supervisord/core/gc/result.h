@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * gc/result - logs and stores the lists that one run of regha-gc reports, such as its removals.
+ * gc/result - logs and stores the removals, problems, usage and images reported by regha-gc.
  */
 #ifndef SUPERVISORD_CORE_GC_RESULT_H
 #define SUPERVISORD_CORE_GC_RESULT_H

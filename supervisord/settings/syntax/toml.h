@@ -42,7 +42,7 @@ struct toml_statement {
 
 typedef void toml_statement_handler(void *owner, const struct toml_statement *statement);
 
-/* Like toml_scan(), for a caller that edits the document. */
+/* Passes each statement and its position to `handler`. Returns the same as toml_scan(). */
 unsigned toml_scan_statements(const char *text, size_t length, toml_statement_handler *handler,
                               void *owner);
 

@@ -54,7 +54,7 @@ static const char usage[] =
     "      --folder PATH       store the images in this directory instead of S3\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
-    "      --public-name NAME  the DNS name that clients use, for the certificate and the login\n"
+    "      --public-name NAME  use this DNS name in the certificate and the login URL\n"
     "      --dns-name NAME     add NAME to the certificate; may be repeated\n"
     "      --constrain-ca      limit a new CA to these names and the VIP, as --public-name does\n"
     "      --certificate FILE  serve TLS with this certificate chain instead\n"
