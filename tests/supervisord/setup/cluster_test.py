@@ -250,6 +250,9 @@ def with_ansible(programs):
         assert changed(stages[1], "--bucket", "other")
         assert all("bucket: 'other'" in stage.read(CONFIG) for stage in stages)
         ok("setup on one node changes the files of all")
+        run_playbook(stages, "--extra-vars=regha_public_name=registry.example.org")
+        assert all("https://registry.example.org:5002/token" in stage.read(CONFIG) for stage in stages)
+        ok("the playbook sets the public name")
 
 
 def main():
