@@ -32,7 +32,8 @@ ANSWERS = {"[sudo] password for me:": PASSWORD, "ontinue? [Y/n]": "", "continue 
            "'s password:": PASSWORD, "Addresses of all nodes": "", "Address that clients use": VIP,
            "Name that clients use": "",
            "Access key of": KEY, "secret key (not shown)": SECRET, "change it for all? [Y/n]": "",
-           "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y"}
+           "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y",
+           "Daily backup to": ""}
 MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...13}}:9000/srv/minio"
 MINIO_ROOT_USER={KEY}
 MINIO_ROOT_PASSWORD={SECRET}

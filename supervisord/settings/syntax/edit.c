@@ -13,6 +13,7 @@
 #define BLANKS       " \t\r\n\f@"
 #define PUNCTUATION  "=:,;()[]{}"
 #define OPEN_BRACKET "([{"
+#define INDENT       "    "
 
 struct document {
     /*
@@ -261,8 +262,11 @@ static bool is_on_own_lines(const struct edit *edit, const struct entry *entry)
            strchr("\r\n", mask[entry->end + strspn(mask + entry->end, " \t")]);
 }
 
-/* Returns "a = { b = VALUE; };" for the missing path "a.b", or NULL if out of memory. */
-static char *format_new_entry(const struct edit *edit, const char *path)
+/*
+ * Returns "a = { b = VALUE; };" for the missing path "a.b", or NULL if out of memory. `spacing` is
+ * what precedes the entry: a space, or a line break and the indentation. A new group follows suit.
+ */
+static char *format_new_entry(const struct edit *edit, const char *path, const char *spacing)
 {
     const size_t length = strcspn(path, ".");
 
@@ -271,15 +275,36 @@ static char *format_new_entry(const struct edit *edit, const char *path)
     if (path[length] == '\0')
         return text_splice_replace(
             "", 0, 0, edit->operation == APPEND ? "%s = ( %s );" : "%s = %s;", path, edit->value);
-    CLEANUP(cleanup_free_string) char *inner = format_new_entry(edit, path + length + 1);
-    return inner ? text_splice_replace("", 0, 0, "%.*s = { %s };", (int)length, path, inner) : NULL;
+    CLEANUP(cleanup_free_string)
+    char *inner_spacing =
+        text_splice_replace("", 0, 0, "%s%s", spacing, strchr(spacing, '\n') ? INDENT : "");
+    CLEANUP(cleanup_free_string)
+    char *inner = inner_spacing ? format_new_entry(edit, path + length + 1, inner_spacing) : NULL;
+    if (!inner)
+        return NULL;
+    return text_splice_replace("", 0, 0, "%.*s = {%s%s%s};", (int)length, path, inner_spacing,
+                               inner, spacing);
+}
+
+/* Returns what separates a new entry from the last one, or NULL if out of memory. */
+static char *format_spacing(const struct edit *edit)
+{
+    const struct entry *last = &edit->previous;
+
+    if (last->end == 0 || !is_on_own_lines(edit, last))
+        return strdup(" ");
+    const size_t line_start = text_splice_line_start(edit->document.mask, last->start);
+    return text_splice_replace("", 0, 0, "%s%.*s", text_splice_line_break(edit->text),
+                               (int)(last->start - line_start), edit->text + line_start);
 }
 
 static char *add_entry(const struct edit *edit)
 {
     const struct entry *last = &edit->previous;
     const char *text = edit->text, *mask = edit->document.mask;
-    CLEANUP(cleanup_free_string) char *entry = format_new_entry(edit, edit->missing_path);
+    CLEANUP(cleanup_free_string) char *spacing = format_spacing(edit);
+    CLEANUP(cleanup_free_string)
+    char *entry = spacing ? format_new_entry(edit, edit->missing_path, spacing) : NULL;
 
     if (!entry)
         return NULL;
@@ -287,14 +312,10 @@ static char *add_entry(const struct edit *edit)
         return text_splice_replace(text, edit->content_start, edit->content_start, " %s%s", entry,
                                    strchr(" \r\n", text[edit->content_start]) ? "" : " ");
     const char *separator = last->end > last->value_end ? "" : edit->is_group ? ";" : ",";
-    if (!is_on_own_lines(edit, last))
-        return text_splice_replace(text, last->end, last->end, "%s %s", separator, entry);
-    const size_t line_start = text_splice_line_start(mask, last->start);
-    const size_t line_end = text_splice_line_end(mask, last->end);
-    return text_splice_replace(text, last->end, line_end, "%s%.*s%s%.*s%s", separator,
-                               (int)(line_end - last->end), text + last->end,
-                               text_splice_line_break(text), (int)(last->start - line_start),
-                               text + line_start, entry);
+    const size_t end =
+        is_on_own_lines(edit, last) ? text_splice_line_end(mask, last->end) : last->end;
+    return text_splice_replace(text, last->end, end, "%s%.*s%s%s", separator,
+                               (int)(end - last->end), text + last->end, spacing, entry);
 }
 
 static char *remove_entry(const struct edit *edit)

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/config.h"
 
+#include "base/monotime.h"
+
+#define HOURS_PER_DAY 24
+
 /* Appends a single-quoted YAML string. A quote in the value is doubled. */
 static void append_yaml_string(struct strbuf *text, const char *value)
 {
@@ -80,15 +84,20 @@ void setup_config_format_regha_conf(const struct setup_answers *answers, struct 
         strbuf_add_strings(text, "    { name = \"", answers->nodes[i].name, "\"; address = \"",
                            answers->nodes[i].address,
                            i + 1 < answers->node_count ? "\"; },\n" : "\"; }\n", NULL);
-    strbuf_add_strings(text, ");\nvirtual_routers = ( { vrid = ", answers->vrid,
-                       "; addresses = ( \"", answers->virtual_address,
-                       "\" ); } );\n"
+    strbuf_add_strings(text, ");\nvirtual_routers = ( {\n    vrid = ", answers->vrid,
+                       ";\n    addresses = ( \"", answers->virtual_address,
+                       "\" );\n} );\n"
                        "registries = ( " SETUP_CONFIG_REGISTRY_ENTRY " );\n",
                        NULL);
     if (answers->gateway[0] != '\0')
         strbuf_format(text,
                       "# An Active node releases the VIP if it can reach neither another node nor "
                       "this gateway.\n"
-                      "policy = { gateway = \"%s\"; };\n",
+                      "policy = {\n    gateway = \"%s\";\n};\n",
                       answers->gateway);
+}
+
+unsigned setup_config_choose_gc_hour(int64_t wall_ns)
+{
+    return (unsigned)((wall_ns / NS_PER_HOUR + HOURS_PER_DAY / 2) % HOURS_PER_DAY);
 }

@@ -18,9 +18,18 @@
 
 /* The element of `registries` in regha.conf. */
 #define SETUP_CONFIG_REGISTRY_ENTRY                                                                \
-    "{ config = \"" SETUP_CONFIG_REGISTRY_PATH "\"; mode = \"active-active\"; }"
+    "{\n"                                                                                          \
+    "    config = \"" SETUP_CONFIG_REGISTRY_PATH "\";\n"                                           \
+    "    mode = \"active-active\";\n"                                                              \
+    "}"
 
 void setup_config_format_registry_yaml(const struct setup_answers *answers, struct strbuf *text);
 void setup_config_format_regha_conf(const struct setup_answers *answers, struct strbuf *text);
+
+/*
+ * Returns the hour (UTC) of the daily garbage collection of a cluster that is set up at `wall_ns`.
+ * Half a day later is probably at night, and keeps the first run away from the first pushes.
+ */
+unsigned setup_config_choose_gc_hour(int64_t wall_ns);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "base/wall_clock.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -278,6 +279,15 @@ static int declare_directory_shared(char **text, const struct setup_machine *mac
     return settings_edit_set(text, "registries[0].share", "true", err);
 }
 
+static int schedule_gc(char **text, struct err *err)
+{
+    char offset[16];
+    const int r = settings_edit_set_string(text, "registries[0].gc.every", "24h", err);
+
+    snprintf(offset, sizeof(offset), "%uh", setup_config_choose_gc_hour(wall_clock_ns()));
+    return r < 0 ? r : settings_edit_set_string(text, "registries[0].gc.offset", offset, err);
+}
+
 /* Putting the files into the change. */
 
 typedef void generate_function(const struct setup_answers *answers, struct strbuf *text);
@@ -369,6 +379,8 @@ static int stage_regha_config(const struct setup_machine *machine,
         r = declare_directory_shared(&text, machine, answers, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_UNDO])
         r = settings_edit_set_string(&text, "registries[0].gc.keep_deleted", "72h", err);
+    if (r >= 0 && options->enables[SETUP_FEATURE_GC_SCHEDULE])
+        r = schedule_gc(&text, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN_GUARD])
         r = settings_edit_set(&text, "registries[0].require_login", "true", err);
     if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)

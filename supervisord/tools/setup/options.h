@@ -14,6 +14,7 @@ enum setup_feature {
     SETUP_FEATURE_LOGIN_GUARD, /* `require_login` in regha.conf. */
     SETUP_FEATURE_ROLES,
     SETUP_FEATURE_UNDO,
+    SETUP_FEATURE_GC_SCHEDULE,
     SETUP_FEATURE_COUNT,
 };
 
@@ -37,6 +38,7 @@ struct setup_options {
     bool requires_constrained_ca;      /* An existing CA must have them. */
     bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
     char login_user[128];              /* The user to add with SETUP_FEATURE_LOGIN. */
+    char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */
     bool selects_recommended;
     bool opens_firewall;
     bool keeps_join_file;

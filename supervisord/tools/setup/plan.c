@@ -14,6 +14,7 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
+#include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/drop_ins.h"
 #include "supervisord/tools/setup/http.h"
@@ -417,6 +418,8 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
         r = apply_files(plan, call, err);
     if (r == 0 && plan->garage.settings)
         r = setup_garage_store_start(&plan->garage, err);
+    if (r == 0 && plan->options->backup_location[0] != '\0')
+        setup_backup_init(plan->options->backup_location);
     if (r == 0 && plan->creates_shared_config)
         r = admin_shared_create(call, err);
     return r < 0 ? r : apply_units(plan, err);

@@ -8,6 +8,7 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
+#include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/garage/store.h"
 #include "supervisord/tools/setup/gateway.h"
@@ -175,6 +176,18 @@ static int complete_storage(const struct setup_machine *machine, struct setup_op
     return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
 }
 
+/* On any other store, each run would fail until the operator sets gc.consistent_listing. */
+static bool supports_gc(const struct setup_machine *machine, const struct setup_answers *answers)
+{
+    const enum store_listing listing = store_kind_get(answers->store.kind)->listing;
+
+    if (machine->registry.is_pull_through_cache)
+        return false;
+    if (answers->directory[0] != '\0' || listing == STORE_LISTING_CONSISTENT)
+        return true;
+    return listing == STORE_LISTING_CONSISTENT_IF_CONFIRMED && answers->store.is_consistent;
+}
+
 static bool lacks_feature(const struct setup_machine *machine, const struct setup_options *options,
                           enum setup_feature feature)
 {
@@ -194,6 +207,8 @@ static bool lacks_feature(const struct setup_machine *machine, const struct setu
         return !setup_machine_is_configured(machine) ||
                !value_origin_is_set_in_file(machine->settings->origins,
                                             &machine->settings->registries[0].gc.keep_deleted_ns);
+    case SETUP_FEATURE_GC_SCHEDULE: /* A repeated setup must not begin to delete data. */
+        return !setup_machine_is_configured(machine) && supports_gc(machine, &options->answers);
     case SETUP_FEATURE_COUNT:
         break;
     }
@@ -303,5 +318,7 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (r == 0 && has_bucket >= 0 && is_interactive &&
         (!setup_machine_is_configured(machine) || !machine->registry.uses_tls))
         r = ask_for_public_name(machine, options, err);
+    if (r == 0 && has_bucket >= 0 && is_interactive)
+        r = setup_backup_ask(machine, options, err);
     return r < 0 ? r : has_bucket;
 }

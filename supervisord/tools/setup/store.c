@@ -10,6 +10,7 @@
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
 
 #define STORE_GROUP_PATH "registries[0].store"
@@ -244,26 +245,26 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_optio
 
 static void format_group(const struct settings_store *store, struct strbuf *text)
 {
-    strbuf_format(text, "{ kind = \"%s\"; ", store_kind_names[store->kind]);
+    strbuf_format(text, "{\n        kind = \"%s\";\n", store_kind_names[store->kind]);
     if (store->is_consistent)
-        strbuf_add(text, "consistent = true; ");
+        strbuf_add(text, "        consistent = true;\n");
     if (store->has_single_copy)
-        strbuf_add(text, "single_copy = true; ");
+        strbuf_add(text, "        single_copy = true;\n");
     if (store->kind != STORE_KIND_AMAZON_S3)
-        strbuf_format(text, "spare_nodes = %d; ", store->spare_node_count);
+        strbuf_format(text, "        spare_nodes = %d;\n", store->spare_node_count);
     if (store->health_url[0] != '\0')
-        strbuf_format(text, "health_url = \"%s\"; ", store->health_url);
+        strbuf_format(text, "        health_url = \"%s\";\n", store->health_url);
     if (store->peer_port_count > 0)
-        strbuf_format(text, "peer_ports = ( %u ); ", store->peer_ports[0]);
+        strbuf_format(text, "        peer_ports = ( %u );\n", store->peer_ports[0]);
     if (store->managed_directory[0] != '\0')
-        strbuf_format(text, "managed_directory = \"%s\"; ", store->managed_directory);
-    strbuf_add(text, "}");
+        strbuf_format(text, "        managed_directory = \"%s\";\n", store->managed_directory);
+    strbuf_add(text, "    }");
 }
 
 int setup_store_edit_config(char **text, const struct setup_machine *machine,
                             const struct setup_answers *answers, struct err *err)
 {
-    char buffer[2 * PROBE_URL_BYTES];
+    char buffer[SETUP_CONFIG_TEXT_BYTES];
     struct strbuf group = strbuf_from_buffer(buffer, sizeof(buffer));
 
     if (find_configured_store(machine, answers))

@@ -155,7 +155,8 @@ def a_terminal_asks_for_the_name(node):
         words = node.machine.enter_words(["reghactl", *FIRST_SETUP.split()])
         process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=ENVIRONMENT)
         os.close(terminal)
-        for question, answer in (("Name that", "https://a"), ("not a DNS name", name), ("Make these changes", "y")):
+        dialogue = {"Name that": "https://a", "not a DNS name": name, "Daily backup": "", "Make these changes": "y"}
+        for question, answer in dialogue.items():
             hear(master, "", question)
             os.write(master, f"{answer}\n".encode())
         assert "update-ca-certificates" in hear(master, "", "shown only now")

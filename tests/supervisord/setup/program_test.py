@@ -233,13 +233,14 @@ def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user", "Name that clients use"] if choice == "" else [])
+    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user", "Name that clients use", "Daily backup"] if choice == "" else [])
     for question, answer in (*((question, choice) for question in questions), ("Make these changes", "y")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())
     assert conversation.wait(120) == 0, heard
     os.close(master)
     assert 'keep_deleted = "72h"' in stage.read(FILES[0]), stage.read(FILES[0])
+    assert 'every = "24h"' in stage.read(FILES[0]), stage.read(FILES[0])
     assert ("regha-issuer" in config.read_text()) == ("TCP port 5002" in heard) == (choice == ""), heard
     assert ("Nothing to change" in stage.setup("--yes", "--recommended", "--dry-run").stdout) == (choice == "")
     stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha && "

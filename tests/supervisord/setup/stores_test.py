@@ -24,7 +24,7 @@ def set_up(stage, group):
     done = stage.setup("--yes", *CLUSTER, *keys(stage))
     assert done.returncode == 0, done.stdout + done.stderr
     configuration = stage.read("/etc/regha/regha.conf")
-    assert group in configuration, configuration
+    assert group in " ".join(configuration.split()), configuration
     texts = done.stdout + done.stderr + configuration + stage.read("/etc/docker/registry/config.yml")
     assert "minio" not in texts.lower(), texts
 

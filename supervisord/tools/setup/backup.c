@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/backup.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/init.h"
+#include "supervisord/tools/setup/prompt.h"
+
+static int check_location(const char *path, struct err *err)
+{
+    struct backup_location location;
+
+    if (path[0] != '/')
+        return err_set(err, EINVAL, "%s is not an absolute path", path);
+    const int r = backup_location_from_path(path, &location, err);
+    explicit_bzero(&location, sizeof(location));
+    return r;
+}
+
+int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
+                     struct err *err)
+{
+    char *location = options->backup_location;
+
+    if (setup_machine_is_configured(machine) || !options->enables[SETUP_FEATURE_SHARED_CONFIG] ||
+        machine->registry.is_pull_through_cache)
+        return 0;
+    for (;;) {
+        if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",
+                              location, sizeof(options->backup_location), err) < 0)
+            return -ECANCELED;
+        if (location[0] == '\0' || check_location(location, err) == 0)
+            return 0;
+        printf("  %s\n", err->text);
+        location[0] = '\0';
+    }
+}
+
+static int run_init(struct admin_call *call, const char *location, struct err *err)
+{
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = {.call = call, .err = err, .from = location};
+
+    if (!call->out || !call->json)
+        return err_set_from_errno(err, "cannot prepare the command");
+    const int r = admin_backup_task_load(&task);
+    return r < 0 ? r : admin_backup_init_run(&task);
+}
+
+void setup_backup_init(const char *location)
+{
+    struct admin_call quiet_call = {.out = fopen("/dev/null", "we"),
+                                    .json = json_object_new_object()};
+    struct json_object *key;
+    struct err err;
+
+    if (run_init(&quiet_call, location, &err) < 0)
+        fprintf(stderr,
+                "\nWarning: the cluster has no backup: %s\n"
+                "When all nodes have joined, run `reghactl backup init LOCATION`.\n",
+                err.text);
+    else if (json_object_object_get_ex(quiet_call.json, "recovery_key", &key))
+        printf(
+            "\nKeep the backup's recovery key outside the cluster. It is not shown again:\n\n  %s\n",
+            json_object_get_string(key));
+    json_object_put(quiet_call.json);
+    if (quiet_call.out)
+        fclose(quiet_call.out);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* backup - offers a daily backup for a new cluster, and sets it up as `reghactl backup init` does. */
+#ifndef SUPERVISORD_SETUP_BACKUP_H
+#define SUPERVISORD_SETUP_BACKUP_H
+
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
+
+/* Prompts for `options->backup_location` if the cluster is new. Returns 0 or -ECANCELED. */
+int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
+                     struct err *err);
+
+/*
+ * Prints the recovery key, or a warning, because the cluster also works without a backup. Call it
+ * before the configuration is shared: later changes need the other nodes.
+ */
+void setup_backup_init(const char *location);
+
+#endif
