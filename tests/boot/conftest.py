@@ -35,7 +35,7 @@ def package(work):
 def open_cluster(request):
     """A context manager for a RecommendedCluster without machines. It prints their journals after a failure."""
     if not from_lab("garage.find()"):
-        pytest.skip("needs Garage in PATH, or micromamba")
+        pytest.skip("Garage is not in PATH, and could not be downloaded")
 
     @contextlib.contextmanager
     def open_cluster(**options):

@@ -13,6 +13,7 @@ import os
 import re
 import shutil
 import ssl
+import zlib
 
 from disk import Disk
 from machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
@@ -36,7 +37,8 @@ def garage_package():
         run(script, program, run("sha256sum", program).split()[0], cwd=directory, seconds=COMMAND_TIMEOUT_S)
 
     inputs = [program, os.stat(program).st_mtime, script.read_text()]
-    return next(cached("garage-package", inputs, lambda _: None, fill).glob("*.deb"))
+    name = f"garage-package-{zlib.crc32(program.encode()):08x}"  # Runs with different programs can overlap.
+    return next(cached(name, inputs, lambda _: None, fill).glob("*.deb"))
 
 
 def find_join_line(output):

@@ -5,7 +5,6 @@ The programs here are stand-ins. tests/boot/first_pull_garage_test.py packages a
 """
 
 import hashlib
-import os
 import pathlib
 import subprocess
 import sys
@@ -17,12 +16,15 @@ GARAGE = """#!/bin/sh
 touch "$HAS_RUN"
 printf '{\\n  "info": {\\n    "version": "v2.3.1"\\n  }\\n}\\n'
 """
-MICROMAMBA = """#!/bin/sh
-while [ "$1" != --prefix ]; do shift; done
-mkdir -p "$2/bin" "$2/conda-meta"
-touch "$2/conda-meta/garage-2.json"
-cp "$(dirname "$0")/download" "$2/bin/garage"
-"""
+STAND_INS = {
+    "micromamba": """while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin" "$2/conda-meta"
+        touch "$2/conda-meta/garage-2.json"; cp "$(dirname "$0")/download" "$2/bin/garage" """,
+    "cargo": """[ "$1" = info ] || touch "$HAS_RUN"; cache=$CARGO_HOME/registry/cache/index; mkdir -p "$cache"
+        cp "$(dirname "$0")/download" "$cache/garage-${2#*@}.crate" """,
+    "dpkg": 'if [ "$1" = --print-architecture ]; then echo "$ARCHITECTURE"; else exec /usr/bin/dpkg "$@"; fi',
+    "rustc": 'echo "rustc $RUST (a stand-in)"',
+    **dict.fromkeys(("dpkg-shlibdeps", "pkg-config"), ""),
+}
 
 
 def sha256(text):
@@ -37,11 +39,13 @@ class GaragePackage(unittest.TestCase):
         self.output, self.program, self.has_run = (self.inputs / name for name in ("output", "download", "has-run"))
         self.output.mkdir()
         self.program.write_text(GARAGE)
-        (self.inputs / "micromamba").write_text(MICROMAMBA)
-        (self.inputs / "micromamba").chmod(0o755)
+        for name, body in STAND_INS.items():
+            (self.inputs / name).write_text(f"#!/bin/sh\n{body}\n")
+            (self.inputs / name).chmod(0o755)
+        self.machine = {"ARCHITECTURE": "amd64", "RUST": "1.100.0"}
 
     def run_script(self, *arguments):
-        environment = {"PATH": f"{self.inputs}:{os.environ['PATH']}", "HAS_RUN": self.has_run}
+        environment = {"PATH": f"{self.inputs}:/usr/bin:/bin", "HAS_RUN": self.has_run, **self.machine}
         return subprocess.run(
             [SCRIPT, *arguments],
             cwd=self.output,
@@ -82,8 +86,30 @@ class GaragePackage(unittest.TestCase):
     def test_program_without_a_checksum_must_be_the_pinned_one(self):
         self.assert_refused([self.program], "wrong checksum")
 
-    def test_fetched_program_must_be_the_pinned_one(self):
-        self.assert_refused([], "wrong checksum|no checksum is pinned")
+    def test_downloads_must_be_the_pinned_ones(self):
+        self.assert_refused(["--prebuilt"], "wrong checksum: .*/conda/bin/garage")
+        self.assert_refused(["--crate"], "wrong checksum: the crate")
+
+    def test_failed_download_names_its_source(self):
+        self.program.unlink()
+        self.assert_refused([], "micromamba cannot fetch garage=")
+        self.assert_refused(["--crate"], "cargo cannot download the crate")
+
+    @unittest.skipIf(pathlib.Path("/usr/bin/micromamba").exists(), "micromamba cannot be hidden")
+    def test_machine_without_micromamba_gets_the_crate(self):
+        (self.inputs / "micromamba").unlink()
+        self.assert_refused([], "wrong checksum: the crate")
+        self.assert_refused(["--prebuilt"], "micromamba is not installed")
+
+    def test_arm64_gets_the_crate(self):
+        self.machine["ARCHITECTURE"] = "arm64"
+        self.assert_refused([], "wrong checksum: the crate")
+        self.assert_refused(["--prebuilt"], "no prebuilt Garage is pinned for arm64")
+
+    def test_debians_rust_is_needed_only_without_a_recent_one(self):
+        self.assertRegex(self.run_script("--build-depends", "--crate").stdout, "^(?!.*cargo).*libsodium-dev")
+        self.machine["RUST"] = "1.63.0"
+        self.assert_refused(["--crate"], "Rust .* is not installed; run: apt satisfy '.*cargo-web")
 
     def test_malformed_arguments_are_refused(self):
         self.assert_refused([self.program, ""], "64 hexadecimal digits")

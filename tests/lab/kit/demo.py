@@ -28,7 +28,7 @@ def installed_stores():
     """The stores that need no download or build, in the order of preference."""
     if shutil.which("minio") or golang.cached("minio"):
         yield "minio"
-    if garage.installed("garage", "garage"):
+    if garage.find_installed():
         yield "garage"
     yield "folder"
 

@@ -5,6 +5,7 @@ import fcntl
 import itertools
 import os
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -23,7 +24,8 @@ from machine import LabError, wait_for
 ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
-MISSING = "Garage is not in PATH, and micromamba could not install it from conda-forge"
+MISSING = "Garage is not in PATH, and etc/garage-package could not download it"
+PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
@@ -51,9 +53,42 @@ def from_conda_forge(package, program):
     return shutil.which(program, path=prefix / "bin")
 
 
+def pinned_directory():
+    """The cache of the prebuilt Garage. Another pin gets another directory."""
+    sha256 = re.search(r"^PREBUILT_PROGRAM_SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
+    return golang.FOLDER / f"garage-{sha256[:12]}"
+
+
+def find_installed():
+    """Path of the program REGHA_GARAGE, or of Garage in PATH or in the lab's cache, or None."""
+    if selected := os.environ.get("REGHA_GARAGE"):
+        if not (os.path.isabs(selected) and selected.endswith("/garage") and shutil.which(selected)):
+            raise LabError(f"REGHA_GARAGE={selected} is not the absolute path of a program named garage")
+        return selected
+    return shutil.which("garage") or shutil.which("garage", path=pinned_directory() / "bin")
+
+
+def download():
+    """Fills the lab's cache from the package that users get."""
+    golang.FOLDER.mkdir(parents=True, exist_ok=True)
+    with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if find_installed():
+            return
+        say("downloading Garage, once")
+        done = subprocess.run([PACKAGE_SCRIPT, "--prebuilt"], cwd=work, capture_output=True, text=True)
+        if done.returncode != 0:
+            say(done.stderr.strip()[-400:])
+            return
+        subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=work, check=True)
+        pathlib.Path(work, "root/usr").rename(pinned_directory())
+
+
 def find():
     """Path of Garage, or None if it is not available. With CI=true that is an error."""
-    path = from_conda_forge("garage", "garage")
+    if not find_installed() and os.geteuid() == 0:
+        download()
+    path = find_installed()
     if not path and os.environ.get("CI") == "true":
         raise LabError(MISSING)
     return path
