@@ -9,7 +9,7 @@ set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.ser
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
-install(PROGRAMS after-install garage-package garage-unit DESTINATION lib/regha)
+install(PROGRAMS after-install garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
 install(FILES sysusers.d/regha.conf DESTINATION /usr/lib/sysusers.d)
 install(FILES tmpfiles.d/regha.conf DESTINATION /usr/lib/tmpfiles.d)

@@ -19,7 +19,7 @@ import tempfile
 import time
 
 from asker import Asker, newer
-from machine import Lan, Machine, MachineError, cached, fresh_root, in_root, run, wait_for, without_services
+from machine import Lan, Machine, MachineError, fresh_root, in_root, run, wait_for
 from run import ROOT, expect, say
 
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"
@@ -30,7 +30,7 @@ PATIENCE_S = 600  # of a command; a busy machine may need it
 # apt 3, of Debian 13, begins its question with a capital letter.
 ANSWERS = {"[sudo] password for me:": PASSWORD, "ontinue? [Y/n]": "", "continue connecting (yes/no": "yes",
            "'s password:": PASSWORD, "Addresses of all nodes": "", "Address that clients use": VIP,
-           "Name that clients use": "",
+           "Name that clients use": "", "with your ssh? [Y/n]": "n",
            "Access key of": KEY, "secret key (not shown)": SECRET, "change it for all? [Y/n]": "",
            "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y",
            "Daily backup to": ""}
@@ -130,6 +130,11 @@ def fetch_dependencies(root, package):
     (root / "root/regha.deb").unlink()
 
 
+def add_user(root):
+    in_root(root, "useradd", "--create-home", "--shell", "/bin/bash", "--groups", "sudo", USER)
+    in_root(root, "sh", "-c", f"echo {USER}:{PASSWORD} | chpasswd")
+
+
 def prepare(machine, package, program):
     """A machine as somebody has it who runs MinIO there, and has copied the package."""
     machine.options += [f"--bind-ro={program}:/usr/local/bin/minio", "--tmpfs=/srv/minio"]
@@ -138,8 +143,7 @@ def prepare(machine, package, program):
     machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
     machine.write("/etc/default/minio", MINIO_SETTINGS, 0o600)
     machine.write("/etc/systemd/system/minio.service", MINIO_UNIT)
-    in_root(machine.root, "useradd", "--create-home", "--shell", "/bin/bash", "--groups", "sudo", USER)
-    run("chroot", machine.root, "sh", "-c", f"echo {USER}:{PASSWORD} | chpasswd")
+    add_user(machine.root)
     in_root(machine.root, "systemctl", "enable", "minio")
     shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
     for program in ("cc", "gcc", "pkaction"):
@@ -229,7 +233,7 @@ def three_fresh_machines(cluster):
 
 def from_readme_to_the_first_pull(cluster):
     spans, hands = {}, cluster.hands
-    install, setup, *docker = readme("The first pull")
+    _, install, setup, *docker = readme("The first pull")
     install = install.replace(" ./garage_*.deb", "") if cluster.has_storage else install
     begun = time.monotonic()
 
@@ -373,23 +377,3 @@ def unopened(release, package, kind=Cluster):
     with tempfile.TemporaryDirectory(prefix="regha-first-pull-") as folder:
         with contextlib.closing(kind(release, package, pathlib.Path(folder))) as cluster:
             yield cluster
-
-
-# -- a package for another release -------------------------------------------------------------------
-
-def package_of(release, folder):
-    """Made as README says, on a machine of that release."""
-    bootstrap, build, _ = readme("The package")[:3]
-    packages = (ROOT / "tests/bootstrap").read_text()
-
-    def fill(root):
-        run("cp", "-a", fresh_root(say, release), root, seconds=600)
-        with without_services(root):
-            run("cp", ROOT / "tests/bootstrap", root / "root")
-            in_root(root, "sh", "-c", bootstrap.removeprefix("sudo ").replace("tests/", "/root/"))
-    root = cached(f"package-{release}", packages, say, fill)
-    with tempfile.TemporaryDirectory(dir=root / "tmp", prefix="regha-") as place:
-        run("git", "clone", "--quiet", ROOT, f"{place}/regha")
-        say(f"   making a package on {release}: some minutes")
-        in_root(root, "sh", "-c", f"cd {pathlib.Path('/tmp', pathlib.Path(place).name)}/regha && {build}", seconds=3000)
-        return shutil.copy(next(pathlib.Path(place).glob("regha_*.deb")), folder)

@@ -9,8 +9,8 @@ import unittest.mock
 import pytest
 
 import first_pull
-from first_pull import ADDRESSES, PASSWORD, USER
-from machine import Lan, Machine, codename, fresh_root, in_root, run, wait_for
+from first_pull import ADDRESSES, USER
+from machine import Lan, Machine, codename, fresh_root, wait_for
 from recommended import DIRECTORY, garage_package
 from run import expect, from_lab, say
 
@@ -21,8 +21,7 @@ def prepare(machine, packages):
     machine.open()
     (machine.root / "etc/resolv.conf").unlink(missing_ok=True)
     machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
-    in_root(machine.root, "useradd", "--create-home", "--shell", "/bin/bash", "--groups", "sudo", USER)
-    run("chroot", machine.root, "sh", "-c", f"echo {USER}:{PASSWORD} | chpasswd")
+    first_pull.add_user(machine.root)
     for package in packages:
         shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
     machine.boot()
@@ -83,7 +82,7 @@ CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pu
 @pytest.fixture(scope="class")
 def cluster(package):
     if not from_lab("garage.find()"):
-        pytest.skip("needs Garage in PATH, or micromamba")
+        pytest.skip("Garage is not in PATH, and could not be downloaded")
     with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(codename(), package, Cluster) as cluster:
         yield cluster
 

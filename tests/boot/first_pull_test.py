@@ -2,7 +2,8 @@
 """README's first pull on three fresh machines. Only the long runs have a time limit, which needs an idle machine."""
 import pytest
 
-from first_pull import CASES, it_took_less_than_the_limit, package_of, run_case, unopened
+from built_root import built_root, find_package
+from first_pull import CASES, it_took_less_than_the_limit, run_case, unopened
 from machine import codename
 
 pytestmark = pytest.mark.steps
@@ -24,8 +25,8 @@ class TestBookworm:
     release = "bookworm"
 
     @pytest.fixture(scope="class")
-    def cluster(self, work):
-        with unopened(self.release, package_of(self.release, work)) as cluster:
+    def cluster(self):
+        with unopened(self.release, find_package(built_root(self.release), "regha")) as cluster:
             yield cluster
 
     @pytest.mark.parametrize("case", [*CASES, it_took_less_than_the_limit])

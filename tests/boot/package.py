@@ -36,10 +36,9 @@ def clone(folder, commit):
 
 
 def make_package(folder, commit="HEAD"):
-    """As README says."""
     tree = clone(folder, commit)
     say(f"   making the package of {commit}: some minutes")
-    run(*readme("dpkg-buildpackage").split(), cwd=tree, seconds=3000)
+    run("dpkg-buildpackage", "-b", cwd=tree, seconds=3000)
     return next(tree.parent.glob("regha_*.deb"))
 
 

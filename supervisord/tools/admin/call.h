@@ -8,6 +8,7 @@
 
 #include "base/err.h"
 
+struct admin_invite;
 struct json_object;
 
 struct admin_call {
@@ -23,6 +24,7 @@ struct admin_call {
     FILE *out;       /* Text for the operator: stdout, or stderr with -j. */
     /* With -j, the result object, to which a command may add members; otherwise NULL. */
     struct json_object *json;
+    struct admin_invite *invite; /* Unless NULL, receives a join token that the command issues. */
 };
 
 /*

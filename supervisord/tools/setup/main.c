@@ -18,6 +18,7 @@
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/setup/nodes.h"
 #include "supervisord/tools/setup/setup.h"
+#include "supervisord/tools/setup/ssh/join.h"
 
 #define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
 #define SECRET_FILE_BYTES_MAX 4096
@@ -229,7 +230,8 @@ static void describe_command(const struct setup_options *options, char **argv,
 
 static int run(struct setup_options *options, char **argv, struct err *err)
 {
-    struct admin_call call = {.is_dry_run = options->dry_run, .out = stdout};
+    struct admin_invite invite = {.node_count = 0};
+    struct admin_call call = {.is_dry_run = options->dry_run, .out = stdout, .invite = &invite};
 
     if (geteuid() != 0)
         return err_set(err, EPERM, "this command must run as root");
@@ -241,7 +243,7 @@ static int run(struct setup_options *options, char **argv, struct err *err)
         r = options->prints_json ? run_with_json(options, &call, err)
                                  : setup_run(options, &call, err);
     admin_session_finish(&call, r);
-    return r;
+    return r == 0 ? setup_ssh_join_offer(options, &invite, err) : r;
 }
 
 int main(int argc, char **argv)

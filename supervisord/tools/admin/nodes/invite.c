@@ -116,6 +116,15 @@ static void print_token(const struct admin_call *call, const struct settings *se
             getenv("SUDO_UID") ? "sudo " : "", text);
 }
 
+static void fill_invite(const struct join_frame_header *header,
+                        const struct admin_join_token *token, struct admin_invite *invite)
+{
+    admin_join_token_format(token, invite->token);
+    invite->node_count = header->address_count;
+    for (size_t i = 0; i < invite->node_count; i++)
+        address_format_host(&header->addresses[i], invite->addresses[i]);
+}
+
 int admin_invite_nodes(struct admin_call *call, const char *name, struct err *err)
 {
     CLEANUP(free_export) struct export export = {.bytes = NULL};
@@ -137,5 +146,7 @@ int admin_invite_nodes(struct admin_call *call, const char *name, struct err *er
         return r;
     revoke_on_other_nodes(&params, export.settings, name, call->out);
     print_token(call, export.settings, name, &token);
+    if (call->invite)
+        fill_invite(&params.header, &token, call->invite);
     return 0;
 }

@@ -5,6 +5,14 @@
 
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/admin/call.h"
+#include "supervisord/tools/admin/nodes/join_token.h"
+
+/* A token, and the nodes that may join with it. */
+struct admin_invite {
+    char token[ADMIN_JOIN_TOKEN_TEXT_BYTES];
+    char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES];
+    size_t node_count;
+};
 
 /* Parses the installed regha.conf, without local edits. Needs neither reghad nor a majority. */
 int admin_invite_read_settings(struct settings **ret_settings, struct err *err);

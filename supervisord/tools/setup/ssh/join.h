@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* join - offers to install and join the invited nodes with the script join-nodes. */
+#ifndef SUPERVISORD_SETUP_SSH_JOIN_H
+#define SUPERVISORD_SETUP_SSH_JOIN_H
+
+#include "supervisord/tools/admin/nodes/invite.h"
+#include "supervisord/tools/setup/options.h"
+
+/*
+ * If the operator accepts, the script replaces this process, so call this last. Returns 0 if there
+ * is nothing to offer or the operator declines, and a negative errno if the script cannot start.
+ */
+int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
+                         struct err *err);
+
+#endif

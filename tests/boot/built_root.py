@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A fresh Debian system in which a user has cloned the last commit and run README's build command.
+
+The build runs in a chroot, because booted machines reach no mirror.
+"""
+
+import os
+import shutil
+
+from first_pull import USER, add_user, readme
+from machine import cached, fresh_root, in_root, run, without_services
+from run import ROOT, say
+
+CLONE = f"home/{USER}/regha"
+BUILD_TIMEOUT_S = 7200
+HOST_CA_BUNDLE = "/etc/ssl/host.crt"  # for a host behind a proxy with its own CA
+
+
+def run_in_clone(root, command):
+    """As the user, with this host's access to the network. There is no terminal for sudo's password."""
+    environment = {
+        name: value for name, value in os.environ.items() if name.endswith("_proxy") or name == "DEB_BUILD_OPTIONS"
+    }
+    environment.update(
+        PATH="/usr/sbin:/usr/bin:/sbin:/bin", CURL_CA_BUNDLE=HOST_CA_BUNDLE, CARGO_HTTP_CAINFO=HOST_CA_BUNDLE
+    )
+    shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / HOST_CA_BUNDLE[1:])
+    rule = root / "etc/sudoers.d/build"
+    rule.write_text(f'Defaults !fqdn, env_keep += "http_proxy https_proxy"\n{USER} ALL=NOPASSWD: ALL\n')
+    script = f'mount -t proc proc /proc && cd /{CLONE} && runuser -u {USER} -- env PATH=/usr/bin:/bin sh -c "$0"'
+    with without_services(root):
+        run("unshare", "--mount", "chroot", root, "sh", "-c", script, command, env=environment, seconds=BUILD_TIMEOUT_S)
+    rule.unlink()
+
+
+def built_root(release):
+    def fill(root):
+        run("cp", "-a", fresh_root(say, release), root, seconds=600)
+        add_user(root)
+        run("git", "clone", "--quiet", "--no-local", ROOT, root / CLONE, seconds=600)
+        in_root(root, "chown", "-R", f"{USER}:", CLONE)
+        run_in_clone(root, readme("The first pull")[0])
+
+    product_commit = run("git", "-C", ROOT, "log", "-1", "--format=%H", "--", ".", ":!tests")
+    return cached(f"built-{release}", [product_commit, os.environ.get("DEB_BUILD_OPTIONS")], say, fill)
+
+
+def find_package(root, name):
+    (package,) = (root / CLONE).glob(f"{name}_*.deb")
+    return package
