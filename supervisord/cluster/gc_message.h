@@ -169,8 +169,12 @@ struct gc_report {
     struct gc_blob_totals undoable;
     uint64_t restored_key_count; /* Deleted objects that a concurrent push turned out to need. */
     int64_t waiting_ns;          /* Time spent in the waits of gc.settle and on copying. */
-    /* Verification: those of `untagged_manifests` that cannot be pulled whole. */
-    uint64_t damaged_untagged_count;
+    /* These share a field, because the previous reghad must decode the report during an upgrade. */
+    union {
+        /* Verification: those of `untagged_manifests` that cannot be pulled whole. */
+        uint64_t damaged_untagged_count;
+        uint64_t untagged_bytes; /* Usage: the data that only `untagged_manifests` use. */
+    };
 };
 
 /*

@@ -183,6 +183,20 @@ static void write_removals(const struct gc_coordinator_run *run, FILE *out)
                 run->job.dry_run ? "to see them, add --repository PATTERN" : full_list);
 }
 
+static void write_untagged_usage(const struct gc_coordinator_run *run, FILE *out)
+{
+    const uint64_t bytes = run->result.report.untagged_bytes;
+    char size[WORLD_GC_SIZE_BYTES];
+
+    if (bytes == 0)
+        return;
+    fprintf(
+        out, "untagged images: %s; %s\n", world_gc_format_size(bytes, size),
+        run->job.settings.untagged_retention_ns > 0
+            ? "they expire after gc.untagged"
+            : "to expire them all after 30 days, add untagged = \"720h\"; inside gc in regha.conf");
+}
+
 static void write_usage_table(const struct gc_coordinator_run *run, FILE *out)
 {
     const struct gc_result *result = &run->result;
@@ -354,6 +368,7 @@ static void write_usage_json(const struct gc_coordinator_run *run, FILE *out)
 
     write_json_number("stored_bytes", result->report.stored.bytes, out);
     write_json_number("garbage_bytes", result->report.garbage.bytes, out);
+    write_json_number("untagged_bytes", result->report.untagged_bytes, out);
     write_unused_data_json(&result->report, out);
     write_json_number("repository_count", result->repository_count, out);
     fputs(",\"repositories\":[", out);
@@ -455,8 +470,10 @@ int gc_output_write(struct command_call *call, int status, const char *summary,
         write_json(run, call->out);
         return command_call_finish(call, status, "}");
     }
-    if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE)
+    if (run->job.task == GC_TASK_USAGE && run->result.report.phase == GC_PHASE_DONE) {
         write_usage_table(run, call->out);
+        write_untagged_usage(run, call->out);
+    }
     if (run->job.task == GC_TASK_IMAGES && run->result.report.phase == GC_PHASE_DONE)
         write_images_table(&run->result.images, call->out);
     const bool is_undelete = run->job.task == GC_TASK_UNDELETE;

@@ -364,6 +364,7 @@ void gc_plan_find_garbage(const struct gc_blob_graph *graph, const struct settin
     classify_tags(graph, settings, now_ns);
     mark_tagged_blobs_to_keep(graph);
     for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next) {
+        blob->is_kept_by_tag = blob->must_keep;
         blob->is_untagged = blob->is_manifest && !blob->must_keep;
         blob->must_keep |= is_gc_root(blob, settings, now_ns);
     }

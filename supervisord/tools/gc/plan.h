@@ -216,6 +216,7 @@ struct gc_blob {
 
     /* The following flags are set by gc_plan_find_garbage(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
+    bool is_kept_by_tag;
     bool must_keep;
     bool is_garbage;
 

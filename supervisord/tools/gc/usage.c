@@ -49,6 +49,16 @@ static int send_usage(struct gc_run *gc_run, const struct gc_repository *reposit
                   : 0;
 }
 
+static uint64_t sum_untagged_bytes(const struct gc_blob_graph *graph)
+{
+    uint64_t bytes = 0;
+
+    for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        if (blob->last_user && blob->must_keep && !blob->is_kept_by_tag)
+            bytes += blob->size_bytes;
+    return bytes;
+}
+
 int gc_usage_report(struct gc_run *gc_run)
 {
     struct gc_repository *repositories = gc_run->mark.graph.repositories;
@@ -62,6 +72,8 @@ int gc_usage_report(struct gc_run *gc_run)
              link = link->next_in_repository)
             if (get_manifest(link))
                 add_manifest(repository, get_manifest(link));
+    if (gc_run->job->task == GC_TASK_USAGE && !gc_run->config->is_pull_through_cache)
+        gc_run->report->untagged_bytes = sum_untagged_bytes(&gc_run->mark.graph);
     for (const struct gc_repository *repository = repositories; repository && r == 0;
          repository = repository->next)
         r = send_usage(gc_run, repository);

@@ -201,9 +201,22 @@ static void test_undelete_lists_the_newest_image_of_a_tag_first(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, reset, reset)
 
+static void test_usage_shows_untagged_images_and_how_to_expire_them(void **state)
+{
+    (void)state;
+    run.job.task = GC_TASK_USAGE;
+    assert_null(strstr(render(false), "untagged"));
+    run.result.report.untagged_bytes = 300;
+    expect_part(true, "\"untagged_bytes\":300,");
+    expect_part(false, "untagged images: 300 B; to expire");
+    run.job.settings.untagged_retention_ns = NS_PER_HOUR;
+    expect_part(false, "untagged images: 300 B; they expire");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_usage_shows_untagged_images_and_how_to_expire_them),
         TEST(test_lists_tags_in_order_and_then_untagged_manifests),
         TEST(test_damaged_objects_of_a_repair_are_removals),
         TEST(test_totals_count_more_removals_than_are_stored),

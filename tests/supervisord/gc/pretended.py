@@ -328,6 +328,7 @@ class Reghad:
                         rest = rest[72 + 2 + len(self.totals.warning.encode()):].ljust(56, b"\0")
                         (self.tags_in_grace_period, self.undoable, self.undoable_bytes, _, self.restored_keys,
                          self.waiting_ns, self.damaged_untagged) = struct.unpack_from("<7Q", rest)
+                        self.untagged_bytes = self.damaged_untagged  # The same field, in the report of `usage`.
                     continue
                 self.orders.append(("ask", "close", "keep", "open", "keep until recovered", "ask about quota", "storage nodes",
                                     "lease", "begin", "end", "replicas")[got[4]])

@@ -186,6 +186,11 @@ class WithRegistry:
             self.assertAlmostEqual(usage.last_push_ns / 1e9, pushed[name], 3)
         stored = sum(each[1] for key, each in objects.items() if key.startswith("blobs/"))
         self.assertEqual((reghad.report.stored_bytes, reghad.report.garbage_bytes), (stored, stored - size(set().union(*used.values()))))
+        tagged = {self.store.get(key).decode().removeprefix("sha256:") for key in objects if key.endswith("/current/link")}
+        tagged.add(shared.child["digest"].removeprefix("sha256:"))
+        tagged.update(*(re.findall(r"sha256:(\w+)", self.store.get(data(digest)).decode()) for digest in tagged))
+        self.assertEqual(reghad.untagged_bytes, size(set().union(*used.values()) - tagged))
+        self.assertGreater(reghad.untagged_bytes, 0)
         self.run_job("gc", delete="a/b")
         self.assertEqual(json.loads(self.registry.request("GET", "/v2/_catalog").body)["repositories"], ["a", "c"])
         self.assertEqual(self.registry.missing("a", "t") + self.registry.missing("c", "t"), [])
