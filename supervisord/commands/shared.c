@@ -10,6 +10,7 @@
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/issuer_link.h"
+#include "supervisord/settings/model/protection.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/client_view.h"
 
@@ -145,6 +146,21 @@ static bool requires_login(const struct world *world, const char *name)
     return registry && registry->settings.is_config_parsed && !registry->settings.is_open;
 }
 
+static bool may_be_open(const struct world *world, const char *name)
+{
+    const struct world_registry *registry = world_find_registry(world, name);
+
+    return registry && registry->settings.may_be_open;
+}
+
+static int write_protections(struct command_call *call, const char *name)
+{
+    const struct world_registry *registry = world_find_registry(&call->context->core->world, name);
+
+    return command_call_finish(call, WORLD_COMMAND_DONE, "%u",
+                               registry ? protection_find_all(&registry->settings) : 0);
+}
+
 /* Whether `text` is neither a VIP nor the listen address of a registry. */
 static bool is_new_address(const struct settings *settings, const char *text)
 {
@@ -248,6 +264,10 @@ int command_shared_run(struct command_call *call)
                                    find_node_without_issuer(call->context->core));
     if (strcmp(action, "closed") == 0)
         return answer(call, requires_login(replication->world, argument));
+    if (strcmp(action, "may-be-open") == 0)
+        return answer(call, may_be_open(replication->world, argument));
+    if (strcmp(action, "protections") == 0)
+        return write_protections(call, argument);
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));

@@ -92,6 +92,17 @@ def keeps_the_login_of_the_running_registry(stage):
         stage.refuses("setup --yes --tls", "requires a login")
 
 
+def stale_files_do_not_turn_the_login_off(stage):
+    reset(stage, TWO_NODES)
+    admin = with_mock_daemon(stage, "*closed*) echo yes;; *may-be-open*) cat mock/declared;; *outcome) echo serving;;")
+    for command in ("apply", "apply --force"):
+        expect("set require_login = false" in stage.sh(f"{admin} {command}", 6).stderr, command)
+    stage.path(CONF).write_text(TWO_NODES.replace("config =", "require_login = false; config ="))
+    for was_declared, command, status in (("no", "apply", 0), ("yes", "apply", 6), ("yes", "apply --force", 0)):
+        stage.path("mock/declared").write_text(f"{was_declared}\n")
+        expect("the login off" in stage.sh(f"{admin} {command}", status).stderr, command)
+
+
 def guards_clients_without_a_shared_configuration(stage):
     reset(stage)
     stage.ctl("user add alice")
@@ -259,7 +270,7 @@ def keeps_the_files_of_a_former_cluster(stage):
 def wrong_arguments_and_help_change_nothing(stage):
     """Each command that reghad does not run; command_test.c covers the others."""
     def names(listing):
-        return {re.match(r"[a-z][a-z-]*(?: [a-z][a-z-]*)?", line)[0] for line in listing.splitlines() if line[0].islower()}
+        return {re.match(r"[a-z][a-z-]*(?: [a-z][a-z-]*)?", line)[0] for line in listing.splitlines() if line[:1].islower()}
 
     def state():
         return stage.files(), stage.sh("ls -A . /run").stdout
@@ -305,6 +316,7 @@ def main():
                          refuses_outdated_files, waits_for_a_quorum_before_it_publishes,
                          prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
+                         stale_files_do_not_turn_the_login_off,
                          guards_clients_without_a_shared_configuration, ignores_byte_order_marks,
                          refuses_the_files_of_certbot,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,

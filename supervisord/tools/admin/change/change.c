@@ -13,6 +13,7 @@
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/clients.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/protections.h"
 #include "supervisord/tools/admin/config/report.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/commit.h"
@@ -341,6 +342,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = admin_clients_check_proxy(settings, err);
     if (r < 0)
         return r;
+    if (change->has_local_edits)
+        admin_protections_warn_about_losses(settings, change->is_shared ? change->settings : NULL);
     if (change->is_shared)
         return commit_shared(change, settings, err);
     const struct admin_local_change local = {call, &change->base, &change->files, settings};

@@ -54,9 +54,31 @@ static int check_listener(const struct edit *edit, const struct registry_config_
     return check_firewalls(edit->settings, open_port, info->port, err);
 }
 
-static int check_registry(const struct edit *edit, const struct registry_params *params,
+/*
+ * Without a shared configuration, files that lack the login may just predate another node's change.
+ * So may a `require_login = false` that reghad already runs with.
+ */
+static int check_opening_is_requested(const struct edit *edit,
+                                      const struct settings_registry *registry, struct err *err)
+{
+    const char *name = registry->params.name;
+
+    if (edit->shared || edit->settings->node_count == 1)
+        return 0;
+    if (registry->may_be_open &&
+        (edit->call->is_forced ||
+         !admin_daemon_is_true(edit->settings, "bundle admin may-be-open %s", name)))
+        return 0;
+    return err_set(err, EPERM,
+                   "registry %s requires a login, but this node's files would turn the login off; "
+                   "copy the files from the node that turned it on, or %s to open the registry",
+                   name, registry->may_be_open ? "use --force" : "set require_login = false");
+}
+
+static int check_registry(const struct edit *edit, const struct settings_registry *registry,
                           struct err *err)
 {
+    const struct registry_params *params = &registry->params;
     struct registry_config_info info, old;
     const bool has_old = edit->shared && admin_snapshot_find(edit->shared, params->config_path) &&
                          admin_stage_parse_registry(edit->shared, params, &old, err) == 0;
@@ -68,6 +90,8 @@ static int check_registry(const struct edit *edit, const struct registry_params 
                  : admin_daemon_is_true(edit->settings, "bundle admin closed %s", params->name))) {
         if (info.has_ignored_login)
             return err_set(err, EPERM, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, params->config_path);
+        if (check_opening_is_requested(edit, registry, err) < 0)
+            return -EPERM;
         fprintf(stderr,
                 "Warning: %s turns the login off, so anyone can pull, push and delete images\n",
                 params->config_path);
@@ -137,6 +161,6 @@ int admin_clients_check_edits(const struct admin_call *call, const struct admin_
     const struct edit edit = {call, files, shared, settings};
 
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
-        r = check_registry(&edit, &settings->registries[i].params, err);
+        r = check_registry(&edit, &settings->registries[i], err);
     return r < 0 || call->is_forced ? r : check_vips(&edit, err);
 }

@@ -11,7 +11,7 @@
 #include "supervisord/tools/admin/config/snapshot.h"
 
 /*
- * Refuses `files` that turn the login off by an error, and warns if they do so otherwise. Unless the
+ * Warns if `files` turn the login off, and refuses that if they are wrong or may be stale. Unless the
  * call is forced, it also refuses a new VIP or listen address that clients cannot reach. `shared` is
  * the cluster's version of the files, or NULL without a shared configuration.
  */
