@@ -9,7 +9,7 @@ import os, pathlib, subprocess, sys, tempfile
 # What reghactl help and show print, from the golden files.
 STAND_IN = """#!/bin/sh
 case "$*" in
-*help) cat "$GOLDEN/help_overview.txt" ;;
+"help --all") cat "$GOLDEN/help_all.txt" ;;
 *probes) cat "$GOLDEN/show_probes.txt" ;;
 *registries) cat "$GOLDEN/show_registries.txt" ;;
 *routers) cat "$GOLDEN/show_routers.txt" ;;
@@ -30,6 +30,7 @@ ROWS = (
     ("reghactl --", {"--json", "--socket", "--timeout", "--watch", "--help", "--version"}),
     ("reghactl key ", {"create", "check", "rotate"}),
     ("reghactl setup --d", {"--dry-run", "--dns-name"}),
+    ("reghactl qui", set()),
     ("reghactl sta", {"status", "start"}),
     ("reghactl clear ", {"counters", "failures"}),
     ("reghactl clear failures ", {"registry"}),

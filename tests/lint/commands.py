@@ -36,7 +36,7 @@ def load_commands(programs):
     commands = {}
     admin_options = {"--registry", *OPTION.findall(usage_of(programs / "regha-admin").partition("\n\n")[2])}
     listing = subprocess.run([programs / "reghactl", "help", "--all"], capture_output=True, text=True, check=True)
-    for line in listing.stdout.splitlines():
+    for line in re.findall("(?m)^[a-z].*", listing.stdout):
         synopsis = line.split("  ")[0]
         name = name_of(synopsis)
         commands[name] = {"-j", "--help", *OPTION.findall(synopsis), *(admin_options if name[0] in ADMIN_COMMANDS else ())}

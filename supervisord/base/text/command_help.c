@@ -9,7 +9,14 @@
 #include "base/strbuf.h"
 
 #define SYNOPSIS_COLUMNS 24
-#define INTERNAL_HEADING "Internal" /* The overview ends here. */
+
+/* With its last lines, the overview must fit a terminal of 80 by 24 characters. */
+#define OVERVIEW_NAME_COLUMNS 14
+static const char *const overview_commands[] = {
+    "setup", "show cluster", "show health", "apply",    "switchover",     "drain",
+    "maint", "ready",        "node add",    "user add", "certificate ca", "images",
+    "usage", "gc",           "undelete",    "backup",   "restore",
+};
 
 const struct command_help command_help_entries[] = {
     {.summary = "Daily work"},
@@ -144,7 +151,7 @@ const struct command_help command_help_entries[] = {
     {"bundle forget", "[NAME]",
      "let a new or wiped node vote on bundles while another node is unreachable", NULL},
 
-    {.summary = INTERNAL_HEADING},
+    {.summary = "Internal"}, /* The completion for bash ends at this heading. */
     {"bundle show", "", "an alias of the command `show bundle`", NULL},
     {"bundle admin", "ACTION", "internal; used by reghactl apply and similar commands",
      "bundle admin status"},
@@ -164,10 +171,13 @@ bool command_help_starts_with(const char *line, const char *start)
 
 const struct command_help *command_help_find(const char *line)
 {
+    const struct command_help *longest = NULL;
+
     for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
-        if (entry->name && command_help_starts_with(line, entry->name))
-            return entry;
-    return NULL;
+        if (entry->name && command_help_starts_with(line, entry->name) &&
+            (!longest || strlen(entry->name) > strlen(longest->name)))
+            longest = entry;
+    return longest;
 }
 
 int command_help_write_synopsis(const struct command_help *command, FILE *out)
@@ -185,19 +195,22 @@ void command_help_write_line(const struct command_help *command, FILE *out)
 
 void command_help_write_overview(FILE *out)
 {
-    for (const struct command_help *entry = command_help_entries;
-         strcmp(entry->summary, INTERNAL_HEADING) != 0; entry++) {
-        struct command_help shown = *entry;
+    for (size_t i = 0; i < ARRAY_SIZE(overview_commands); i++)
+        fprintf(out, "%-*s  %s\n", OVERVIEW_NAME_COLUMNS, overview_commands[i],
+                command_help_find(overview_commands[i])->summary);
+    fputs("\nRun reghactl help --all for all commands.\n"
+          "Run reghactl COMMAND --help for a command's arguments and an example.\n",
+          out);
+}
 
-        if (!entry->name) {
+void command_help_write_all(FILE *out)
+{
+    for (const struct command_help *entry = command_help_entries; entry->summary; entry++) {
+        if (entry->name)
+            command_help_write_line(entry, out);
+        else
             fprintf(out, "%s%s:\n", entry == command_help_entries ? "" : "\n", entry->summary);
-            continue;
-        }
-        if (strlen(entry->name) + strlen(entry->synopsis) >= SYNOPSIS_COLUMNS)
-            shown.synopsis = "...";
-        command_help_write_line(&shown, out);
     }
-    fputs("\nRun reghactl COMMAND --help for a command's arguments and an example.\n", out);
 }
 
 bool command_help_write_topic(const char *line, FILE *out)

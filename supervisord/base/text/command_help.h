@@ -25,7 +25,7 @@ struct command_help {
 /* Ends with a NULL summary. */
 extern const struct command_help command_help_entries[];
 
-/* Returns the command whose name begins `line`, a command line with single spaces, or NULL. */
+/* Returns the longest command that begins `line`, a command line with single spaces, or NULL. */
 const struct command_help *command_help_find(const char *line);
 
 /* Whether the words `start`, which may be none, are the first words of `line`. */
@@ -37,12 +37,15 @@ int command_help_write_synopsis(const struct command_help *command, FILE *out);
 /* Writes one line, in which two or more spaces separate the synopsis from the summary. */
 void command_help_write_line(const struct command_help *command, FILE *out);
 
-/* Writes the commands by task, without the internal ones. */
+/* Writes the most common commands, on one screen. */
 void command_help_write_overview(FILE *out);
+
+/* Writes all commands by task. */
+void command_help_write_all(FILE *out);
 
 /*
  * Writes the usage and an example of the command in `line`. If `line` is only the start of names,
- * such as "show" or "", lists those commands. Returns false if there is none.
+ * such as "show", lists those commands. Returns false if there is none.
  */
 bool command_help_write_topic(const char *line, FILE *out);
 

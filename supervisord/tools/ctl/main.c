@@ -179,9 +179,13 @@ static int run_help(int arg_count, char **args)
         command_help_write_overview(stdout);
         return CTL_RESPONSE_SUCCESS;
     }
+    if (strcmp(topic, "--all") == 0) {
+        command_help_write_all(stdout);
+        return CTL_RESPONSE_SUCCESS;
+    }
     if (topic[0] == '\0')
         strbuf_add(&words, "help");
-    if (!command_help_write_topic(strcmp(topic, "--all") == 0 ? "" : topic, stdout)) {
+    if (!command_help_write_topic(topic, stdout)) {
         command_help_write_unknown(topic, stderr);
         return CTL_RESPONSE_USAGE_ERROR;
     }

@@ -233,21 +233,41 @@ static void test_help_lists_only_permitted_commands(void **state)
     assert_null(strstr(call.output_text, "reload"));
 }
 
-static void test_overview_is_grouped_and_hides_internal_commands(void **state)
+static char *capture_help(void (*write_help)(FILE *out))
 {
     char *text = NULL;
     size_t bytes;
     FILE *out = open_memstream(&text, &bytes);
 
-    (void)state;
-    command_help_write_overview(out);
+    write_help(out);
     fclose(out);
+    return text;
+}
+
+static void test_overview_fits_one_screen(void **state)
+{
+    char *text = capture_help(command_help_write_overview);
+    size_t line_count = 0;
+
+    (void)state;
     golden_check("help_overview.txt", text);
-    assert_null(strstr(text, "bundle admin"));
+    for (char *rest = text; rest; line_count++)
+        assert_true(strlen(strsep(&rest, "\n")) <= 80);
+    assert_true(line_count < 24);
+    free(text);
+}
+
+static void test_each_command_has_its_own_help(void **state)
+{
+    char *text = capture_help(command_help_write_all);
+
+    (void)state;
+    golden_check("help_all.txt", text);
     free(text);
     for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
         if (entry->example && !strstr(entry->example, entry->name))
             fail_msg("the example of %s shows another command", entry->name);
+    assert_string_equal(command_help_find("backup init /srv")->name, "backup init");
 }
 
 static void test_suggests_commands_of_all_programs(void **state)
@@ -1005,7 +1025,8 @@ int main(void)
         TEST(test_every_command_enforces_its_level),
         TEST(test_session_commands_set_flags),
         TEST(test_help_lists_only_permitted_commands),
-        TEST(test_overview_is_grouped_and_hides_internal_commands),
+        TEST(test_overview_fits_one_screen),
+        TEST(test_each_command_has_its_own_help),
         TEST(test_suggests_commands_of_all_programs),
         TEST(test_wrong_arguments_and_help_change_nothing),
         TEST(test_only_registry_or_router_needs_no_name),

@@ -161,6 +161,8 @@ static void test_runs_command_from_arguments(void **state)
     CTL("nagios");
     assert_result(1, "REGHA WARNING - ", "");
     CTL("help");
+    assert_result(0, "setup  ", "");
+    CTL("help", "--all");
     assert_result(0, "show registries", "");
 }
 
