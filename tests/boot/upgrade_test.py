@@ -7,6 +7,7 @@ install both releases from source, and no package is built.
 
 import os
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -113,3 +114,10 @@ def test_upgrade_node_by_node(cluster, current):
     assert len(set(map(running_version, cluster.members))) == 1
     cluster.members[1].shell("reghactl verify --deep")
     return f"{traffic.count} images pushed and pulled without a failure"
+
+
+@pytest.mark.skipif("REGHA_FORMER" in os.environ, reason="another release may lack other settings")
+def test_health_names_the_new_recommended_settings(cluster):
+    expected = {"gc-unscheduled", "backup-missing", "name-missing", "garage-settings-outdated"}
+    for node in cluster.members:
+        assert expected <= set(re.findall(r"note: .*\[(.*?)\]", node.shell("reghactl show health")))

@@ -192,6 +192,8 @@
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
     CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(NAME_MISSING, "name-missing",                                                             \
+         "CLIENTS in regha-install(7), then run reghactl setup --public-name NAME")                \
     CODE(NAME_UNRESOLVED, "name-unresolved",                                                       \
          "getent hosts {detail}, then correct DNS or /etc/hosts, or run reghactl setup "           \
          "--public-name NAME")                                                                     \
@@ -291,6 +293,7 @@
          "/etc/garage.toml, then set them and restart Garage, one node at a time")                 \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
+    CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \
     CODE(BACKUP_OVERDUE, "backup-overdue", "journalctl -u regha-backup, then run reghactl backup") \
     /* Garbage collection */                                                                       \
@@ -299,6 +302,8 @@
          "reghactl show cluster, then restore Garage's quorum and wait; see \"Replicated "         \
          "Garage\" in regha-gc(8)")                                                                \
     CODE(GC_UNFINISHED, "gc-unfinished", "reghactl show gc; wait, or fix the cause that it names") \
+    CODE(GC_UNSCHEDULED, "gc-unscheduled",                                                         \
+         "regha.conf; add every = \"24h\"; inside gc, then run reghactl apply")                    \
     CODE(GC_UNCONFIRMED, "gc-unconfirmed",                                                         \
          "reghactl gc {name} --dry-run, then run reghactl gc {name} --confirm")                    \
     CODE(GC_FAILED, "gc-failed", "reghactl show gc, then fix the cause and run reghactl gc {name}")

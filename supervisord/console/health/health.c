@@ -9,6 +9,7 @@
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
+#include "supervisord/console/health/recommended.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/replica.h"
 #include "supervisord/console/health/router.h"
@@ -510,6 +511,7 @@ static void run_all_health_checks(struct health_report *report)
     health_replica_report_copy_issues(report);
     health_backup_report_issues(report);
     health_replica_report_server_issues(report);
+    health_recommended_report_issues(report);
 }
 
 /* Runs the checks once per level, for the "down" and then the "degraded" issues. */

@@ -9,6 +9,7 @@
 
 #include "base/os/process.h"
 #include "base/string_list.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 #define SECRET_HEX_BYTES          (2 * CLUSTER_SECRET_KEY_BYTES + 1)
 #define HTTP_SECRET_KDF_SUBKEY_ID 1
@@ -458,6 +459,10 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_name(defaults, registry, registry_index);
     set_default_router(defaults, registry);
     set_default_user(defaults, registry);
+    registry->is_gc_interval_set =
+        value_origin_is_set_in_file(defaults->settings->origins, &registry->gc.interval_ns);
+    registry->is_backup_interval_set =
+        value_origin_is_set_in_file(defaults->settings->origins, &registry->backup.interval_ns);
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);

@@ -238,6 +238,8 @@ struct settings_registry {
     bool is_open;        /* Clients need neither a login nor a client certificate. */
     bool requires_login; /* Files with which the registry would be open are refused. */
     bool may_be_open;    /* The operator has set `requires_login` to false. */
+    /* gc.every and backup.every are in regha.conf. An explicit "0s" declines the schedule. */
+    bool is_gc_interval_set, is_backup_interval_set;
     /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */
     bool has_drain_timeout;
     /* No http.secret is configured, so regha passes one that it computed from the cluster key. */

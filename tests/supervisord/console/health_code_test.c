@@ -387,6 +387,10 @@ static bool inject_registry_fault(int code)
     case HEALTH_CODE_CERTIFICATE_EXPIRED:
         registry_probe->certificate_expiry_s = world->wall_ns / NS_PER_S - 60;
         return true;
+    case HEALTH_CODE_NAME_MISSING:
+        registry->settings.requires_login = true;
+        registry->settings.issuer_port = 5002;
+        return true;
     case HEALTH_CODE_NAME_UNRESOLVED:
         SET_TEXT(registry->settings.public_name, "registry.example.org");
         SET_TEXT(registry->lookup.name, "registry.example.org");
@@ -553,6 +557,10 @@ static bool inject_gc_fault(int code)
         return true;
     case HEALTH_CODE_GC_UNCONFIRMED:
         registry->gc.is_retention_skipped = true;
+        return true;
+    case HEALTH_CODE_GC_UNSCHEDULED:
+    case HEALTH_CODE_BACKUP_MISSING:
+        registry->settings.requires_login = true;
         return true;
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};

@@ -148,6 +148,7 @@ static void check_same_registry(const struct settings_registry *a,
 
     memcpy(&copy, b, sizeof(copy));
     copy.gc.retention_rules = a->gc.retention_rules;
+    copy.is_gc_interval_set = a->is_gc_interval_set; /* The dump also has the default. */
     assert_memory_equal(a, &copy, sizeof(copy));
     assert_memory_equal(a->gc.retention_rules, b->gc.retention_rules,
                         a->gc.retention_rule_count * sizeof(*a->gc.retention_rules));

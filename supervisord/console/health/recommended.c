@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/recommended.h"
+
+/* The recommended setup has always set these keys. Other clusters may be maintained by other means. */
+static bool follows_recommendations(const struct settings_registry *registry)
+{
+    return registry->requires_login || registry->gc.keep_deleted_ns > 0;
+}
+
+static void check_schedules(const struct health_report *report,
+                            const struct settings_registry *registry)
+{
+    if (!registry->is_gc_interval_set)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_GC_UNSCHEDULED,
+            "registry \"%s\" has no scheduled garbage collection, so deleted images keep their space",
+            registry->params.name);
+    if (!registry->is_backup_interval_set && registry->backup.location[0] == '\0')
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_MISSING,
+                                "registry \"%s\" has no backup", registry->params.name);
+}
+
+static void check_public_name(const struct health_report *report,
+                              const struct settings_registry *registry)
+{
+    if (registry->issuer_port != 0 && !registry->is_behind_proxy &&
+        registry->public_name[0] == '\0')
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_NAME_MISSING,
+            "registry \"%s\" has no DNS name, and crane and syft do not log in at a private address",
+            registry->params.name);
+}
+
+void health_recommended_report_issues(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->registry_count; i++) {
+        const struct settings_registry *registry = &report->world->registries[i]->settings;
+
+        if (!follows_recommendations(registry))
+            continue;
+        health_report_set_current_object(report, "registry", registry->params.name);
+        if (!registry->is_pull_through_cache)
+            check_schedules(report, registry);
+        check_public_name(report, registry);
+    }
+}
