@@ -87,6 +87,9 @@ set_tests_properties(lab/setup_stores PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
 add_test(NAME lab/setup_ceph COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/s3_stores_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
+add_test(NAME lab/setup_defaults COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/defaults_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/setup_defaults PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 15)
 add_test(NAME lab/setup_tuning COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/tuning_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_tuning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)

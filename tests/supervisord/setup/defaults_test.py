@@ -1,0 +1,199 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What the recommended setup writes, and that it survives each recipe of the guides: defaults_test.py PROGRAMS.
+
+One machine is the first of three nodes. A small systemctl starts the real Garage and regha-init.
+"""
+
+import itertools
+import os
+import pathlib
+import pty
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+import recipes
+from program_test import ADDRESS, ENVIRONMENT, NODE, PATH, ROOT, Stage, hear, wait_for
+from recipes import CONFIG_YML, REGHA_CONF
+
+sys.path.insert(0, str(ROOT / "tests/kept"))
+import garage
+import programs
+
+SYSTEMCTL = """#!/bin/sh
+start() {
+    touch "/run/$1"
+    shift
+    setsid "$@" >>/run/units.log 2>&1 </dev/null &
+}
+for unit; do :; done
+case "$*" in
+*is-active* | *is-enabled* | cat*) [ -e "/run/$unit" ] ;;
+*"restart garage.service") start "$unit" /run/garage server ;;
+*"enable --now reghad.service") start "$unit" regha-init ;;
+esac
+"""
+SETUP = (
+    f"reghactl setup --recommended --nodes {NODE},192.0.2.12,192.0.2.13 --address {ADDRESS} --dns-name r.example.org "
+    "--create-store /var/lib/garage --garage /run/garage"
+)
+PROTECTIONS = {"require_login", "gc.keep_deleted", "gc.every", "store.managed_directory", "backup.every"}
+WHOLE_REGISTRY = f'registries = ( {{ config = "{CONFIG_YML}"; }} );'
+
+
+class Node(Stage):
+    def run(self, script, check=True):
+        return self.machine.run("sh", "-ec", script, check=check, seconds=120)
+
+    def install(self, garage_program):
+        self.run(f"""
+            rm -f /etc/default/minio /etc/resolv.conf
+            mount -t tmpfs -o mode=755 none /usr/local/lib
+            mkdir /usr/local/lib/regha /run/backup
+            cp {ROOT}/etc/garage-unit {ROOT}/etc/systemd/garage.service.in /usr/local/lib/regha
+            cp {garage_program} /run/garage""")
+
+    def write(self, files):
+        for path, text in files.items():
+            (self.folder / path.lstrip("/")).write_text(text)
+
+    def values(self):
+        """Validates all files, and returns what regha.conf sets."""
+        done = self.run("reghad -t --dump", check=False)
+        assert done.returncode == 0, done.stderr
+        return programs.values(done.stdout)
+
+
+def setup_offers_a_backup(node):
+    master, terminal = pty.openpty()
+    environment = {**ENVIRONMENT, "PATH": f"{node.folder}/sbin:{PATH}"}
+    words = node.machine.enter_words(SETUP.split())
+    process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
+    os.close(terminal)
+    dialogue = {"Daily backup": "backup", "not an absolute path": "/run/backup", "Make these changes": "y"}
+    for question, answer in dialogue.items():
+        hear(master, "", question)
+        os.write(master, f"{answer}\n".encode())
+    output = hear(master, "", "--join")
+    os.write(master, b"n\n")  # The other nodes do not exist.
+    assert process.wait(120) == 0 and re.search(r"recovery key.*:\s+\S{32}", output), output
+    os.close(master)
+    assert node.values()["registries[0].backup.to"] == '"/run/backup"'
+    node.run("reghactl backup list")
+
+
+def first_collection_is_hours_away(node):
+    text = node.read(REGHA_CONF)
+    hour = int(re.search(r'every = "24h";\s+offset = "(\d+)h";', text)[1])
+    assert (hour - time.gmtime().tm_hour) % 24 in (11, 12) and "untagged" not in text, text
+
+
+def each_key_has_its_own_line(node):
+    lines = node.read(REGHA_CONF).splitlines()
+    assert not [line for line in lines if line.count(" = ") > 1 and "address = " not in line], lines
+
+
+def paste_all(node, markdown):
+    """Pastes the recipes of each section into setup's files. Returns those sections."""
+    keys = [line.partition(":")[0] for line in node.run("reghad --describe").stdout.splitlines()]
+    original, recommended, sections = {path: node.read(path) for path in (REGHA_CONF, CONFIG_YML)}, node.values(), []
+    assert {f"registries[0].{key}" for key in PROTECTIONS} <= recommended.keys(), recommended
+    for section, snippets in itertools.groupby(recipes.find_snippets(markdown), lambda snippet: snippet.section):
+        files, named_keys = dict(original), set()
+        for snippet in snippets:
+            if changed := recipes.paste(snippet, files, keys):
+                files |= changed
+                named_keys.add(snippet.code.split()[0])
+        if not named_keys:
+            continue
+        try:
+            print(f"  {section}: {' '.join(sorted(named_keys))}", flush=True)
+            node.write(files)
+            lost = {key.split(".")[-1] for key, _ in recommended.items() - node.values().items()}
+            assert lost <= named_keys, f"{section} loses {lost}"
+            assert re.search("(?m)^auth:", files[CONFIG_YML]) and "  tls:" in files[CONFIG_YML], section
+        finally:
+            node.write(original)
+        sections.append(section)
+    return sections
+
+
+def recommended_settings_survive_each_recipe(node):
+    sections = paste_all(node, "".join(guide.read_text() for guide in recipes.GUIDES))
+    assert {"Keep only the newest tags", "Add a witness", "Allow a web interface", "Without multicast"} <= set(sections)
+
+
+def harmful_recipes_are_found(node):
+    errors = {'Add `gc = { grace = "1h"; };`.': "duplicate", f"Set `{WHOLE_REGISTRY}`.": "keep_deleted"}
+    for recipe, error in errors.items():
+        try:
+            paste_all(node, f"# Harmful\n\n{recipe}\n")
+        except AssertionError as failure:
+            assert error in str(failure), failure
+        else:
+            raise AssertionError(f"{recipe} was accepted")
+
+
+def apply_names_each_lost_protection(node):
+    def find_losses(text):
+        node.write({REGHA_CONF: text})
+        return set(re.findall(r"loses .* \((\S+)\):", node.run("reghactl apply --dry-run", check=False).stderr))
+
+    original = node.read(REGHA_CONF)
+    pasted = re.sub(r"(?ms)^registries = .*?^\} \);", WHOLE_REGISTRY, original)
+    assert find_losses(pasted) == PROTECTIONS
+    node.run("rm -r /etc/regha/shared")  # apply now compares the file with the settings of reghad.
+    assert find_losses(pasted) == PROTECTIONS
+    assert find_losses(original.replace('"72h"', '"0s"')) == {"gc.keep_deleted"}
+    assert find_losses(original) == set()
+
+
+def health_notes_a_schedule_that_is_neither_set_nor_declined(node):
+    def wait_for_notes(text, notes):
+        node.write({REGHA_CONF: text})
+        node.run("reghactl reload")
+        pattern = r"note: .*\[(gc-unscheduled|backup-missing)\]"
+        wait_for(str(notes), lambda: re.findall(pattern, node.run("reghactl show health", False).stdout) == notes, 30)
+
+    original = node.read(REGHA_CONF)
+    without_target = re.sub(r" to = .*", "", original)
+    wait_for_notes(without_target.replace('every = "24h";', ""), ["gc-unscheduled", "backup-missing"])
+    wait_for_notes(without_target.replace('"24h"', '"0s"'), [])
+    wait_for_notes(original, [])
+
+
+CASES = (
+    setup_offers_a_backup,
+    first_collection_is_hours_away,
+    each_key_has_its_own_line,
+    recommended_settings_survive_each_recipe,
+    harmful_recipes_are_found,
+    apply_names_each_lost_protection,
+    health_notes_a_schedule_that_is_neither_set_nor_declined,
+)
+
+
+def main():
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return 77
+    program = garage.find_or_skip("setup's defaults")
+    with tempfile.TemporaryDirectory(prefix="regha-defaults-") as directory:
+        os.chmod(directory, 0o755)
+        node = Node(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
+        node.write({"sbin/systemctl": SYSTEMCTL})
+        try:
+            node.begin()
+            node.install(program)
+            for case in CASES:
+                case(node)
+                print(f"ok {case.__name__}", flush=True)
+        finally:
+            node.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
