@@ -226,7 +226,8 @@ enum tag {
     TLV_PUSH_TOKENS = 44,    /* No value. Present while a token of the node permits pushes. */
     TLV_SUPPORTS_PROXY = 48, /* No value. */
     /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
-    TLV_BACKUP_TIMES = 50,
+    TLV_GC_TIMES = 49,
+    TLV_BACKUP_TIMES = 50, /* Like TLV_GC_TIMES. */
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -369,6 +370,17 @@ static void encode_gc_postponements(struct writer *writer, const struct peer_sta
         is_any_postponed |= status->registries[i].is_gc_postponed;
     }
     append_tlv_if(writer, TLV_GC_POSTPONEMENTS, is_any_postponed);
+}
+
+static void encode_gc_times(struct writer *writer, const struct peer_status *status)
+{
+    bool is_any_known = false;
+
+    for (size_t i = 0; i < status->registry_count; i++) {
+        tlv_put_number(writer, status->registries[i].gc_success_s, 4);
+        is_any_known |= status->registries[i].gc_success_s != 0;
+    }
+    append_tlv_if(writer, TLV_GC_TIMES, is_any_known);
 }
 
 static void encode_backup_times(struct writer *writer, const struct peer_status *status)
@@ -554,6 +566,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
     encode_advert_sources(&writer, status);
     encode_backup_times(&writer, status);
+    encode_gc_times(&writer, status);
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
     tlv_put_number(&writer, status->gc_removal_name_hash, 4);
@@ -643,6 +656,12 @@ static void parse_gc_postponements(struct tlv *tlv, struct peer_status *status)
 {
     for (size_t i = 0; i < status->registry_count; i++)
         status->registries[i].is_gc_postponed = tlv_get_number(tlv, 1) != 0;
+}
+
+static void parse_gc_times(struct tlv *tlv, struct peer_status *status)
+{
+    for (size_t i = 0; i < status->registry_count; i++)
+        status->registries[i].gc_success_s = tlv_get_number(tlv, 4);
 }
 
 static void parse_backup_times(struct tlv *tlv, struct peer_status *status)
@@ -834,6 +853,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_space_levels(tlv, status);
     else if (tag == TLV_GC_POSTPONEMENTS)
         parse_gc_postponements(tlv, status);
+    else if (tag == TLV_GC_TIMES)
+        parse_gc_times(tlv, status);
     else if (tag == TLV_BACKUP_TIMES)
         parse_backup_times(tlv, status);
     else if (tag == TLV_REPLICA)

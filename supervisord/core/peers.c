@@ -127,6 +127,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
         registry->space_level = (uint8_t)world->registries[i]->space.level;
+        registry->gc_success_s =
+            (uint32_t)(world->registries[i]->gc.cluster_success_wall_ns / NS_PER_S);
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);

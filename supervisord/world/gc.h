@@ -19,9 +19,10 @@ struct world_gc {
     bool is_running, dry_run;
     /* Finished collections by final phase (DONE or FAILED), excluding dry runs. */
     uint64_t outcome_counts[GC_PHASE_COUNT];
-    uint64_t freed_bytes;         /* Bytes freed by all garbage collections together. */
-    int64_t last_success_wall_ns; /* Time of the last successful collection; 0 if none. */
-    int64_t next_run_wall_ns;     /* Time of the next scheduled collection; 0 if none. */
+    uint64_t freed_bytes;            /* Bytes freed by all garbage collections together. */
+    int64_t last_success_wall_ns;    /* Time of the last successful collection; 0 if none. */
+    int64_t cluster_success_wall_ns; /* The same for any node. The heartbeats spread it. */
+    int64_t next_run_wall_ns;        /* Time of the next scheduled collection; 0 if none. */
     struct gc_schedule schedule;
     /* A failure in `report` needs no attention: the run will be repeated, or a node has collected. */
     bool is_failure_handled;

@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import json
+import re
 
 import pytest
 
@@ -39,6 +40,8 @@ def test_run_removes_a_leftover_tag_while_a_user_is_added(recommended):
         assert not run.done(), f"the run has ended before the change: {run.result()}"
         assert json.loads(run.result())["restored_objects"] == 0
     assert client.tags("tool") == ["3.1.4"]
+    wait_for("another node's page", lambda: re.search("Last gc.* ago", first.http_get("/")[1]), SECONDS, 0.5)
+    assert re.search(r"Certificate expiry.*>in \d", first.http_get("/")[1])
 
 
 def test_scheduled_run_waits_for_a_rebooting_node(recommended):

@@ -7,6 +7,7 @@
 #include "supervisord/console/format/html.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/console/show.h"
+#include "supervisord/world/readiness.h"
 
 #define REFRESH_INTERVAL_S 5
 
@@ -42,7 +43,7 @@ static const char page_css[] =
     "section,.more{background:var(--card);border:1px solid var(--line);border-radius:.6rem;"
     "padding:.5rem 1rem;margin-bottom:.8rem}\n"
     "section:empty{display:none}\n"
-    "summary{cursor:pointer;padding:.3rem 0;font-weight:600}\n"
+    "summary{cursor:pointer;padding:.1rem 0;font-weight:600}\n"
     "details+details{border-top:1px solid var(--line)}\n"
     "details>div{padding-bottom:.6rem}\n"
     "ul{list-style:none;margin:0;padding:0}\n"
@@ -61,6 +62,9 @@ static const char page_css[] =
     ".calm{color:var(--calm)}\n"
     "td.good,td.fair,td.bad,td.calm{font-weight:600}\n"
     "p{margin:0}\n"
+    "dl{display:grid;grid-template-columns:repeat(3,auto);gap:0 .6rem;margin:0}\n"
+    "dt{font-size:.72rem;color:var(--dim);font-weight:600}dd{margin:0}\n"
+    "h2{font-size:.85rem;margin:.2rem 0 0;overflow-wrap:anywhere}\n"
     "footer,.dim{color:var(--dim);font-size:.85rem}\n"
     /* A failure is marked by a symbol and a bar as well, because not everybody sees colours. */
     "h1.good::before{content:'\\2713  '}h1.fair::before{content:'\\25b2  '}\n"
@@ -75,7 +79,8 @@ static const char page_css[] =
 static const char phone_css[] =
     "@media(max-width:50rem){details td.none{display:none}}\n"
     "@media(max-width:40rem){body{padding:.7rem .5rem}h1{font-size:1.25rem}"
-    "section,.more{padding:.3rem .5rem}#cluster{font-size:.8rem;overflow-x:auto}"
+    "section,.more{padding:.3rem .5rem;margin-bottom:.4rem}#cluster{font-size:.8rem;overflow-x:auto}"
+    "dd{font-size:.8rem}"
     "#cluster td{font-weight:inherit}#cluster td:first-child{min-width:2.5rem}"
     "#cluster th{font-size:.62rem;letter-spacing:0}#cluster tr>*{padding-right:.3rem}"
     "#cluster tr>:nth-child(n+6){display:none}}\n";
@@ -159,6 +164,48 @@ static void write_verdict(const struct world *world, enum health_level level, FI
     html_write_escaped(get_local_node_name(world), out);
     fprintf(out, ": %zu of %zu nodes reachable</p>\n</header>\n", reachable_count,
             world->node_count);
+}
+
+/* Writes the distance of `time_ns` from `wall_ns`, or `fallback` if `time_ns` is 0. */
+static void write_date(const char *title, int64_t time_ns, const char *fallback, int64_t wall_ns,
+                       FILE *out)
+{
+    char time[DISPLAY_TIME_TEXT_BYTES], distance[DISPLAY_DURATION_TEXT_BYTES];
+
+    fprintf(out, "<div><dt>%s</dt>", title);
+    if (time_ns == 0)
+        fprintf(out, "<dd>%s", fallback);
+    else if (time_ns > wall_ns)
+        fprintf(out, "<dd title=\"%s\">in %s", display_format_utc_time(time_ns, time),
+                display_format_duration(time_ns - wall_ns, distance));
+    else
+        fprintf(out, "<dd title=\"%s\">%s ago", display_format_utc_time(time_ns, time),
+                display_format_duration(wall_ns - time_ns, distance));
+    fputs("</dd></div>\n", out);
+}
+
+static void write_upkeep(const struct world *world, const struct world_registry *registry,
+                         int64_t wall_ns, FILE *out)
+{
+    const struct settings_registry *settings = &registry->settings;
+    const int64_t expiry_s = world_readiness_get_certificate_expiry(world, registry);
+    /* A certificate without an end has the year 9999, which nanoseconds cannot express. */
+    const int64_t expiry_ns = MIN(MAX(expiry_s, 0), INT64_MAX / NS_PER_S) * NS_PER_S;
+
+    if (world->registry_count > 1) {
+        fputs("<h2>", out);
+        html_write_escaped(settings->params.name, out);
+        fputs("</h2>\n", out);
+    }
+    fputs("<dl>\n", out);
+    write_date("Last gc", registry->gc.cluster_success_wall_ns,
+               settings->gc.interval_ns > 0 ? "none since startup" : "not scheduled", wall_ns, out);
+    write_date("Last backup", registry->backup.success_wall_ns,
+               settings->backup.location[0] != '\0' ? "none known" : "not set up", wall_ns, out);
+    write_date("Certificate expiry", expiry_ns,
+               settings->params.certificate_path[0] != '\0' ? "unknown" : "no certificate", wall_ns,
+               out);
+    fputs("</dl>\n", out);
 }
 
 /* A list of either the problems or the notes. */
@@ -270,6 +317,9 @@ int status_page_write(const struct world *world, struct monotime now, int64_t wa
         return r;
     fputs("</section>\n<section id=\"problems\" class=\"live\" aria-label=\"Problems\">", out);
     (void)write_issues(&request, false, out);
+    fputs("</section>\n<section id=\"upkeep\" class=\"live\" aria-label=\"Upkeep\">", out);
+    for (size_t i = 0; i < world->registry_count; i++)
+        write_upkeep(world, world->registries[i], wall_ns, out);
     fputs("</section>\n", out);
     r = write_details(&request, out);
     if (r < 0)

@@ -118,7 +118,7 @@ static void record_collection(struct world *world, struct world_registry *regist
     gc->freed_bytes += gc->report.deleted.bytes;
     gc->removed_tag_count += gc->dry_run ? 0 : gc->report.removed_tag_count;
     if (gc->report.phase == GC_PHASE_DONE && !gc->dry_run)
-        gc->last_success_wall_ns = world->wall_ns;
+        gc->cluster_success_wall_ns = gc->last_success_wall_ns = world->wall_ns;
     log_gc_progress(world, registry, now);
 }
 
@@ -480,6 +480,23 @@ static bool is_postponed_by_peer(const struct world *world, const struct world_r
     return false;
 }
 
+/* A time in the future comes from a wrong clock, and would hide all later collections. */
+static void merge_success_times(const struct world *world, struct world_registry *registry)
+{
+    int64_t *latest_ns = &registry->gc.cluster_success_wall_ns;
+
+    if (*latest_ns > world->wall_ns)
+        *latest_ns = 0;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct peer_status_registry *status =
+            peer_status_registry(&world->nodes[i]->status, registry->settings.params.name);
+        const int64_t reported_ns = status ? status->gc_success_s * NS_PER_S : 0;
+
+        if (reported_ns > *latest_ns && reported_ns <= world->wall_ns)
+            *latest_ns = reported_ns;
+    }
+}
+
 static int start_scheduled_gc(struct core *core, struct world_registry *registry,
                               struct monotime now, struct err *err)
 {
@@ -654,6 +671,7 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
     gc_legacy_pause_check_deadline(&coordinator->legacy_pause, now);
     start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++) {
+        merge_success_times(&core->world, core->world.registries[i]);
         resume_removal_if_due(coordinator, core->world.registries[i], now);
         start_scheduled_gc_if_due(core, core->world.registries[i], now);
     }

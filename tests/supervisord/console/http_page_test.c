@@ -165,6 +165,9 @@ static void test_status_page_matches_golden_file(void **state)
     free(response.body);
     world_fixture_init_healthy(&fixture);
     world_fixture_report_healthy_nodes(&fixture);
+    fixture.registries[0].gc.cluster_success_wall_ns = WALL_NS - 200 * NS_PER_MINUTE;
+    fixture.registries[0].backup.success_wall_ns = WALL_NS - 14 * NS_PER_HOUR;
+    fixture.probes.states[3].certificate_expiry_s = (WALL_NS + 7200 * NS_PER_HOUR) / NS_PER_S;
     response = request_page("GET", "/", NULL);
     golden_check("page_well.html", response.body);
     free(response.body);

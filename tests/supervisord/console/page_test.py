@@ -29,7 +29,7 @@ CUT = """
 for (const details of document.querySelectorAll("details")) details.open = true;
 const edge = document.documentElement.clientWidth, cut = [];
 if (document.documentElement.scrollWidth > edge) cut.push("the page scrolls sideways");
-for (const cell of document.querySelectorAll("td, li, h1, summary, footer")) {
+for (const cell of document.querySelectorAll("td, dt, dd, li, h1, summary, footer")) {
   if (cell.matches("#cluster td:nth-child(n+6)") && edge < 500) continue;  // traffic and version are left out
   if (cell.textContent === "-") continue;  // nothing to tell, and hidden where room is scarce
   const box = cell.getBoundingClientRect(), room = cell.closest("section, main").getBoundingClientRect();
@@ -144,6 +144,9 @@ def check_refresh(browser, url, file, new_text):
 
 def check_all(browser, url, folder, pictures):
     failures = check_page(browser, f"{url}/well.html", "The cluster is healthy", [], pictures and f"{pictures}/well")
+    upkeep = " ".join(browser.run("return document.querySelector('#upkeep').innerText").split())
+    if not re.fullmatch(r"Last gc \d.* ago Last backup \d.* ago Certificate expiry in \d.*", upkeep):
+        failures.append(f"a date is missing: {upkeep}")
     failures += check_page(browser, f"{url}/index.html", "The cluster is degraded", ["n2", "n3"],
                            pictures and f"{pictures}/degraded")
     if "n1 http://10.0.0.11:9651/" not in browser.run(LINKS):

@@ -591,6 +591,24 @@ static void new_active_node_takes_over_a_postponed_gc_once(void **state)
     assert_false(registry->gc.is_failure_handled); /* The collector has exited without a result. */
 }
 
+static void last_success_of_any_node_is_kept_unless_it_is_in_the_future(void **state)
+{
+    static const struct {
+        uint32_t reported_s, clock_s, expected_s;
+    } steps[] = {{900, 1000, 900}, {800, 1000, 900}, {1100, 1000, 900}, {800, 850, 800}};
+    struct peer_status *peer = &world->nodes[0]->status;
+
+    (void)state;
+    schedule_hourly();
+    peer->registry_count = 1;
+    peer->registries[0].name_hash = peer_status_hash_name(order.registry);
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        peer->registries[0].gc_success_s = steps[i].reported_s;
+        tick_at(steps[i].clock_s * NS_PER_S);
+        assert_int_equal(registry->gc.cluster_success_wall_ns, steps[i].expected_s * NS_PER_S);
+    }
+}
+
 static void lose_replica_during_run(int64_t wall_ns)
 {
     keeps_collector_fd = true;
@@ -651,6 +669,7 @@ int main(void)
         TEST(due_gc_is_postponed_while_healing_or_paused),
         TEST(due_gc_waits_for_all_nodes_of_a_replicated_garage),
         TEST(new_active_node_takes_over_a_postponed_gc_once),
+        TEST(last_success_of_any_node_is_kept_unless_it_is_in_the_future),
         TEST(gc_that_loses_a_replica_is_repeated_five_times),
         TEST(release_of_a_stopped_run_ends_the_pending_run),
         TEST(skipped_retention_warns_until_a_run_applies_it),
