@@ -42,9 +42,16 @@ const struct wire_layout *const reports_vrrp_message_layouts[] = {
     NULL,
 };
 const struct wire_layout *const reports_net_message_layouts[] = {
-    &process_stats_layout,       &net_message_address_status,  &net_message_link_status,
-    &net_message_breaker_status, &net_message_syn_hold_status, &net_message_mac_addresses,
-    &net_message_lb_status,      &net_message_lb_measurements, NULL,
+    &process_stats_layout,
+    &net_message_address_status,
+    &net_message_link_status,
+    &net_message_breaker_status,
+    &net_message_syn_hold_status,
+    &net_message_mac_addresses,
+    &net_message_lb_status,
+    &net_message_lb_measurements,
+    &net_message_lb_admission_status,
+    NULL,
 };
 const struct wire_layout *const reports_launcher_message_layouts[] = {
     &process_stats_layout,
@@ -309,6 +316,8 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
         lb_ports_handle_kernel_status(core, message->value, now);
     else if (message->layout == &net_message_lb_measurements)
         lb_ports_handle_measurements(core, message->value, now);
+    else if (message->layout == &net_message_lb_admission_status)
+        lb_ports_handle_admission_status(core, message->value, now);
     else if (message->layout == &net_message_link_status)
         handle_link_status(&core->world, message->value);
     else if (message->layout == &net_message_mac_addresses)

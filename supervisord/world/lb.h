@@ -67,6 +67,7 @@ struct world_lb_port {
     struct lb_drain_state drain_state;
     struct lb_outlier_detector outliers; /* Its nodes are indexed like `nodes`. */
     struct lb_suspension suspension;
+    struct lb_admission admission;
     struct net_lb_transfers transfers; /* This node's totals, as reported by regha-net. */
     uint8_t test_loss_percent;         /* As reported by regha-vrrp. */
     /* No outlier hands over before these times, because this node or another one has done so. */

@@ -11,6 +11,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -181,6 +182,7 @@ class Machine:
         self.say, self.name = say, f"rgboot{os.getpid()}-{next(NUMBERS)}"
         self.lower, self.lan, self.address = root, lan, address
         self.options = []  # more of systemd-nspawn's
+        self.memory_mib = None
         self.undo = contextlib.ExitStack()
         self.notes = []  # figures of the case that runs
         self.leader = self.nspawn = None
@@ -218,6 +220,9 @@ class Machine:
 
     def boot(self):
         cgroups = own_cgroups(self.name)
+        memory_v1 = re.search(r":memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text())
+        if self.memory_mib and memory_v1:
+            cgroups.append(pathlib.Path("/sys/fs/cgroup/memory", memory_v1[1], self.name))
         for folder in cgroups:
             self._remove_cgroup(folder)  # of the previous boot
             folder.mkdir()
@@ -237,6 +242,9 @@ class Machine:
         self.leader = wait_for("the machine's first process", self._find_leader, BOOT_TIMEOUT_S)
         wait_for("its systemd", lambda: self.status("systemctl", "show") == 0, BOOT_TIMEOUT_S, 0.2)
         self.status("systemctl", "is-system-running", "--wait", seconds=BOOT_TIMEOUT_S)
+        if self.memory_mib:
+            limit = "memory.limit_in_bytes" if memory_v1 else "payload/memory.max"
+            (cgroups[-1] / limit).write_text(f"{self.memory_mib}M")
 
     def _find_leader(self):
         if self.nspawn.poll() is not None:

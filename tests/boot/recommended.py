@@ -211,8 +211,9 @@ class BootedCluster(contextlib.ExitStack):
 
 
 class RecommendedCluster(BootedCluster):
-    def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=()):
+    def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=(), memory_mib=None):
         super().__init__()
+        self.memory_mib = memory_mib
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
         self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
 
@@ -221,6 +222,7 @@ class RecommendedCluster(BootedCluster):
         for node in machines:
             self.nodes[node.node_name] = node
             node.options += self.nspawn_options
+            node.memory_mib = self.memory_mib
             self.callback(node.close)
         self.on_all(lambda node: node.prepare(self.regha, self.disk_mib), machines)
 

@@ -1,34 +1,116 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The memory that the recommended cluster needs for clients that are slower than its store."""
+"""Rollouts on a recommended cluster whose nodes have 2 GiB of memory."""
 
+import concurrent.futures
 import contextlib
+import dataclasses
+import hashlib
+import os
+import pathlib
+import re
+import resource
 import time
 
 import pytest
 
+import faults
 from registry_client import Command, digest, make_image
 
 pytestmark = pytest.mark.long
-MIB = 1 << 20
-DOWNLOAD_COUNT, MEASURED_S = 30, 5
+LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
+CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
+SLOW_CLIENT_PAUSE_S = 20
 
 
-def used_mib(node):
-    lines = node.shell("for pid in $(pidof garage docker-registry); do grep RssAnon /proc/$pid/status; done")
-    return sum(int(line.split()[1]) for line in lines.splitlines()) / 1024
+@pytest.fixture(scope="module")
+def cluster(open_cluster):
+    _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
+    with open_cluster(memory_mib=2048) as cluster:
+        yield cluster.create()
 
 
-def test_memory_of_a_download(recommended):
-    image = make_image("large", 40 * MIB)
-    recommended.client.push("large", "v0", image)
-    before = sum(recommended.on_all(used_mib))
-    with contextlib.ExitStack() as stack:
-        commands = [
-            stack.enter_context(contextlib.closing(Command(recommended.client, "large"))) for _ in range(DOWNLOAD_COUNT)
-        ]
-        downloads = [command.begin_download(digest(image.blobs[-1])) for command in commands]
-        time.sleep(MEASURED_S)
-        each_mib = (sum(recommended.on_all(used_mib)) - before) / DOWNLOAD_COUNT
-        assert digest(downloads[0].read()) == digest(image.blobs[-1])
-    assert each_mib <= 12
-    return f"{each_mib:.1f} MiB per download"
+def server_mib(node):
+    """The memory of Garage and the registry, by process."""
+    sizes = {}
+    for pid in faults.process_ids(node):
+        with contextlib.suppress(OSError):
+            status = pathlib.Path(f"/proc/{pid}/status").read_text()
+            if match := re.match(r"Name:\s(?:garage|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
+                sizes[pid] = int(match[1]) / 1024
+    return sizes
+
+
+def push_layers(cluster):
+    images = [make_image(os.urandom(8).hex(), LAYER_BYTES) for _ in range(LAYER_COUNT)]
+    for number, image in enumerate(images):
+        cluster.client.push("large", f"v{number}", image)
+    return [digest(image.blobs[-1]) for image in images]
+
+
+def download(client, layer, pause_s):
+    """Returns the number of retries. Only connecting is retried, so a transfer that is cut fails the test."""
+    for retry_count in range(30):
+        with contextlib.ExitStack() as stack:
+            try:
+                command = stack.enter_context(contextlib.closing(Command(client, "large")))
+            except TimeoutError:
+                continue
+            response = command.begin_download(layer)
+            time.sleep(pause_s)
+            assert layer == "sha256:" + hashlib.file_digest(response, "sha256").hexdigest()
+            return retry_count
+    raise AssertionError("the client was never admitted")
+
+
+@dataclasses.dataclass
+class Rollout:
+    seconds: int = 0
+    retry_count: int = 0
+    node_peak_mib: int = 0
+    download_mib: float = 0
+    health_codes: set = dataclasses.field(default_factory=set)
+
+
+def roll_out(cluster, client_count, pause_s):
+    layers, client = push_layers(cluster) * client_count, cluster.client.using(timeout_s=CONNECT_TIMEOUT_S)
+    before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
+    with concurrent.futures.ThreadPoolExecutor(len(layers)) as pool:
+        downloads = [pool.submit(download, client, layer, pause_s) for layer in layers]
+        while concurrent.futures.wait(downloads, timeout=2).not_done:
+            used = [sum(sizes.values()) for sizes in cluster.on_all(server_mib)]
+            growth = sum(used) - sum(sum(sizes.values()) for sizes in before)
+            result.node_peak_mib = round(max(result.node_peak_mib, *used))
+            result.download_mib = round(max(result.download_mib, growth / len(layers)), 1)
+            metrics = cluster.members[0].http_get("/metrics")[1]
+            result.health_codes.update(re.findall(r'regha_health_issues\{code="(.*)"\} [1-9]', metrics))
+    result.seconds = round(time.monotonic() - started)
+    errors = [repr(future.exception()) for future in downloads if future.exception()]
+    assert not errors, f"{len(errors)} downloads failed with {set(errors)}: {result}"
+    assert list(map(set, cluster.on_all(server_mib))) == list(map(set, before)), "a server has restarted"
+    result.retry_count = sum(future.result() for future in downloads)
+    return result
+
+
+@pytest.mark.parametrize("pause_s", [SLOW_CLIENT_PAUSE_S, 0], ids=["slow", "fast"])
+def test_hundred_clients_finish_without_a_retry(cluster, pause_s):
+    result = roll_out(cluster, 100, pause_s)
+    assert result.retry_count == 0 and result.download_mib <= 12, result
+    return str(result)
+
+
+def test_three_hundred_clients_take_turns(cluster):
+    result = roll_out(cluster, 300, SLOW_CLIENT_PAUSE_S)
+    assert "lb-memory-full" in result.health_codes
+    return str(result)
+
+
+def test_clients_of_layers_in_large_blocks_take_turns(cluster):
+    """With the settings that regha 0.2.0 wrote."""
+    cluster.members[0].shell("sed -i 's/download_mib = 12;//' /etc/regha/regha.conf; reghactl apply")
+    for node in cluster.members:
+        node.shell("sed -i '/^block_size/s/1MiB/10MiB/' /etc/garage.toml; systemctl restart garage")
+    cluster.members[0].shell("reghactl wait 4m redundant")
+    result = roll_out(cluster, 100, SLOW_CLIENT_PAUSE_S)
+    assert "lb-memory-full" in result.health_codes
+    return str(result)

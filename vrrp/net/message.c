@@ -145,6 +145,7 @@ static const struct wire_field lb_desired_state_fields[] = {
     WIRE_BOOL_FIELD(net_lb_desired_state, has_control_group),
     WIRE_BOOL_FIELD(net_lb_desired_state, wants_measurements),
     ADDRESS_FIELDS(net_lb_desired_state, configured_address),
+    WIRE_INT_FIELD(net_lb_desired_state, download_mib),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -166,6 +167,13 @@ static const struct wire_field lb_measurements_fields[] = {
     WIRE_INT_FIELD(net_lb_measurements, control_group.completed),
     WIRE_ARRAY_FIELD(net_lb_measurements, nodes, node_count, lb_handshakes_fields),
     WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field lb_admission_status_fields[] = {
+    WIRE_INT_FIELD(net_lb_admission_status, limit),
+    WIRE_BOOL_FIELD(net_lb_admission_status, is_full),
+    WIRE_BOOL_FIELD(net_lb_admission_status, has_delayed),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
 static const struct wire_field lb_status_fields[] = {
@@ -232,6 +240,13 @@ const struct wire_layout net_message_lb_status = {
 const struct wire_layout net_message_lb_measurements = {
     NET_MESSAGE_LB_MEASUREMENTS, 1, sizeof(struct net_lb_measurements), lb_measurements_fields,
     "kernel_share_measurements",
+};
+const struct wire_layout net_message_lb_admission_status = {
+    NET_MESSAGE_LB_ADMISSION_STATUS,
+    1,
+    sizeof(struct net_lb_admission_status),
+    lb_admission_status_fields,
+    "lb_admission_status",
 };
 
 /*

@@ -74,6 +74,7 @@ struct net_lb_desired_state {
     bool wants_measurements;
     /* This node's address in regha.conf; its family is 0 if there is none for the VIPs' family. */
     struct address configured_address;
+    uint32_t download_mib; /* See lb/capacity.h. With 0, the port has no limit. */
 };
 
 struct net_lb_desired_states {
@@ -138,6 +139,13 @@ struct net_lb_measurements {
     uint8_t node_count;
     /* Indexed like the nodes of the desired state. */
     struct net_lb_handshakes nodes[NET_LB_NODES_MAX];
+};
+
+/* For all ports together. regha-net sends it once a second, if a port has a `download_mib`. */
+struct net_lb_admission_status {
+    uint32_t limit; /* Of busy connections. */
+    bool is_full;
+    bool has_delayed; /* SYNs were dropped since the previous message. */
 };
 
 static inline bool
@@ -353,6 +361,7 @@ enum net_message_type {
     NET_MESSAGE_SYN_HOLD_STATUS,
     NET_MESSAGE_LB_STATUS,
     NET_MESSAGE_LB_MEASUREMENTS,
+    NET_MESSAGE_LB_ADMISSION_STATUS,
     /* Also sent to regha-vrrp, so the value must differ from its message types. */
     NET_MESSAGE_LB_DESIRED_STATE = 64,
 };
@@ -366,7 +375,7 @@ extern const struct wire_layout net_message_breaker_status;
 extern const struct wire_layout net_message_syn_hold_desired_state;
 extern const struct wire_layout net_message_syn_hold_status;
 extern const struct wire_layout net_message_lb_desired_state, net_message_lb_status;
-extern const struct wire_layout net_message_lb_measurements;
+extern const struct wire_layout net_message_lb_measurements, net_message_lb_admission_status;
 
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).

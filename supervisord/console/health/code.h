@@ -145,6 +145,8 @@
     CODE(LB_SUSPENDED, "lb-suspended",                                                             \
          "this node's firewall and routes; repair them, then run reghactl reload to retry at "     \
          "once")                                                                                   \
+    CODE(LB_MEMORY_FULL, "lb-memory-full",                                                         \
+         "free -m; if this lasts beyond a rollout, add memory or a node")                          \
     CODE(LB_PEER_SUSPENDED, "lb-peer-suspended",                                                   \
          "reghactl show health on {detail}, then repair that node's firewall or routes")           \
     CODE(LB_PEER_NOT_SET_UP, "lb-peer-not-set-up",                                                 \

@@ -514,6 +514,11 @@ void health_router_report_lb_port_issues(struct health_report *report,
             port, lb_outlier_suspension_text(lb_port->suspension.cause));
         return;
     }
+    if (lb_port->admission.delaying_until.ns > report->now.ns)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_LB_MEMORY_FULL,
+            "the memory suffices for %u downloads, so further connections to %s go to other nodes or wait",
+            lb_port->admission.limit, port);
     for (size_t i = 0; i < lb_port->node_count; i++)
         check_lb_outlier(report, lb_port, i, port);
     for (size_t i = 0; i < lb_port->node_count && !failure_reason; i++)

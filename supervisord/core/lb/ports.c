@@ -104,6 +104,7 @@ static bool matches_active_node_readonly_mode(const struct world_lb_port *lb_por
  * them. This applies if:
  * - it has a problem that would cause a failover;
  * - its storage lacks an image that other nodes have;
+ * - its memory has no room for another download;
  * - its read-only mode differs from the Active node's;
  * - its registry does not run the current configuration yet, because clients must see only one
  *   configuration.
@@ -117,6 +118,7 @@ static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, s
              !lb_port->router->is_eligible) ||
             lb_port->router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED ||
             registry->image_comparison.is_missing_locally ||
+            lb_port->admission.full_until.ns > now.ns ||
             !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));
@@ -550,6 +552,20 @@ void lb_ports_handle_measurements(struct core *core, const struct net_lb_measure
         lb_outliers_handle_measurements(core, lb_port, measurements, now);
 }
 
+void lb_ports_handle_admission_status(struct core *core,
+                                      const struct net_lb_admission_status *status,
+                                      struct monotime now)
+{
+    for (size_t i = 0; i < core->world.lb_port_count; i++) {
+        struct world_lb_port *lb_port = &core->world.lb_ports[i];
+
+        if (lb_port->last_desired_state.download_mib == 0)
+            continue;
+        lb_admission_record(&lb_port->admission, status, now);
+        core->needs_reconcile |= lb_port->admission.delaying_until.ns > now.ns;
+    }
+}
+
 void lb_ports_handle_test_loss(struct core *core, const struct vrrp_lb_test_loss *loss)
 {
     struct world_lb_port *lb_port = find_lb_port(&core->world, loss->id);
@@ -728,6 +744,8 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
     desired_state->has_control_group =
         lb_port->outliers.has_control_group && lb_port->router->status.state == VRRP_ACTIVE;
     desired_state->wants_measurements = true;
+    if (lb_port->registry)
+        desired_state->download_mib = (uint32_t)lb_port->registry->settings.store.download_mib;
     desired_state->configured_address =
         find_configured_address(&lb_port->nodes[desired_state->self_index].node->settings, params);
 }

@@ -28,6 +28,9 @@ void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status
                                    struct monotime now);
 void lb_ports_handle_measurements(struct core *core, const struct net_lb_measurements *measurements,
                                   struct monotime now);
+void lb_ports_handle_admission_status(struct core *core,
+                                      const struct net_lb_admission_status *status,
+                                      struct monotime now);
 void lb_ports_handle_test_loss(struct core *core, const struct vrrp_lb_test_loss *loss);
 void lb_ports_handle_forwarding_test_results(struct core *core, const struct vrrp_lb_state *state);
 

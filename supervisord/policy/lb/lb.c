@@ -67,6 +67,19 @@ bool lb_flap_damping_update(struct lb_flap_damping *damping, bool is_late, struc
     return is_late || !monotime_is_deadline_reached(damping->held_until, now);
 }
 
+/* regha-net stops reporting when the limit is removed. */
+#define ADMISSION_STATUS_LIFETIME_NS (3 * NS_PER_S)
+#define SYN_RETRY_PAUSE_MAX_NS       (20 * NS_PER_S)
+
+void lb_admission_record(struct lb_admission *admission,
+                         const struct net_lb_admission_status *status, struct monotime now)
+{
+    admission->limit = status->limit;
+    admission->full_until = monotime_add(now, status->is_full ? ADMISSION_STATUS_LIFETIME_NS : 0);
+    if (status->is_full || status->has_delayed)
+        admission->delaying_until = monotime_add(now, SYN_RETRY_PAUSE_MAX_NS);
+}
+
 const char *lb_node_state_name(enum lb_node_state state)
 {
     static const char *const names[LB_NODE_STATE_COUNT] = {"absent",  "unreached", "lost",

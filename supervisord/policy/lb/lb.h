@@ -18,6 +18,7 @@
 
 #include "base/monotime.h"
 #include "vrrp/message.h"
+#include "vrrp/net/message.h"
 
 enum lb_node_state {
     /*
@@ -117,6 +118,17 @@ struct lb_flap_damping {
 
 /* Returns whether the node must still be treated as late. */
 bool lb_flap_damping_update(struct lb_flap_damping *damping, bool is_late, struct monotime now);
+
+/* What regha-net has reported about the connections that fit into this node's memory. */
+struct lb_admission {
+    uint32_t limit;
+    struct monotime full_until; /* The node is only a fallback. */
+    /* Its failed handshakes are no fault. This spans the pauses between the clients' attempts. */
+    struct monotime delaying_until;
+};
+
+void lb_admission_record(struct lb_admission *admission,
+                         const struct net_lb_admission_status *status, struct monotime now);
 
 const char *lb_node_state_name(enum lb_node_state state);
 

@@ -6,6 +6,7 @@
 #include "base/strbuf.h"
 #include "supervisord/policy/free_space.h"
 #include "supervisord/settings/derive/defaults.h"
+#include "supervisord/settings/managed_store.h"
 
 #define DEFAULT_WARNING_PERCENT 10
 
@@ -104,6 +105,9 @@ static void set_space_defaults(const struct defaults_context *defaults,
     const bool is_witness = settings_is_local_node_witness(defaults->settings);
     const size_t root_bytes = strlen(info->root_directory) + 1;
 
+    if (store->managed_directory[0] != '\0' &&
+        !defaults_is_field_set(defaults, &store->download_mib))
+        store->download_mib = MANAGED_STORE_LARGE_BLOCK_DOWNLOAD_MIB;
     if (!defaults_is_field_set(defaults, &store->reserve_mib))
         store->reserve_mib = FREE_SPACE_DEFAULT_RESERVE;
     if (!defaults_is_field_set(defaults, &store->warning_percent))

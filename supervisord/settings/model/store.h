@@ -25,6 +25,7 @@ struct settings_store {
     uint16_t disks_bytes;
     char disks[SETTINGS_STORE_DISKS_BYTES]; /* Consecutive NUL-terminated paths. */
     bool needs_disk_discovery; /* The disks are those of the server that runs on this node. */
+    int download_mib;          /* The memory that is reserved for each busy connection, or 0. */
     int reserve_mib, warning_percent; /* See struct free_space_limits. */
     bool is_directory;
     bool

@@ -9,6 +9,7 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/garage_server.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
@@ -256,8 +257,10 @@ static void format_group(const struct settings_store *store, struct strbuf *text
         strbuf_format(text, "        health_url = \"%s\";\n", store->health_url);
     if (store->peer_port_count > 0)
         strbuf_format(text, "        peer_ports = ( %u );\n", store->peer_ports[0]);
-    if (store->managed_directory[0] != '\0')
+    if (store->managed_directory[0] != '\0') {
         strbuf_format(text, "        managed_directory = \"%s\";\n", store->managed_directory);
+        strbuf_format(text, "        download_mib = %d;\n", MANAGED_STORE_DOWNLOAD_MIB);
+    }
     strbuf_add(text, "    }");
 }
 

@@ -77,7 +77,7 @@ static void all_fields_round_trip(void **unused)
                                          0xabcdef01,
                                          {0}};
     status.lb_ports[1].quality = (struct peer_status_lb_quality){
-        900, 80, 7, 6, 9000, 599, 30, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
+        900, 80, 7, 6, 9000, 599, 30, 1, 1, 2, {{0x11223344, 3, 0}, {5, 1, 1}}};
     status.probes[1].image_pull_error = 2;
     status.registries[3].space_level = FREE_SPACE_CRITICAL;
     status.registries[2].is_gc_postponed = true;

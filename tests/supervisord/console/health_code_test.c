@@ -294,6 +294,9 @@ static bool inject_lb_fault(int code)
     case HEALTH_CODE_LB_SUSPENDED:
         lb_port->suspension.cause = LB_SUSPENSION_TTL_REWRITTEN;
         return true;
+    case HEALTH_CODE_LB_MEMORY_FULL:
+        lb_port->admission.delaying_until.ns = INT64_MAX;
+        return true;
     case HEALTH_CODE_LB_PEER_SUSPENDED:
         lb_port->nodes[0].port_status.quality.suspension_cause = LB_SUSPENSION_TTL_REWRITTEN;
         return true;

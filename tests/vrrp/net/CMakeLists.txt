@@ -18,6 +18,7 @@ regha_test(vrrp/net/fencing_rules net)
 regha_test(vrrp/net/desired net)
 regha_test(vrrp/net/breaker_rules net)
 regha_test(vrrp/net/syn_hold net)
+regha_test(vrrp/net/capacity vrrp_net_pure base)
 # Only a net can show these; root, in namespaces of its own.
 add_test(NAME lab/kernel_namespaces COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/namespaces_test.py $<TARGET_FILE:regha-net>)

@@ -9,6 +9,7 @@
 #include "base/net/address.h"
 #include "base/net/raw_sockets.h"
 #include "vrrp/net/clients/challenge_ack.h"
+#include "vrrp/net/lb/admission.h"
 #include "vrrp/net/lb/counters.h"
 #include "vrrp/net/lb/routes.h"
 #include "vrrp/net/lb/table.h"
@@ -177,6 +178,7 @@ struct net_load_balancer {
     struct port ports[NET_LB_PORTS_MAX]; /* Has the same indices as `port_bindings`. */
     struct net_lb_table tables[ADDRESS_FAMILY_COUNT][NET_LB_TABLE_KIND_COUNT];
     struct net_lb_counted_sockets counted_sockets;
+    struct net_lb_admission admission;
     struct monotime renew_rules_at, measure_at;
     /* Ports or addresses may have been removed since the unused routes were last removed. */
     bool has_unused_routes;
@@ -352,7 +354,7 @@ static void count_transfer(void *owner, const struct net_socket *socket)
             net_lb_transfers_count_socket(socket, &lb->counted_sockets, &lb->ports[i].transfers);
 }
 
-static void count_transfers(struct net_load_balancer *lb)
+static bool check_for_new_traffic(struct net_load_balancer *lb)
 {
     bool has_traffic = false;
 
@@ -363,8 +365,11 @@ static void count_transfers(struct net_load_balancer *lb)
                        SOCKET_SCAN_SENT_BYTES_MIN;
         port->sent_bytes_at_last_measurement = port->status.counters.sent_bytes;
     }
-    if (!has_traffic)
-        return;
+    return has_traffic;
+}
+
+static void count_transfers(struct net_load_balancer *lb)
+{
     /* After an error, the sockets that were missed are counted by the next scan. */
     (void)net_sockets_for_each(NET_SOCKETS_WITH_STATISTICS, count_transfer, lb);
     net_lb_transfers_finish_scan(&lb->counted_sockets);
@@ -400,10 +405,16 @@ static void report_measurements(struct net_load_balancer *lb, size_t port_index)
 
 static void measure_if_due(struct net_load_balancer *lb, struct monotime now)
 {
+    struct net_lb_admission_status admission;
+
     if (!monotime_is_deadline_reached(lb->measure_at, now))
         return;
     lb->measure_at = monotime_add(now, MEASUREMENT_INTERVAL_MIN_NS);
-    count_transfers(lb);
+    const bool has_traffic = check_for_new_traffic(lb);
+    if (has_traffic)
+        count_transfers(lb);
+    if (net_lb_admission_update(&lb->admission, has_traffic, now, &admission))
+        lb->params.send_message(lb->params.owner, &net_message_lb_admission_status, &admission);
     for (size_t i = 0; i < lb->port_count; i++)
         report_measurements(lb, i);
 }
@@ -657,7 +668,9 @@ void net_lb_set_desired_states(struct net_load_balancer *lb,
         lb->port_bindings[i].desired_state = *desired_states->items[i];
         lb->ports[i] = ports[i];
     }
-    lb->port_count = desired_states->count;
+    lb->port_count = lb->admission.port_count = desired_states->count;
+    if (lb->port_count == 0)
+        net_lb_admission_close(&lb->admission);
     for (size_t i = 0; i < ADDRESS_FAMILY_COUNT; i++) {
         struct net_lb_table *tables = lb->tables[i];
 
@@ -706,6 +719,8 @@ int net_lb_open(struct loop *loop, const struct net_lb_params *params,
         return -EIO;
     }
     init_tables(lb);
+    lb->admission = (struct net_lb_admission){
+        .loop = loop, .query_socket = lb->query_socket, .port_bindings = lb->port_bindings};
     *ret_lb = lb;
     return 0;
 }
@@ -722,6 +737,7 @@ void net_lb_close(struct net_load_balancer *lb)
         for (unsigned kind = 0; kind < NET_LB_TABLE_KIND_COUNT; kind++)
             net_lb_table_close(&lb->tables[i][kind]);
     }
+    net_lb_admission_close(&lb->admission);
     raw_sockets_close(&lb->raw_sockets);
     net_netlink_close(lb->query_socket);
     net_netlink_close(lb->route_socket);

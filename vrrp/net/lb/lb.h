@@ -12,6 +12,7 @@
  *     lb/table.c       keeps rules and elements installed, in two copies
  *     lb/routes.c      makes the address local for the port
  *     lb/counters.c, lb/transfers.c  measure for outlier detection
+ *     lb/admission.c   delays the connections that do not fit into the memory
  *     lb/lb.c          runs all of these, and makes the clients of a dead node reconnect
  *     vrrp/lb/         in regha-vrrp: tests the path to each node, and terminates
  *                      connections that no node owns
@@ -36,7 +37,7 @@ struct net_lb_params {
     struct net_state *state; /* This module writes the `lb_ports` member. */
     uid_t health_probe_uid;  /* reghad's user, which runs the probes. */
     void *owner;
-    /* Sends a net_lb_status or net_lb_measurements to reghad. */
+    /* Sends a status or measurements to reghad. */
     void (*send_message)(void *owner, const struct wire_layout *layout, const void *message);
 };
 

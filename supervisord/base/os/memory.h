@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* os/memory - reads the memory of this machine or container. It does not block. */
+#ifndef BASE_OS_MEMORY_H
+#define BASE_OS_MEMORY_H
+
+#include <stdint.h>
+
+struct memory_amount {
+    uint32_t total_mib;     /* At most the limit of the container. */
+    uint32_t available_mib; /* Of the machine, including the caches that the kernel can drop. */
+};
+
+/* Returns 0 or a negative errno. */
+int memory_read(struct memory_amount *ret_amount);
+
+#endif
