@@ -14,11 +14,16 @@
  */
 #define WAIT_MINUTES_MAX            10
 #define REDUNDANCY_WAIT_MINUTES_MAX 60 /* Garage alone can take more than ten minutes. */
+#define CATCH_UP_MINUTES            5  /* With the RPC timeout that setup writes. */
 
 /* A shorter wait could end before the check that it has started, and so would never succeed. */
-static bool allows_new_catch_ups(int64_t timeout_ns)
+static bool allows_new_catch_ups(const struct world *world, int64_t timeout_ns)
 {
-    return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;
+    const struct garage_server *server = &world->garage.server;
+
+    if (server->pid > 0 && server->toml.rpc_timeout_ms == 0)
+        return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;
+    return timeout_ns >= CATCH_UP_MINUTES * NS_PER_MINUTE;
 }
 
 /*
@@ -167,8 +172,8 @@ static int poll_redundancy(struct command_call *call)
     struct core *core = call->context->core;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     struct err err;
-    const bool needs_catch_ups =
-        allows_new_catch_ups(monotime_since(call->started_at, call->pending_state.deadline));
+    const bool needs_catch_ups = allows_new_catch_ups(
+        &core->world, monotime_since(call->started_at, call->pending_state.deadline));
 
     spare_check_request(&core->spare_check, call->now);
     if (world_redundancy_check(&core->world, call->now, &err) < 0 ||
@@ -178,6 +183,8 @@ static int poll_redundancy(struct command_call *call)
         return COMMAND_RESULT_PENDING;
     }
     write_unchecked_storage(&core->world, call->out);
+    if (!needs_catch_ups && core->world.replica.request.is_managed)
+        fputs("note: the copies were not checked again; for that, wait 1h\n", call->out);
     return command_call_finish(call, WORLD_COMMAND_DONE,
                                "the cluster can tolerate the loss of one node (waited %s)",
                                command_call_format_elapsed(call, duration));
@@ -211,7 +218,7 @@ int command_condition_wait(struct command_call *call)
             call, WORLD_COMMAND_USAGE_ERROR,
             "invalid timeout \"%.40s\"; expected a duration such as 30s, at most %dm", timeout_text,
             minutes_max);
-    if (is_redundancy && allows_new_catch_ups(timeout_ns))
+    if (is_redundancy && allows_new_catch_ups(&call->context->core->world, timeout_ns))
         call->context->core->world.replica.wait_started_at = call->started_at;
     (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
     return poll(call);

@@ -94,7 +94,7 @@ def test_wait_restores_a_copy_that_was_lost_without_a_visible_fault(cluster):
     push_images(cluster, "unnoticed", 1)
     (block,) = wait_for("the block", lambda: layer_blocks(third) - before)
     (third.disk.path / block).unlink()
-    output = first.shell("reghactl wait 1h redundant")
+    output = first.shell("reghactl wait 10m redundant")
     assert block in layer_blocks(third)
     return output.splitlines()[-1]
 
