@@ -58,6 +58,8 @@ static struct vrrp_desired_state build_router_desired_state(const struct core *c
     desired_state.params.preempt =
         desired_state.params.preempt && core_preempt_uses_plain_vrrp(core, router) &&
         lb_outliers_may_preempt(&core->world, router, (size_t)core->world.settings->self_index);
+    desired_state.params.announce_interval_ns =
+        yield_decision_get_announce_interval_ns(&core->world, router);
     yield_decision_apply(router, &desired_state);
     advert_sources_update_allowed_peers(&core->world, &desired_state.params);
     return desired_state;

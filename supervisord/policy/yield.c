@@ -234,6 +234,18 @@ void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state
     update_outranking(inputs, &peers, state, now);
 }
 
+#define CONTESTED_ANNOUNCE_INTERVAL_NS (2 * NS_PER_S)
+
+int64_t yield_choose_announce_interval_ns(int64_t configured_ns, size_t reachable_count,
+                                          size_t node_count)
+{
+    const size_t silent_count = node_count - reachable_count;
+
+    if (silent_count == 0 || silent_count == reachable_count)
+        return configured_ns;
+    return silent_count < reachable_count ? MIN(configured_ns, CONTESTED_ANNOUNCE_INTERVAL_NS) : 0;
+}
+
 void yield_clear(struct yield_state *state)
 {
     state->is_yielding = state->has_yielded_in_vain = false;

@@ -101,6 +101,14 @@ struct yield_state {
 void yield_evaluate(const struct yield_inputs *inputs, struct yield_state *state,
                     struct monotime now);
 
+/*
+ * Returns the interval of gratuitous ARP, for a store on the nodes. In a partition both sides are
+ * Active, and clients that reach both follow the last announcement. Only the majority has a working
+ * store, so it announces often and the minority stops. The counts include this node.
+ */
+int64_t yield_choose_announce_interval_ns(int64_t configured_ns, size_t reachable_count,
+                                          size_t node_count);
+
 /* Ends the delay before this node's return, at an operator's request. */
 void yield_clear(struct yield_state *state);
 

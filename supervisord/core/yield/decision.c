@@ -110,3 +110,32 @@ void yield_decision_apply(const struct world_router *router,
         desired_state->params.preempt_delay_ns = 0;
     }
 }
+
+static bool has_store_on_nodes(const struct world *world, const struct world_router *router)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->settings.store.is_on_nodes &&
+            world_sync_group_has_registry(router, world->registries[i]))
+            return true;
+    return false;
+}
+
+int64_t yield_decision_get_announce_interval_ns(const struct world *world,
+                                                const struct world_router *router)
+{
+    const int64_t configured_ns = router->settings.params.announce_interval_ns;
+    size_t reachable_count = 0, node_count = 0;
+
+    if (!has_store_on_nodes(world, router))
+        return configured_ns;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        /* Without a cluster key there are no heartbeats, so no peer has ever been seen. */
+        if (node->settings.is_witness || (!node->is_local && node->last_seen_at.ns == 0))
+            continue;
+        node_count++;
+        reachable_count += node->is_local || node->is_reachable;
+    }
+    return yield_choose_announce_interval_ns(configured_ns, reachable_count, node_count);
+}

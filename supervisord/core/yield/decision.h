@@ -13,4 +13,8 @@ void yield_decision_update(struct world *world, struct world_router *group_leade
 void yield_decision_apply(const struct world_router *router,
                           struct vrrp_desired_state *desired_state);
 
+/* Returns the router's interval of gratuitous ARP for the nodes that are reachable now. */
+int64_t yield_decision_get_announce_interval_ns(const struct world *world,
+                                                const struct world_router *router);
+
 #endif

@@ -312,9 +312,20 @@ static void vip_that_is_blocked_on_all_nodes_is_released_once(void **unused)
     assert_int_equal(seconds_until_blocked_vip_is_released(), 1);
 }
 
+static void majority_wins_the_clients_of_a_partition(void **unused)
+{
+    (void)unused;
+    assert_int_equal(yield_choose_announce_interval_ns(NS_PER_MINUTE, 3, 3), NS_PER_MINUTE);
+    assert_int_equal(yield_choose_announce_interval_ns(NS_PER_MINUTE, 2, 3), 2 * NS_PER_S);
+    assert_int_equal(yield_choose_announce_interval_ns(NS_PER_MINUTE, 1, 3), 0);
+    assert_int_equal(yield_choose_announce_interval_ns(NS_PER_MINUTE, 2, 4), NS_PER_MINUTE);
+    assert_int_equal(yield_choose_announce_interval_ns(0, 2, 3), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(majority_wins_the_clients_of_a_partition),
         cmocka_unit_test_setup(handshakes_determine_port_state, set_up),
         cmocka_unit_test_setup(one_success_outweighs_failures, set_up),
         cmocka_unit_test_setup(port_that_is_open_only_at_the_vip_moves_nothing, set_up),

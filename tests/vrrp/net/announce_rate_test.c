@@ -128,6 +128,24 @@ static void rate_is_bounded(void **state)
     assert_true(last_ms <= 5100 * 14 * INT64_C(1000) / NET_ANNOUNCE_REPEAT_FRAMES_PER_S + 1000);
 }
 
+static void new_refresh_interval_applies_after_the_bursts(void **unused)
+{
+    struct net_announce_rate_limits limits = {0};
+    struct net_announce_schedule schedule;
+    const struct monotime later = {100 * NS_PER_S};
+
+    (void)unused;
+    net_announce_rate_start_schedule(&schedule, 1, NS_PER_MINUTE, (struct monotime){NS_PER_S});
+    net_announce_rate_set_refresh_interval(&schedule, 0);
+    for (int64_t second = 10; second < 13; second++)
+        assert_true(
+            net_announce_rate_try_send(&schedule, &limits, (struct monotime){second * NS_PER_S}));
+    assert_false(net_announce_rate_try_send(&schedule, &limits, later));
+    net_announce_rate_set_refresh_interval(&schedule, 2 * NS_PER_S);
+    assert_true(net_announce_rate_try_send(&schedule, &limits, later));
+    assert_int_equal(net_announce_rate_next_send_time(&schedule, &limits).ns, 102 * NS_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -135,6 +153,7 @@ int main(void)
         cmocka_unit_test(stops_without_refresh_interval),
         cmocka_unit_test(sends_nothing_after_stop),
         cmocka_unit_test(first_announcements_bypass_repeat_limit),
+        cmocka_unit_test(new_refresh_interval_applies_after_the_bursts),
         cmocka_unit_test(rate_is_bounded),
     };
 

@@ -3,6 +3,9 @@
 
 #include "base/macro.h"
 
+static const int64_t burst_offsets_ns[] = {0, NET_ANNOUNCE_SECOND_BURST_DELAY_NS,
+                                           NET_ANNOUNCE_THIRD_BURST_DELAY_NS};
+
 static void consume_token(struct net_announce_token_bucket *bucket, int64_t ns_per_token,
                           int64_t bucket_capacity, struct monotime now)
 {
@@ -30,6 +33,16 @@ void net_announce_rate_stop_schedule(struct net_announce_schedule *schedule)
     *schedule = (struct net_announce_schedule){0};
 }
 
+void net_announce_rate_set_refresh_interval(struct net_announce_schedule *schedule,
+                                            int64_t interval_ns)
+{
+    if (!schedule->is_running || schedule->refresh_interval_ns == interval_ns)
+        return;
+    schedule->refresh_interval_ns = interval_ns;
+    if (schedule->sent_count / schedule->frames_per_burst >= ARRAY_SIZE(burst_offsets_ns))
+        schedule->due_at = interval_ns > 0 ? (struct monotime){0} : MONOTIME_NEVER;
+}
+
 void net_announce_rate_make_due_now(struct net_announce_schedule *schedule)
 {
     if (schedule->is_running)
@@ -48,8 +61,6 @@ bool net_announce_rate_is_first_frame_pending(const struct net_announce_schedule
 static struct monotime compute_next_due_time(const struct net_announce_schedule *schedule,
                                              struct monotime now)
 {
-    const int64_t burst_offsets_ns[] = {0, NET_ANNOUNCE_SECOND_BURST_DELAY_NS,
-                                        NET_ANNOUNCE_THIRD_BURST_DELAY_NS};
     const uint32_t burst_index = schedule->sent_count / schedule->frames_per_burst;
     const struct monotime earliest_next_frame_at = monotime_add(now, NET_ANNOUNCE_FRAME_SPACING_NS);
 

@@ -70,6 +70,10 @@ void net_announce_rate_start_schedule(struct net_announce_schedule *schedule,
                                       struct monotime now);
 void net_announce_rate_stop_schedule(struct net_announce_schedule *schedule);
 
+/* Changes the interval of a running schedule. Its initial bursts are unaffected. */
+void net_announce_rate_set_refresh_interval(struct net_announce_schedule *schedule,
+                                            int64_t interval_ns);
+
 /* Requests one extra announcement immediately. An idle schedule stays idle. */
 void net_announce_rate_make_due_now(struct net_announce_schedule *schedule);
 

@@ -159,6 +159,8 @@ static void inherit_address_history(struct net_desired_state *desired, size_t ad
         *desired_address = *old_address;
         desired_address->should_be_present = desired_state->should_own_addresses;
         desired->announce_schedules[address_index] = previous_state->announce_schedules[old_index];
+        net_announce_rate_set_refresh_interval(&desired->announce_schedules[address_index],
+                                               desired_state->announce_interval_ns);
         if (old_entry->desired_state.reannounce_counters[i] !=
             desired_state->reannounce_counters[address_index - router->first_address_index])
             net_announce_rate_make_due_now(&desired->announce_schedules[address_index]);
@@ -237,6 +239,9 @@ static void update_in_place(struct net_desired_state *desired,
         for (size_t j = 0; j < desired_state->address_count; j++) {
             desired->addresses[old_entry->first_address_index + j].should_be_present =
                 desired_state->should_own_addresses;
+            net_announce_rate_set_refresh_interval(
+                &desired->announce_schedules[old_entry->first_address_index + j],
+                desired_state->announce_interval_ns);
             if (old_entry->desired_state.reannounce_counters[j] !=
                 desired_state->reannounce_counters[j])
                 net_announce_rate_make_due_now(
