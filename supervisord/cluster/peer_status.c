@@ -197,7 +197,7 @@ enum tag {
      * Outlier detection for a port whose TLV_LB_PORT_STATUS comes earlier: port ID (4 bytes), all,
      * slow, retransmitting and refused transfers (4 each), MTU (2), handover block (2), test loss (1),
      * suspension (1), number of outliers (1), and for each its node ID (4), cause (1) and trial (1).
-     * A final 1 means that the node delays connections for lack of memory.
+     * An enum lb_admission_state (1) follows, unless it is 0.
      */
     TLV_LB_PORT_QUALITY = 20,
     /* Port ID (4 bytes), and for each target the hash of the node's name (4) and the state (1). */
@@ -489,8 +489,8 @@ static void encode_lb_quality(struct writer *writer, const struct peer_status_lb
         tlv_put_number(writer, quality->outliers[i].cause, 1);
         tlv_put_number(writer, quality->outliers[i].is_on_trial, 1);
     }
-    if (quality->is_delaying_connections)
-        tlv_put_number(writer, 1, 1);
+    if (quality->admission_state != 0)
+        tlv_put_number(writer, quality->admission_state, 1);
     append_tlv(writer, TLV_LB_PORT_QUALITY);
 }
 
@@ -783,7 +783,7 @@ static void parse_lb_quality(struct tlv *tlv, struct peer_status *status)
         outlier->cause = (uint16_t)tlv_get_number(tlv, 1);
         outlier->is_on_trial = tlv_get_number(tlv, 1) != 0;
     }
-    quality.is_delaying_connections = tlv_get_number(tlv, 1) != 0;
+    quality.admission_state = (uint8_t)tlv_get_number(tlv, 1);
     if (lb_port && quality.mtu != 0)
         status->lb_ports[lb_port - status->lb_ports].quality = quality;
 }

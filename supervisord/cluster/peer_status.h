@@ -111,8 +111,8 @@ struct peer_status_lb_quality {
     /* Seconds for which no outlier may hand over, because this node has done so. */
     uint16_t handover_blocked_s;
     uint8_t test_loss_percent;
-    uint8_t suspension_cause;     /* An enum lb_suspension_cause. */
-    bool is_delaying_connections; /* See struct lb_admission. */
+    uint8_t suspension_cause; /* An enum lb_suspension_cause. */
+    uint8_t admission_state;  /* An enum lb_admission_state. */
     uint8_t outlier_count;
     struct peer_status_lb_outlier {
         uint32_t node_id;

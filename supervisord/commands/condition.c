@@ -5,6 +5,7 @@
 #include "base/strbuf.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/spare_check.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/redundancy.h"
 
@@ -21,9 +22,10 @@ static bool allows_new_catch_ups(const struct world *world, int64_t timeout_ns)
 {
     const struct garage_server *server = &world->garage.server;
 
-    if (server->pid > 0 && server->toml.rpc_timeout_ms == 0)
-        return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;
-    return timeout_ns >= CATCH_UP_MINUTES * NS_PER_MINUTE;
+    if (server->toml.rpc_timeout_ms > 0 &&
+        server->toml.rpc_timeout_ms <= MANAGED_STORE_RPC_TIMEOUT_MS)
+        return timeout_ns >= CATCH_UP_MINUTES * NS_PER_MINUTE;
+    return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;
 }
 
 /*
@@ -175,6 +177,9 @@ static int poll_redundancy(struct command_call *call)
     const bool needs_catch_ups = allows_new_catch_ups(
         &core->world, monotime_since(call->started_at, call->pending_state.deadline));
 
+    if (needs_catch_ups)
+        core->world.replica.wait_started_at =
+            monotime_max(core->world.replica.wait_started_at, call->started_at);
     spare_check_request(&core->spare_check, call->now);
     if (world_redundancy_check(&core->world, call->now, &err) < 0 ||
         (needs_catch_ups &&
@@ -184,7 +189,8 @@ static int poll_redundancy(struct command_call *call)
     }
     write_unchecked_storage(&core->world, call->out);
     if (!needs_catch_ups && core->world.replica.request.is_managed)
-        fputs("note: the copies were not checked again; for that, wait 1h\n", call->out);
+        fputs("note: the copies were not checked again; reghactl wait 1h redundant does that\n",
+              call->out);
     return command_call_finish(call, WORLD_COMMAND_DONE,
                                "the cluster can tolerate the loss of one node (waited %s)",
                                command_call_format_elapsed(call, duration));
@@ -218,8 +224,6 @@ int command_condition_wait(struct command_call *call)
             call, WORLD_COMMAND_USAGE_ERROR,
             "invalid timeout \"%.40s\"; expected a duration such as 30s, at most %dm", timeout_text,
             minutes_max);
-    if (is_redundancy && allows_new_catch_ups(&call->context->core->world, timeout_ns))
-        call->context->core->world.replica.wait_started_at = call->started_at;
     (void)command_call_set_pending(call, poll, timeout_ns, "%s", "");
     return poll(call);
 }

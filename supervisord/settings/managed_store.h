@@ -26,6 +26,8 @@
 #define MANAGED_STORE_RPC_PORT   3901
 #define MANAGED_STORE_ADMIN_PORT 3903
 
+/* A server looks for a block that it has missed after twice this time. */
+#define MANAGED_STORE_RPC_TIMEOUT_MS 60000
 /* The memory of a download with blocks of 1 MiB, and with the 10 MiB of regha 0.2.0. */
 #define MANAGED_STORE_DOWNLOAD_MIB             12
 #define MANAGED_STORE_LARGE_BLOCK_DOWNLOAD_MIB 48

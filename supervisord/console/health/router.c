@@ -514,7 +514,7 @@ void health_router_report_lb_port_issues(struct health_report *report,
             port, lb_outlier_suspension_text(lb_port->suspension.cause));
         return;
     }
-    if (lb_port->admission.delaying_until.ns > report->now.ns)
+    if (lb_admission_get_state(&lb_port->admission, report->now) != LB_ADMISSION_OPEN)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_LB_MEMORY_FULL,
             "the memory suffices for %u downloads, so further connections to %s go to other nodes or wait",

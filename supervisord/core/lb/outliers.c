@@ -39,8 +39,8 @@ static struct lb_outlier_node_sample sample_node(const struct world_lb_node *nod
 
     return (struct lb_outlier_node_sample){
         .is_member = lb_is_forwarding_target(node->state) && current->is_serving &&
-                     node->node->settings.lb_weight > 0 &&
-                     !current->quality.is_delaying_connections,
+                     node->node->settings.lb_weight > 0,
+        .is_delaying_connections = current->quality.admission_state != LB_ADMISSION_OPEN,
         .gets_connections = node->state == LB_NODE_TAKING_CONNECTIONS,
         .has_answered_syn = current->connection_count != previous->connection_count ||
                             current->quality.refused_count != previous->quality.refused_count,
@@ -280,7 +280,7 @@ struct peer_status_lb_quality lb_outliers_build_report(const struct world *world
         .handover_blocked_s = (uint16_t)(blocked_ns > 0 ? blocked_ns / NS_PER_S + 1 : 0),
         .test_loss_percent = lb_port->test_loss_percent,
         .suspension_cause = (uint8_t)lb_port->suspension.cause,
-        .is_delaying_connections = lb_port->admission.delaying_until.ns > now.ns,
+        .admission_state = (uint8_t)lb_admission_get_state(&lb_port->admission, now),
     };
 
     for (size_t i = 0; i < lb_port->node_count; i++) {

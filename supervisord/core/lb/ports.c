@@ -104,7 +104,6 @@ static bool matches_active_node_readonly_mode(const struct world_lb_port *lb_por
  * them. This applies if:
  * - it has a problem that would cause a failover;
  * - its storage lacks an image that other nodes have;
- * - its memory has no room for another download;
  * - its read-only mode differs from the Active node's;
  * - its registry does not run the current configuration yet, because clients must see only one
  *   configuration.
@@ -118,7 +117,7 @@ static bool should_be_last_resort_lb_node(const struct world_lb_port *lb_port, s
              !lb_port->router->is_eligible) ||
             lb_port->router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED ||
             registry->image_comparison.is_missing_locally ||
-            lb_port->admission.full_until.ns > now.ns ||
+
             !matches_active_node_readonly_mode(lb_port, now) ||
             (registry->bundle.digest[0] != '\0' &&
              strcmp(registry->bundle.digest, registry->status.running_config_digest) != 0));
@@ -372,6 +371,19 @@ static void apply_nfs_policy(const struct world *world, const struct world_lb_po
     }
 }
 
+static void avoid_full_nodes(const struct world_lb_port *lb_port, enum lb_node_state *states)
+{
+    bool has_room[SETTINGS_NODES_MAX] = {false};
+
+    for (size_t i = 0; i < lb_port->node_count; i++) {
+        /* A node on trial could be left with all connections. */
+        if (lb_port->outliers.nodes[i].verdict.is_on_trial)
+            return;
+        has_room[i] = lb_port->nodes[i].port_status.quality.admission_state != LB_ADMISSION_FULL;
+    }
+    lb_prefer_nodes_with_room(states, has_room, lb_port->node_count);
+}
+
 /*
  * Updates the state of each node of a load-balanced port from the nodes' reports, and records when
  * the startup wait ends.
@@ -405,6 +417,7 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
         states[i] = evaluate_node_lb_state(world, lb_port, &lb_port->nodes[i], false, now);
     if (lb_port->registry)
         apply_nfs_policy(world, lb_port, states, now);
+    avoid_full_nodes(lb_port, states);
     for (size_t i = 0; i < lb_port->node_count; i++)
         set_node_lb_state(world, lb_port, &lb_port->nodes[i], states[i], now);
     update_failover_count(lb_port);
@@ -562,7 +575,8 @@ void lb_ports_handle_admission_status(struct core *core,
         if (lb_port->last_desired_state.download_mib == 0)
             continue;
         lb_admission_record(&lb_port->admission, status, now);
-        core->needs_reconcile |= lb_port->admission.delaying_until.ns > now.ns;
+        core->needs_reconcile |=
+            lb_admission_get_state(&lb_port->admission, now) != LB_ADMISSION_OPEN;
     }
 }
 

@@ -126,13 +126,12 @@ int64_t yield_decision_get_announce_interval_ns(const struct world *world,
     const int64_t configured_ns = router->settings.params.announce_interval_ns;
     size_t reachable_count = 0, node_count = 0;
 
-    if (!has_store_on_nodes(world, router))
+    if (world->lacks_cluster_key || !has_store_on_nodes(world, router))
         return configured_ns;
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
 
-        /* Without a cluster key there are no heartbeats, so no peer has ever been seen. */
-        if (node->settings.is_witness || (!node->is_local && node->last_seen_at.ns == 0))
+        if (node->settings.is_witness)
             continue;
         node_count++;
         reachable_count += node->is_local || node->is_reachable;

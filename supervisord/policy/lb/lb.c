@@ -80,6 +80,25 @@ void lb_admission_record(struct lb_admission *admission,
         admission->delaying_until = monotime_add(now, SYN_RETRY_PAUSE_MAX_NS);
 }
 
+enum lb_admission_state lb_admission_get_state(const struct lb_admission *admission,
+                                               struct monotime now)
+{
+    if (admission->full_until.ns > now.ns)
+        return LB_ADMISSION_FULL;
+    return admission->delaying_until.ns > now.ns ? LB_ADMISSION_DELAYING : LB_ADMISSION_OPEN;
+}
+
+void lb_prefer_nodes_with_room(enum lb_node_state *states, const bool *has_room, size_t count)
+{
+    bool has_alternative = false;
+
+    for (size_t i = 0; i < count; i++)
+        has_alternative |= states[i] == LB_NODE_TAKING_CONNECTIONS && has_room[i];
+    for (size_t i = 0; i < count && has_alternative; i++)
+        if (states[i] == LB_NODE_TAKING_CONNECTIONS && !has_room[i])
+            states[i] = LB_NODE_STANDBY;
+}
+
 const char *lb_node_state_name(enum lb_node_state state)
 {
     static const char *const names[LB_NODE_STATE_COUNT] = {"absent",  "unreached", "lost",

@@ -119,16 +119,27 @@ struct lb_flap_damping {
 /* Returns whether the node must still be treated as late. */
 bool lb_flap_damping_update(struct lb_flap_damping *damping, bool is_late, struct monotime now);
 
+/* The values are sent in heartbeats. */
+enum lb_admission_state {
+    LB_ADMISSION_OPEN,
+    /* The node has dropped SYNs for lack of memory. This spans the pauses between clients' attempts. */
+    LB_ADMISSION_DELAYING,
+    LB_ADMISSION_FULL,
+};
+
 /* What regha-net has reported about the connections that fit into this node's memory. */
 struct lb_admission {
     uint32_t limit;
-    struct monotime full_until; /* The node is only a fallback. */
-    /* Its failed handshakes are no fault. This spans the pauses between the clients' attempts. */
-    struct monotime delaying_until;
+    struct monotime full_until, delaying_until;
 };
 
 void lb_admission_record(struct lb_admission *admission,
                          const struct net_lb_admission_status *status, struct monotime now);
+enum lb_admission_state lb_admission_get_state(const struct lb_admission *admission,
+                                               struct monotime now);
+
+/* Puts the nodes without room on standby, if one with room takes connections. */
+void lb_prefer_nodes_with_room(enum lb_node_state *states, const bool *has_room, size_t count);
 
 const char *lb_node_state_name(enum lb_node_state state);
 

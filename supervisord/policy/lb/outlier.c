@@ -67,7 +67,7 @@ static struct lb_tally tally_signal(const struct lb_outlier_node_sample *node,
 static bool is_reference_node(const struct lb_outlier_detector *detector,
                               const struct lb_outlier_sample *sample, size_t index)
 {
-    return sample->nodes[index].is_member &&
+    return sample->nodes[index].is_member && !sample->nodes[index].is_delaying_connections &&
            detector->nodes[index].verdict.cause == LB_OUTLIER_NONE;
 }
 
@@ -99,7 +99,7 @@ static void observe_node(struct lb_outlier_detector *detector,
 
     node->bytes_per_sample += BYTES_SMOOTHING * ((double)own->bytes - node->bytes_per_sample);
     /* An ejected node gets no new connections, so late counts of its old ones would never fade. */
-    if (!own->is_member || lb_outlier_is_ejected(node->verdict)) {
+    if (!own->is_member || own->is_delaying_connections || lb_outlier_is_ejected(node->verdict)) {
         memset(node->evidence, 0, sizeof(node->evidence));
         return;
     }
@@ -136,6 +136,7 @@ static void observe_control_group(struct lb_outlier_detector *detector,
     *recent = (struct lb_tally){total * scale, (recent->failed + all.failed) * scale};
     /* The control group stays on this node, which must therefore be able to serve it. */
     detector->has_control_group = sample->nodes[sample->self_index].is_member &&
+                                  !sample->nodes[sample->self_index].is_delaying_connections &&
                                   recent->total >= RECENT_HANDSHAKES_MIN &&
                                   recent->failed >= CONTROL_GROUP_FAILURE_RATE * recent->total;
 }

@@ -55,6 +55,7 @@ struct lb_outlier_verdict {
 struct lb_outlier_node_sample {
     bool is_member; /* The node is in the ring and ready, whether or not it is ejected. */
     bool gets_connections;
+    bool is_delaying_connections; /* It drops SYNs on purpose, so its counters prove nothing. */
     struct net_lb_handshakes handshakes; /* Known only on the Active node. */
     bool has_answered_syn;
     struct net_lb_transfers transfers;

@@ -121,11 +121,27 @@ static void test_only_repeated_delays_are_damped(void **state)
     assert_false(flap(&damping, &now));
 }
 
+static void full_nodes_yield_only_to_a_serving_node_with_room(void **unused)
+{
+    enum lb_node_state states[] = {LB_NODE_TAKING_CONNECTIONS, LB_NODE_STANDBY};
+    const bool has_room[] = {false, true};
+
+    (void)unused;
+    lb_prefer_nodes_with_room(states, has_room, 2);
+    assert_int_equal(states[0], LB_NODE_TAKING_CONNECTIONS);
+    states[1] = LB_NODE_TAKING_CONNECTIONS;
+    lb_prefer_nodes_with_room(states, has_room, 2);
+    assert_int_equal(states[0], LB_NODE_STANDBY);
+    assert_int_equal(states[1], LB_NODE_TAKING_CONNECTIONS);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_lb_state_follows_inputs),
-                                       cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
-                                       cmocka_unit_test(test_only_repeated_delays_are_damped)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_lb_state_follows_inputs),
+        cmocka_unit_test(full_nodes_yield_only_to_a_serving_node_with_room),
+        cmocka_unit_test(test_leave_ends_when_idle_or_at_limit),
+        cmocka_unit_test(test_only_repeated_delays_are_damped)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -37,8 +37,13 @@ uint32_t net_lb_capacity_compute_limit(struct memory_amount memory, uint32_t dow
 
 uint32_t net_lb_capacity_compute_allowance(const struct net_lb_capacity *capacity)
 {
+    const uint32_t quarter = capacity->limit / 4;
+
     /* A quarter stays free, because an idle connection can become busy without being admitted. */
-    return subtract(capacity->limit, MAX(capacity->busy_count, capacity->limit / 4));
+    if (capacity->busy_count <= quarter)
+        return capacity->limit - quarter;
+    /* Small steps, because connections that arrive while the rules are replaced are counted late. */
+    return MIN(subtract(capacity->limit, capacity->busy_count), quarter);
 }
 
 bool net_lb_capacity_can_keep_allowance(const struct net_lb_capacity *capacity, uint32_t allowance)

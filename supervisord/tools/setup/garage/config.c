@@ -12,8 +12,6 @@
 
 /* Garage holds at least four blocks in memory for each download. */
 #define BLOCK_SIZE "\"1MiB\""
-/* A server looks for a block that it has missed after twice this time. */
-#define RPC_TIMEOUT_MS 60000
 
 enum rule { REQUIRED, DEFAULT };
 
@@ -106,7 +104,7 @@ int setup_garage_config_update(const struct setup_garage_config *config, struct 
     /* A change restarts the server, and a script may repeat setup on all nodes at once. */
     if (is_new) {
         set(&editor, DEFAULT, "block_size", BLOCK_SIZE);
-        set(&editor, DEFAULT, "rpc_timeout_msec", "%d", RPC_TIMEOUT_MS);
+        set(&editor, DEFAULT, "rpc_timeout_msec", "%d", MANAGED_STORE_RPC_TIMEOUT_MS);
     }
     set(&editor, REQUIRED, "replication_factor", "%d", MANAGED_STORE_COPIES);
     set(&editor, REQUIRED, "consistency_mode", "\"consistent\"");
