@@ -91,8 +91,10 @@
       failed_when: false
       no_log: true
       when:
-        - inventory_hostname != first_node and not membership.stat.exists and not ansible_check_mode
+        - inventory_hostname != first_node and not ansible_check_mode
         - hostvars[first_node].cluster.rc == 0
+        # Setup may have started an unfinished cluster over, and then its members must join again.
+        - not membership.stat.exists or (hostvars[first_node].cluster.stdout | from_json).draft | default(false)
 
     # no_log also hides the error, and standard error contains no secret.
     - name: Report a failed setup

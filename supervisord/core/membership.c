@@ -10,7 +10,6 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/world/sync_group.h"
 
-#define REMOVAL_PATH        PROCESS_STATE_DIR "/removed"
 #define REQUEST_INTERVAL_NS (500 * NS_PER_MS)
 #define REPLY_TIMEOUT_NS    NS_PER_S
 #define REPLY_LIFETIME_NS   (3 * NS_PER_S) /* Outlasts a restart of the peer's reghad. */
@@ -75,7 +74,7 @@ static void compute_removal_mark(const struct core *core, const struct world_nod
 static int write_removal_mark(void *argument)
 {
     const struct removal_mark *mark = argument;
-    const struct file_replace_params params = {.path = REMOVAL_PATH,
+    const struct file_replace_params params = {.path = PROCESS_REMOVAL_PATH,
                                                .mode = 0600,
                                                .flags = FILE_REPLACE_FSYNC_FILE |
                                                         FILE_REPLACE_FSYNC_DIRECTORY};
@@ -110,6 +109,32 @@ static bool check_removal(struct core *core, struct monotime now)
         monotime_is_deadline_reached(mark->next_write_at, now))
         mark->is_unsaved = child_job_start(&mark->job, now) < 0;
     return is_removed;
+}
+
+static int remove_draft_mark(void *argument)
+{
+    (void)argument;
+    return unlink(PROCESS_DRAFT_PATH) < 0 && errno != ENOENT ? errno : 0;
+}
+
+static void handle_draft_result(void *argument, int status, struct monotime now)
+{
+    struct core *core = argument;
+
+    core->world.is_draft = status != 0;
+    core->next_draft_job_at = monotime_add(now, 10 * NS_PER_S);
+}
+
+static void end_draft_if_complete(struct core *core, struct monotime now)
+{
+    const struct world *world = &core->world;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && world->nodes[i]->last_seen_at.ns == 0)
+            return;
+    if (!child_job_is_busy(&core->draft_job) &&
+        monotime_is_deadline_reached(core->next_draft_job_at, now))
+        (void)child_job_start(&core->draft_job, now);
 }
 
 static void handle_reply(void *owner, const struct request_reply *reply, struct monotime now)
@@ -169,6 +194,8 @@ struct monotime membership_evaluate(struct core *core, struct monotime now)
 
     if (world->is_waiting_for_node_address)
         return MONOTIME_NEVER;
+    if (world->is_draft)
+        end_draft_if_complete(core, now);
     if (!shared->is_enabled || core->heartbeat_key_count == 0) {
         world->outdated = (struct outdated){.state = OUTDATED_NO};
         return MONOTIME_NEVER;
@@ -251,15 +278,21 @@ void membership_init(struct core *core)
 {
     struct removal_mark *mark = &core->removal_mark;
 
-    (void)file_read_start(REMOVAL_PATH, mark->text, sizeof(mark->text));
+    (void)file_read_start(PROCESS_REMOVAL_PATH, mark->text, sizeof(mark->text));
     child_job_init(&mark->job, core->loop, "removal mark");
     mark->job.run = write_removal_mark;
     mark->job.on_done = handle_write_result;
     mark->job.argument = mark;
+    core->world.is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
+    child_job_init(&core->draft_job, core->loop, "draft mark");
+    core->draft_job.run = remove_draft_mark;
+    core->draft_job.on_done = handle_draft_result;
+    core->draft_job.argument = core;
     request_transport_set_retired(core->requests, &core->world.retired, reply_to_former_member);
 }
 
 void membership_fini(struct core *core)
 {
     child_job_fini(&core->removal_mark.job);
+    child_job_fini(&core->draft_job);
 }

@@ -322,6 +322,7 @@ struct world {
     /* See settings/rotation_files.h. The time is that of the last reload, or 0 if no keys wait. */
     struct monotime key_rotation_step_at;
     bool is_http_secret_pending;
+    bool is_draft; /* This node has founded the cluster, and has not yet seen all nodes. */
     /* The line of MANAGED_STORE_PENDING, or "". */
     char pending_store_work[MANAGED_STORE_PENDING_BYTES];
 };

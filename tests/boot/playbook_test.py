@@ -69,3 +69,15 @@ def test_second_run_changes_nothing(open_cluster, tmp_path):
         assert run_playbook(cluster, tmp_path) == [0, 0, 0]
         assert cluster.on_all(lambda node: node.pid("garage")) == servers
         cluster.pull("team/app", "v1")
+
+
+@pytest.mark.long
+def test_corrected_inventory_joins_a_member_again(open_cluster, tmp_path):
+    with open_cluster(root=root_with_python()) as cluster:
+        cluster.boot(*FIRST_NODES)
+        n1, _, n3 = cluster.members = list(cluster.nodes.values())
+        cluster.paste_join_line(n1.shell(cluster.setup_command().replace(n3.address, "10.0.0.31")), "n2")
+        run_playbook(cluster, tmp_path)
+        cluster.log_in(PASSWORD)
+        cluster.wait_healthy()
+        cluster.push("team/app", "v1")

@@ -47,6 +47,12 @@ def find_join_line(output):
     return match[1]
 
 
+def find_password(output):
+    match = re.search(r"shown only now:\s+(\S+)", output)
+    expect(match, f"no password in: {output[-900:]}")
+    return match[1]
+
+
 class BootedNode(Machine):
     """A machine on which a test runs commands as an operator does, with any store."""
 

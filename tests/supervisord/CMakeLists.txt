@@ -75,7 +75,7 @@ regha_test(supervisord/admin/layout admin)
 regha_test(supervisord/admin/workers admin)
 regha_test(supervisord/admin/monitor_disk admin)
 regha_test(supervisord/setup/garage admin)
-regha_test(supervisord/setup/setup settings supervisord_pure)
+regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")
 add_test(NAME lab/setup COMMAND Python3::Interpreter
@@ -96,6 +96,9 @@ set_tests_properties(lab/setup_tuning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
 add_test(NAME lab/setup_names COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/names_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_names PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
+add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
 foreach(case a_join_file ansible)
   add_test(NAME lab/setup_with_${case} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_${case})

@@ -17,6 +17,10 @@
 /* Directory from which the registries read their replicated configuration files. */
 #define PROCESS_CONFIG_BUNDLE_DIR "/run/regha/bundle"
 #define PROCESS_STATE_DIR         "/var/lib/regha" /* reghad's persistent state. */
+/* Not empty if another node has reported the removal of this node. */
+#define PROCESS_REMOVAL_PATH PROCESS_STATE_DIR "/removed"
+/* Setup creates it on the first node of a new cluster, and reghad removes it when all have joined. */
+#define PROCESS_DRAFT_PATH PROCESS_STATE_DIR "/draft"
 /* Root's record of the shared configuration. A node has opted in if this directory exists. */
 #define PROCESS_SHARED_CONFIG_DIR "/etc/regha/shared"
 /* A second cluster key that is accepted while `reghactl key rotate` runs. */

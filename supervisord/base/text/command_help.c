@@ -104,6 +104,8 @@ const struct command_help command_help_entries[] = {
      "node replace n3"},
     {"node remove", "NAME... [--force]", "drain and remove nodes, and rotate the keys",
      "node remove n3"},
+    {"reset", "[--yes] [--dry-run] [--force]",
+     "move this node's files aside, so that setup can start over", "reset --dry-run"},
     {"status", "", "show the state of reghad.service", NULL},
     {"start", "", "start reghad.service", NULL},
     {"stop", "", "stop reghad.service", NULL},

@@ -175,6 +175,23 @@ static void check_for_unfinished_store(struct health_report *report)
                             text);
 }
 
+/* With regha's own Garage, the issue of the unfinished store names the nodes. */
+static void check_for_missing_joins(struct health_report *report)
+{
+    const struct world *world = report->world;
+    char text[HEALTH_TEXT_BYTES];
+    struct strbuf names = strbuf_from_buffer(text, sizeof(text));
+
+    if (!world->is_draft || world->pending_store_work[0] != '\0')
+        return;
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && world->nodes[i]->last_seen_at.ns == 0)
+            strbuf_add_item(&names, ", ", "%s", world->nodes[i]->settings.name);
+    if (names.length > 0)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CLUSTER_UNFINISHED,
+                                "not all nodes have joined; missing: %s", text);
+}
+
 static void check_for_pending_edits(struct health_report *report)
 {
     const struct monotime since = report->world->shared_config.edited_since;
@@ -261,6 +278,7 @@ static void check_local_node_health(struct health_report *report)
     check_for_missing_cluster_key(report);
     check_for_unfinished_rotation(report);
     check_for_unfinished_store(report);
+    check_for_missing_joins(report);
     check_for_outdated_shared_config(report);
     check_for_pending_edits(report);
     check_membership(report);

@@ -78,6 +78,8 @@ struct core {
      */
     bool is_removed_from_cluster;
     struct removal_mark removal_mark;
+    struct child_job draft_job; /* Removes PROCESS_DRAFT_PATH. */
+    struct monotime next_draft_job_at;
     bool is_heartbeat_config_sent;
     struct request_transport *requests;
     /* Handlers for requests from other nodes, registered during startup. */

@@ -246,10 +246,11 @@ static int run_local_command(const struct options *options, int arg_count, char 
     const bool use_json = options->session.use_json, is_key = strcmp(args[0], "key") == 0;
     const bool is_publication = is_shared_publication(arg_count, args);
     const bool is_setup = strcmp(args[0], "setup") == 0;
+    const bool is_reset = strcmp(args[0], "reset") == 0;
     const bool is_admin = is_one_of(args[0], admin_commands) ||
                           (is_key && arg_count > 1 && strcmp(args[1], "rotate") == 0);
 
-    if (!is_publication && !is_admin && !is_setup && !is_key &&
+    if (!is_publication && !is_admin && !is_setup && !is_reset && !is_key &&
         !is_one_of(args[0], systemctl_verbs))
         return -1;
     const int status = export_options(options, args[0]);
@@ -260,6 +261,10 @@ static int run_local_command(const struct options *options, int arg_count, char 
                                  arg_count == 3 ? 3 : 1, use_json);
     if (is_admin)
         return exec_root_program("regha-admin", args, arg_count, use_json);
+    if (is_setup && arg_count > 1 && strcmp(args[1], "reset") == 0)
+        return options_report_error("reghactl setup", "unexpected argument");
+    if (is_reset)
+        return exec_root_program("regha-setup", args, arg_count, use_json);
     if (is_setup)
         return exec_root_program("regha-setup", args + 1, arg_count - 1, use_json);
     if (is_key)

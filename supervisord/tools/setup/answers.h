@@ -22,6 +22,7 @@ struct setup_answers {
     struct setup_answers_node {
         char name[32];
         char address[64];
+        char host[256]; /* The host name from which `address` is resolved, or "". */
     } nodes[SETUP_ANSWERS_NODES_MAX];
     char virtual_address[64]; /* The virtual IP address, which clients connect to. */
     char gateway[64];         /* For policy.gateway in a new regha.conf; may be "". */

@@ -10,7 +10,7 @@
 #include "supervisord/tools/admin/backup/init.h"
 #include "supervisord/tools/setup/prompt.h"
 
-static int check_location(const char *path, struct err *err)
+int setup_backup_check_location(const char *path, struct err *err)
 {
     struct backup_location location;
 
@@ -33,7 +33,7 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_options *
         if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",
                               location, sizeof(options->backup_location), err) < 0)
             return -ECANCELED;
-        if (location[0] == '\0' || check_location(location, err) == 0)
+        if (location[0] == '\0' || setup_backup_check_location(location, err) == 0)
             return 0;
         printf("  %s\n", err->text);
         location[0] = '\0';

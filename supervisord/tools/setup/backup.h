@@ -6,6 +6,8 @@
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/options.h"
 
+int setup_backup_check_location(const char *path, struct err *err);
+
 /* Prompts for `options->backup_location` if the cluster is new. Returns 0 or -ECANCELED. */
 int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
                      struct err *err);

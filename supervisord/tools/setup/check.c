@@ -4,14 +4,21 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/timex.h>
 
+#include "base/file.h"
+#include "base/monotime.h"
 #include "base/net/tcp_probe.h"
 #include "base/net/url.h"
+#include "base/strbuf.h"
+#include "base/wall_clock.h"
 #include "supervisord/settings/networks.h"
+#include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/setup/nodes.h"
 
-#define DEFAULT_CLUSTER_PORT 9652
-#define MUST_BE_FREE         "the virtual IP must be unused, because it moves between the nodes"
+#define GARAGE_MEMORY_MIB 1800 /* What the kernel leaves of 2 GiB. */
+#define CLOCK_TOLERANCE_S 30
+#define MUST_BE_FREE      "the virtual IP must be unused, because it moves between the nodes"
 
 static bool is_local_address(const struct setup_machine *machine, const char *text)
 {
@@ -23,31 +30,70 @@ static bool is_local_address(const struct setup_machine *machine, const char *te
                                                        interface) == 0;
 }
 
+int setup_check_subnet(const struct setup_machine *machine, const struct setup_answers *answers,
+                       struct err *err)
+{
+    char interface[IFNAMSIZ];
+    struct address address;
+
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const char *text = answers->nodes[i].address;
+
+        if (is_local_address(machine, text) || address_parse(text, &address) < 0)
+            continue;
+        if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address,
+                                                       interface) < 0)
+            return err_set(
+                err, ENETUNREACH,
+                "node %s is not in any subnet of this machine, whose address is %s; all nodes must be in one subnet",
+                text, machine->local_address);
+        if (networks_is_reserved_address(&address))
+            return err_set(err, EINVAL, "node %s is a network or broadcast address", text);
+    }
+    return 0;
+}
+
 int setup_check_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                       struct err *err)
 {
+    const int r = setup_machine_resolve_nodes(machine, answers, err);
+    bool has_this_machine = false;
+
+    if (r < 0)
+        return r;
     setup_nodes_assign_names(answers, &machine->configured_values);
-    for (size_t i = 0; i < answers->node_count; i++)
-        if (is_local_address(machine, answers->nodes[i].address))
-            return 0;
-    return err_set(
-        err, EADDRNOTAVAIL,
-        "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
-        machine->local_address);
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const struct setup_answers_node *node = &answers->nodes[i];
+
+        if (setup_answers_find_address(answers, node->address) != node)
+            return err_set(err, EINVAL, "two nodes have the address %s", node->address);
+        if (setup_answers_find_node(answers, node->name) != node)
+            return err_set(err, EINVAL, "two nodes have the name %s", node->name);
+        has_this_machine |= is_local_address(machine, node->address);
+    }
+    if (!has_this_machine)
+        return err_set(
+            err, EADDRNOTAVAIL,
+            "none of the nodes is this machine, whose address is %s; the list must contain all nodes",
+            machine->local_address);
+    return 0;
+}
+
+bool setup_check_is_running_peer(const struct setup_machine *machine, const char *text)
+{
+    struct address address;
+
+    return !is_local_address(machine, text) && address_parse(text, &address) == 0 &&
+           tcp_probe_connect(&address, SETUP_CHECK_CLUSTER_PORT) == TCP_PROBE_CONNECTED;
 }
 
 /* Returns another node that runs regha already, or NULL. */
 static const char *find_running_node(const struct setup_machine *machine,
                                      const struct setup_answers *answers)
 {
-    struct address address;
-
-    for (size_t i = 0; i < answers->node_count; i++) {
-        const char *text = answers->nodes[i].address;
-        if (!is_local_address(machine, text) && address_parse(text, &address) == 0 &&
-            tcp_probe_connect(&address, DEFAULT_CLUSTER_PORT) == TCP_PROBE_CONNECTED)
-            return text;
-    }
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (setup_check_is_running_peer(machine, answers->nodes[i].address))
+            return answers->nodes[i].address;
     return NULL;
 }
 
@@ -64,10 +110,11 @@ static int check_address_unused(const struct setup_machine *machine,
     const char *node = machine->settings ? NULL : find_running_node(machine, answers);
     *ret_must_join = node != NULL;
     if (node)
-        return err_set(err, EADDRINUSE,
-                       "%s already runs regha; to join its cluster, paste the `reghactl setup "
-                       "--join` command that setup printed there",
-                       node);
+        return err_set(
+            err, EADDRINUSE,
+            "%s already runs regha; to join its cluster, paste the `reghactl setup "
+            "--join` command that setup printed there. If that cluster is no longer needed, run `reghactl reset` on its nodes",
+            node);
     return err_set(
         err, EADDRINUSE,
         "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
@@ -158,4 +205,62 @@ void setup_check_warn_single_storage_node(const struct setup_machine *machine,
                 "Warning: all nodes use the storage on %s, which is a single point of failure.\n"
                 "With the URL %s://127.0.0.1:%u each node uses its own.\n",
                 node->name, url.scheme, url.port);
+}
+
+void setup_check_warn_silent_nodes(const struct setup_machine *machine,
+                                   const struct setup_answers *answers)
+{
+    struct address address;
+
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const struct setup_answers_node *node = &answers->nodes[i];
+
+        if (!is_local_address(machine, node->address) &&
+            address_parse(node->address, &address) == 0 &&
+            tcp_probe_connect(&address, SETUP_CHECK_CLUSTER_PORT) == TCP_PROBE_NO_RESPONSE)
+            fprintf(stderr,
+                    "Note: %s (%s) does not answer. Check the address; a node that is off or "
+                    "behind a firewall can join later.\n",
+                    node->name, node->address);
+    }
+}
+
+/* Unlike sysinfo(2), /proc/meminfo shows the limit of an LXC container. */
+void setup_check_warn_memory(void)
+{
+    char text[64];
+
+    if (file_read_start("/proc/meminfo", text, sizeof(text)) <= 0 ||
+        !string_has_prefix(text, "MemTotal:"))
+        return;
+    const unsigned long long total_mib = strtoull(text + strlen("MemTotal:"), NULL, 10) / 1024;
+    if (total_mib < GARAGE_MEMORY_MIB)
+        fprintf(stderr,
+                "Warning: this machine has %llu MiB of memory, but a node with Garage needs 2 GiB "
+                "for 100 clients.\n",
+                total_mib);
+}
+
+bool setup_check_has_clock_skew(const struct admin_join *join, int64_t now_s)
+{
+    const int64_t remaining_s = join->token_expires_at_s - now_s;
+
+    return join->token_server.family != 0 &&
+           (remaining_s < -CLOCK_TOLERANCE_S ||
+            remaining_s > ADMIN_INVITE_LIFETIME_MINUTES * 60 + CLOCK_TOLERANCE_S);
+}
+
+void setup_check_warn_clock(const struct setup_machine *machine)
+{
+    struct timex query = {.modes = 0};
+
+    if (machine->join && setup_check_has_clock_skew(machine->join, wall_clock_ns() / NS_PER_S))
+        fputs(
+            "Warning: this machine's clock differs from that of the node that printed the join line.\n"
+            "Logins and certificates need the right time, so turn on NTP on all nodes.\n",
+            stderr);
+    else if (adjtimex(&query) == TIME_ERROR)
+        fputs("Note: this machine's clock is not synchronized. Turn on NTP, because logins and "
+              "certificates need the right time.\n",
+              stderr);
 }

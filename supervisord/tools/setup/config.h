@@ -13,7 +13,8 @@
 
 #define SETUP_CONFIG_STORAGE_CA_PATH  "/etc/regha/storage-ca.crt"
 #define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
-#define SETUP_CONFIG_REGISTRY_PATH    "/etc/docker/registry/config.yml"
+#define SETUP_CONFIG_REGISTRY_DIR     "/etc/docker/registry"
+#define SETUP_CONFIG_REGISTRY_PATH    SETUP_CONFIG_REGISTRY_DIR "/config.yml"
 #define SETUP_CONFIG_TEXT_BYTES       16384
 
 /* The element of `registries` in regha.conf. */

@@ -370,8 +370,9 @@ static int stage_regha_config(const struct setup_machine *machine,
     if (!text)
         return err_set(err, ENOMEM, "out of memory");
     if (change->is_shared && !setup_answers_have_same_nodes(answers, &machine->configured_values))
-        return err_set(err, EPERM,
-                       "with a shared configuration, change the nodes with `reghactl node`");
+        return err_set(
+            err, EPERM,
+            "with a shared configuration, change the nodes with `reghactl node`, or start over with `reghactl reset`");
     int r = edit_regha_config(&text, machine, answers, err);
     if (r >= 0)
         r = setup_store_edit_config(&text, machine, answers, err);

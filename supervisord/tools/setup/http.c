@@ -8,6 +8,7 @@
 
 #include <sodium.h>
 
+#include "base/digest.h"
 #include "base/macro.h"
 #include "base/monotime.h"
 #include "base/net/curl_options.h"
@@ -425,4 +426,17 @@ bool setup_http_push_probe_image(const char *url, const char *token, const char 
     return send_registry_request(url, get_request, &reply) == 200 ||
            (push_image_config_blob(url, login) &&
             send_registry_request(url, put_request, &reply) == 201);
+}
+
+bool setup_http_is_probe_blob(const char *key)
+{
+    static const char *const blobs[] = {PROBE_IMAGE_CONFIG, (PROBE_IMAGE_MANIFEST)};
+    char digest[DIGEST_TEXT_BYTES];
+
+    for (size_t i = 0; i < ARRAY_SIZE(blobs); i++) {
+        digest_compute(blobs[i], strlen(blobs[i]), digest);
+        if (strstr(key, digest))
+            return true;
+    }
+    return false;
 }

@@ -58,4 +58,7 @@ bool setup_http_is_registry_responding(const char *url);
  */
 bool setup_http_push_probe_image(const char *url, const char *token, const char *user_password);
 
+/* Whether the storage key of a blob belongs to that image. */
+bool setup_http_is_probe_blob(const char *key);
+
 #endif

@@ -232,22 +232,53 @@ static void find_local_address(const char *interface, char text[ADDRESS_TEXT_BYT
     freeifaddrs(list);
 }
 
-/* Of several local addresses, prefers the one in the network of the other storage hosts. */
-static void choose_local_address(struct setup_machine *machine,
-                                 const struct setup_minio_volumes *volumes)
+/* Finds this machine's address in the network of another host. Returns false if there is none. */
+static bool find_address_near(const struct setup_machine *machine, const char *host,
+                              char ret_address[ADDRESS_TEXT_BYTES])
 {
     char text[ADDRESS_TEXT_BYTES], interface[IFNAMSIZ];
     struct address address;
 
-    for (size_t i = 0; i < volumes->host_count; i++) {
-        if (setup_machine_resolve(machine, volumes->hosts[i], text) &&
-            strcmp(text, machine->local_address) != 0 && address_parse(text, &address) == 0 &&
-            machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address,
-                                                       interface) == 0) {
-            find_local_address(interface, machine->local_address);
+    if (!setup_machine_resolve(machine, host, text) || strcmp(text, machine->local_address) == 0 ||
+        address_parse(text, &address) < 0 ||
+        machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) <
+            0)
+        return false;
+    find_local_address(interface, ret_address);
+    return true;
+}
+
+/* Of several local addresses, prefers the one in the network of the other storage hosts. */
+static void choose_local_address(struct setup_machine *machine,
+                                 const struct setup_minio_volumes *volumes)
+{
+    for (size_t i = 0; i < volumes->host_count; i++)
+        if (find_address_near(machine, volumes->hosts[i], machine->local_address))
             return;
-        }
+}
+
+int setup_machine_resolve_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                                struct err *err)
+{
+    struct setup_answers_node *self = NULL;
+
+    for (size_t i = 0; i < answers->node_count; i++) {
+        struct setup_answers_node *node = &answers->nodes[i];
+
+        if (node->address[0] != '\0')
+            continue;
+        if (!setup_machine_resolve(machine, node->host, node->address))
+            return err_set(
+                err, ENOENT,
+                "the host name %s does not resolve; correct it, or give the node's IP address",
+                node->host);
+        if (strcmp(node->address, machine->local_address) == 0)
+            self = node;
     }
+    for (size_t i = 0; self && i < answers->node_count; i++)
+        if (find_address_near(machine, answers->nodes[i].address, self->address))
+            break;
+    return 0;
 }
 
 /* The configuration of a distributed MinIO lists all its nodes. */

@@ -43,6 +43,10 @@ bool setup_machine_is_listening(uint16_t port);
 bool setup_machine_resolve(const struct setup_machine *machine, const char *host,
                            char ret_address[ADDRESS_TEXT_BYTES]);
 
+/* Sets the address of each node that was given by its host name. */
+int setup_machine_resolve_nodes(const struct setup_machine *machine, struct setup_answers *answers,
+                                struct err *err);
+
 /* Copies the values that setup manages from a parsed config.yml. */
 void setup_machine_copy_registry_values(const struct registry_config_info *info,
                                         const struct registry_storage *storage,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* regha-setup - the program behind `reghactl setup`; see reghactl(1). */
+/* regha-setup - the program behind `reghactl setup` and `reghactl reset`; see reghactl(1). */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -17,8 +17,11 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/setup/nodes.h"
+#include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/setup.h"
 #include "supervisord/tools/setup/ssh/join.h"
+#include "supervisord/tools/setup/terminal/interrupt.h"
+#include "supervisord/tools/setup/terminal/password.h"
 
 #define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
 #define SECRET_FILE_BYTES_MAX 4096
@@ -32,7 +35,7 @@ static const char usage[] =
     "Cluster:\n"
     "      --recommended       turn on TLS, a login, roles, the shared configuration and undo\n"
     "  -a, --address ADDRESS   virtual IP for clients, unused and in the nodes' network\n"
-    "  -n, --nodes LIST        all nodes, as \"10.0.0.11 10.0.0.12\" or NAME=ADDRESS\n"
+    "  -n, --nodes LIST        all nodes: IP addresses or host names, each with an optional NAME=\n"
     "  -p, --port PORT         the registry's port (5000)\n"
     "      --vrid N            VRRP virtual router ID, unique in the network (51)\n"
     "      --shared-config     share the configuration, so that any node can change it\n"
@@ -64,6 +67,7 @@ static const char usage[] =
     "General:\n"
     "  -y, --yes               do not prompt\n"
     "      --dry-run           only list the changes\n"
+    "      --verbose           also list the files and units of a new node\n"
     "  -j, --json              print the result as JSON\n"
     "  -h, --help              print this help\n"
     "  -V, --version           print the version\n"
@@ -110,6 +114,13 @@ static int read_secret_key(const char *path, struct setup_answers *answers)
         status = store_secret_key(file.bytes, answers);
     file_free(&file);
     return status;
+}
+
+static bool store_ca_path(const char *path, struct setup_answers *answers)
+{
+    return path[0] != '\0' &&
+           strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
+                               path) >= 0;
 }
 
 static void add_implied_options(struct setup_options *options)
@@ -160,6 +171,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"open-firewall", .flag = &options->opens_firewall},
         {"json", 'j', .flag = &options->prints_json},
         {"yes", 'y', .flag = &options->assume_yes},
+        {"verbose", .flag = &options->is_verbose},
         {"dry-run", .flag = &options->dry_run},
         {.name = NULL},
     };
@@ -174,10 +186,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         return report_usage_error("unexpected argument; see --help"); /* It may be a secret. */
     if (nodes && setup_nodes_parse(nodes, answers, &err) < 0)
         return report_usage_error(err.text);
-    if (options->storage_ca_path &&
-        (options->storage_ca_path[0] == '\0' ||
-         strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
-                             options->storage_ca_path) < 0))
+    if (options->storage_ca_path && !store_ca_path(options->storage_ca_path, answers))
         return report_usage_error("the value of --storage-ca is empty or too long");
     add_implied_options(options);
     return secret_path ? read_secret_key(secret_path, answers) : 0;
@@ -193,6 +202,24 @@ static int check_recovery_options(const struct setup_options *options, int argum
     return 0;
 }
 
+static int parse_reset_options(int argc, char **argv, struct setup_options *options)
+{
+    const int r = setup_reset_command_parse(argc, argv, options);
+
+    return r == OPTIONS_EXIT_SUCCESSFULLY ? -1 : r;
+}
+
+static const char *get_command_name(const struct setup_options *options)
+{
+    return options->resets ? "reset" : "setup";
+}
+
+static int run_command(struct setup_options *options, struct admin_call *call, struct err *err)
+{
+    return options->resets ? setup_reset_command_run(options, call, err)
+                           : setup_run(options, call, err);
+}
+
 /* With -j, standard output gets only the result, and all other text goes to standard error. */
 static int run_with_json(struct setup_options *options, struct admin_call *call, struct err *err)
 {
@@ -203,12 +230,15 @@ static int run_with_json(struct setup_options *options, struct admin_call *call,
     call->json = json_object_new_object();
     if (!call->json)
         return err_set(err, ENOMEM, "out of memory");
-    int r = setup_run(options, call, err);
+    int r = run_command(options, call, err);
     json_object_object_add(call->json, "changed", json_object_new_boolean(call->is_changed));
     if (r < 0)
         json_object_object_add(call->json, "error", json_object_new_string(err->text));
     const char *text = json_object_to_json_string_ext(call->json, JSON_C_TO_STRING_NOSLASHESCAPE);
-    if (dprintf(stdout_fd, "%s\n", text) < 0 && r == 0)
+    const bool is_printed = dprintf(stdout_fd, "%s\n", text) >= 0;
+    if (is_printed && json_object_object_get(call->json, "password"))
+        setup_password_remove_file();
+    if (!is_printed && r == 0)
         r = err_set_from_errno(err, "cannot print the result");
     json_object_put(call->json);
     return r;
@@ -220,7 +250,7 @@ static void describe_command(const struct setup_options *options, char **argv,
 {
     struct strbuf line = strbuf_from_buffer(call->command, sizeof(call->command));
 
-    strbuf_add(&line, "setup");
+    strbuf_add(&line, get_command_name(options));
     while (*++argv)
         if (string_has_prefix(*argv, "--"))
             strbuf_format(&line, " %.*s", (int)strcspn(*argv, "="), *argv);
@@ -236,12 +266,13 @@ static int run(struct setup_options *options, char **argv, struct err *err)
     if (geteuid() != 0)
         return err_set(err, EPERM, "this command must run as root");
     umask(022);
+    setup_interrupt_init();
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
     describe_command(options, argv, &call);
     int r = admin_session_check_socket(err);
     if (r == 0)
         r = options->prints_json ? run_with_json(options, &call, err)
-                                 : setup_run(options, &call, err);
+                                 : run_command(options, &call, err);
     admin_session_finish(&call, r);
     return r == 0 ? setup_ssh_join_offer(options, &invite, err) : r;
 }
@@ -251,9 +282,10 @@ int main(int argc, char **argv)
     if (secrets_init() < 0)
         return EXIT_FAILURE;
 
-    struct setup_options options = {.assume_yes = false};
+    struct setup_options options = {.resets = argc > 1 && strcmp(argv[1], "reset") == 0};
     struct err err;
-    int status = parse_options(argc, argv, &options);
+    int status = options.resets ? parse_reset_options(argc - 1, argv + 1, &options)
+                                : parse_options(argc, argv, &options);
     const char *secret = getenv(SECRET_KEY_ENV_VAR);
 
     if (status == 0 && options.recovers_store)
@@ -265,6 +297,6 @@ int main(int argc, char **argv)
         return status < 0 ? EXIT_SUCCESS : status;
     if (run(&options, argv, &err) == 0)
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
-    fprintf(stderr, "reghactl setup: %s\n", err.text);
+    fprintf(stderr, "reghactl %s: %s\n", get_command_name(&options), err.text);
     return EXIT_FAILURE;
 }

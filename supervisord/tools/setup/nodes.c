@@ -7,8 +7,18 @@
 
 #include "base/net/address.h"
 #include "base/strbuf.h"
+#include "base/text/ascii.h"
 
 #define NODE_LIST_SEPARATORS ", "
+
+/* The resolver would take a mistyped address, such as 10.0.11, for a short form of another one. */
+static bool is_host_name(const char *text)
+{
+    for (const char *c = text; *c != '\0'; c++)
+        if (!ascii_is_alnum_or(*c, c == text ? "" : ".-_"))
+            return false;
+    return text[strspn(text, "0123456789.")] != '\0';
+}
 
 static int parse_node(const char *token, size_t length, struct setup_answers_node *node,
                       struct err *err)
@@ -17,18 +27,22 @@ static int parse_node(const char *token, size_t length, struct setup_answers_nod
     const char *host = token + name_length + (name_length > 0);
     const size_t host_length = length - name_length - (name_length > 0);
     struct address address;
-    char text[64] = "";
+    char text[sizeof(node->host)] = "";
 
     if (name_length >= sizeof(node->name))
         return err_set(err, EINVAL, "the name of node %.*s is too long", (int)name_length, token);
     if (host_length < sizeof(text))
         memcpy(text, host, host_length);
-    if (address_parse(text, &address) < 0)
-        return err_set(err, EINVAL,
-                       "node \"%.*s\" must be an IP address, such as 10.0.0.11 or n1=10.0.0.11",
-                       (int)length, token);
+    if (address_parse(text, &address) == 0)
+        address_format_host(&address, node->address);
+    else if (is_host_name(text))
+        memcpy(node->host, text, sizeof(text));
+    else
+        return err_set(
+            err, EINVAL,
+            "node \"%.*s\" must be an IP address or a host name, such as 10.0.0.11 or n1=10.0.0.11",
+            (int)length, token);
     snprintf(node->name, sizeof(node->name), "%.*s", (int)name_length, token);
-    address_format_host(&address, node->address);
     return 0;
 }
 
@@ -58,8 +72,22 @@ void setup_nodes_format(const struct setup_answers *answers, char *text, size_t 
 {
     struct strbuf list = strbuf_from_buffer(text, size_bytes);
 
-    for (size_t i = 0; i < answers->node_count; i++)
-        strbuf_add_item(&list, " ", "%s", answers->nodes[i].address);
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const struct setup_answers_node *node = &answers->nodes[i];
+
+        strbuf_add_item(&list, " ", "%s%s%s", node->name, node->name[0] != '\0' ? "=" : "",
+                        node->address);
+    }
+}
+
+static void name_after_host(const struct setup_answers *answers, struct setup_answers_node *node)
+{
+    char name[sizeof(node->name)];
+
+    if (strbuf_format_exact(name, sizeof(name), "%.*s", (int)strcspn(node->host, "."),
+                            node->host) >= 0 &&
+        !setup_answers_find_node(answers, name))
+        memcpy(node->name, name, sizeof(name));
 }
 
 void setup_nodes_assign_names(struct setup_answers *answers,
@@ -72,6 +100,9 @@ void setup_nodes_assign_names(struct setup_answers *answers,
         if (node->name[0] == '\0' && configured)
             memcpy(node->name, configured->name, sizeof(node->name));
     }
+    for (size_t i = 0; i < answers->node_count; i++)
+        if (answers->nodes[i].name[0] == '\0')
+            name_after_host(answers, &answers->nodes[i]);
     for (size_t i = 0; i < answers->node_count; i++) {
         char name[sizeof(answers->nodes[i].name)];
         for (size_t number = i + 1; answers->nodes[i].name[0] == '\0'; number++) {

@@ -6,6 +6,7 @@
 #include "supervisord/tools/setup/answers.h"
 
 #define SETUP_OPTIONS_DNS_NAMES_MAX 16
+#define SETUP_OPTIONS_USER_BYTES    128
 
 enum setup_feature {
     SETUP_FEATURE_SHARED_CONFIG,
@@ -33,11 +34,11 @@ struct setup_options {
     bool recovers_store;
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
-    char public_name[256];             /* The DNS name that clients use, or "". */
-    bool constrains_ca;                /* A new CA gets name constraints. */
-    bool requires_constrained_ca;      /* An existing CA must have them. */
-    bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
-    char login_user[128];              /* The user to add with SETUP_FEATURE_LOGIN. */
+    char public_name[256];                     /* The DNS name that clients use, or "". */
+    bool constrains_ca;                        /* A new CA gets name constraints. */
+    bool requires_constrained_ca;              /* An existing CA must have them. */
+    bool enables[SETUP_FEATURE_COUNT];         /* False leaves the feature as it is. */
+    char login_user[SETUP_OPTIONS_USER_BYTES]; /* The user to add with SETUP_FEATURE_LOGIN. */
     char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */
     bool selects_recommended;
     bool opens_firewall;
@@ -45,6 +46,12 @@ struct setup_options {
     bool assume_yes; /* Never prompt. */
     bool dry_run;    /* Only list the changes. */
     bool prints_json;
+    bool is_verbose;           /* Also list the files and units of a new node. */
+    bool resets, forces_reset; /* The command is `reghactl reset`. */
+
+    bool is_from_draft; /* The answers come from a draft, and are complete. */
+    bool is_correction; /* That draft replaces another, which other nodes may still run. */
+    bool is_confirmed;  /* The operator has accepted the correction of a draft. */
 };
 
 #endif

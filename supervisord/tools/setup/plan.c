@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/os/mount.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
@@ -16,8 +17,10 @@
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
-#include "supervisord/tools/setup/drop_ins.h"
 #include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/terminal/interrupt.h"
+#include "supervisord/tools/setup/terminal/outline.h"
 
 #define REGISTRY_UNIT "docker-registry.service"
 #define REGHAD_UNIT   "reghad.service"
@@ -56,14 +59,21 @@ static int read_result(struct setup_plan *plan, const struct admin_snapshot *fil
 
 static int commit_files(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
-    struct admin_htpasswd_password password;
+    struct setup_password password = {.user = ""};
     struct admin_change *change;
     int r = admin_change_begin(call, &change, err);
 
     if (r < 0)
         return r;
     change->may_be_unconfirmed = true;
-    r = setup_edits_stage(plan->machine, plan->options, change, &password, err);
+    r = setup_edits_stage(plan->machine, plan->options, change, &password.secret, err);
+    const bool adds_user = r == 0 && !call->is_dry_run && password.secret.text[0] != '\0';
+    if (adds_user) {
+        setup_password_report(&plan->password,
+                              call); /* Of another user, from an interrupted run. */
+        memcpy(password.user, plan->options->login_user, sizeof(password.user));
+        r = setup_password_save(&password, err);
+    }
     if (r == 0 && call->is_dry_run)
         r = read_result(plan, &change->files, err);
     if (r == 0 && call->is_dry_run && plan->settings->registry_count > 0)
@@ -71,8 +81,10 @@ static int commit_files(struct setup_plan *plan, struct admin_call *call, struct
     if (r == 0)
         r = admin_change_commit(change, err);
     /* After a timeout the change may still take effect. */
-    if ((r == 0 || r == -ETIMEDOUT) && !call->is_dry_run)
+    if (adds_user && (r == 0 || r == -ETIMEDOUT))
         plan->password = password;
+    else if (adds_user)
+        setup_password_remove_file();
     admin_change_free(change);
     return r;
 }
@@ -208,6 +220,7 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
         r = plan_directory(plan, err);
     if (r < 0)
         return r;
+    plan->is_new_node = access(ADMIN_REGHA_CONF, F_OK) < 0;
     plan->creates_bucket = !has_bucket;
     /* A Garage that regha creates has its bucket only after the last node has joined. */
     plan->tests_bucket =
@@ -219,14 +232,16 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->creates_shared_config =
         options->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
     plan_units(plan);
-    return plan->creates_shared_config ? admin_living_cluster_check(plan->settings, err) : 0;
+    if (!plan->creates_shared_config || options->is_correction)
+        return 0;
+    return admin_living_cluster_check(plan->settings, err);
 }
 
 void setup_plan_free(struct setup_plan *plan)
 {
     settings_free(plan->settings);
     free(plan->file_changes);
-    explicit_bzero(plan->password.text, sizeof(plan->password.text));
+    explicit_bzero(&plan->password, sizeof(plan->password));
 }
 
 bool setup_plan_has_changes(const struct setup_plan *plan)
@@ -263,6 +278,12 @@ static void print_files(const struct setup_plan *plan, FILE *out)
     }
     if (replaces_registry_config(plan))
         fprintf(out, "  keep a copy of the current %s\n", machine->registry_path);
+}
+
+static void print_abandoned_images(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_machine *machine = plan->machine;
+
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 &&
         (plan->tests_bucket || (plan->changes_layout && !machine->join)))
         fputs(
@@ -306,24 +327,14 @@ static void print_roles(const struct setup_plan *plan, FILE *out)
               out);
 }
 
-void setup_plan_print(const struct setup_plan *plan, FILE *out)
+/* What the operator must see in every plan, because it affects security or other programs. */
+static void print_side_effects(const struct setup_plan *plan, FILE *out)
 {
     const struct setup_answers *answers = &plan->options->answers;
 
-    if (plan->creates_bucket)
-        fprintf(out, "  create the bucket %s at %s\n", answers->bucket, answers->minio_url);
-    if (plan->tests_bucket)
-        fprintf(out, "  write and delete a test object in the bucket %s\n", answers->bucket);
     if (plan->tests_bucket && answers->skips_storage_verification)
         fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
                 answers->minio_url);
-    print_directory(plan, out);
-    print_files(plan, out);
-    if (plan->garage.settings)
-        setup_garage_server_print_plan(&plan->garage, out);
-    if (plan->changes_layout)
-        fputs("  give the storage server its share of the images, once all nodes have joined\n",
-              out);
     if (plan->options->enables[SETUP_FEATURE_ROLES])
         print_roles(plan, out);
     if (plan->lowers_port_limit)
@@ -334,6 +345,25 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
     }
     if (plan->creates_shared_config)
         fputs("  share the configuration: root on any node can then change it for all\n", out);
+}
+
+static void print_all_steps(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_answers *answers = &plan->options->answers;
+
+    if (plan->creates_bucket)
+        fprintf(out, "  create the bucket %s at %s\n", answers->bucket, answers->minio_url);
+    if (plan->tests_bucket)
+        fprintf(out, "  write and delete a test object in the bucket %s\n", answers->bucket);
+    print_directory(plan, out);
+    print_files(plan, out);
+    print_abandoned_images(plan, out);
+    if (plan->garage.settings)
+        setup_garage_server_print_plan(&plan->garage, out);
+    if (plan->changes_layout)
+        fputs("  give the storage server its share of the images, once all nodes have joined\n",
+              out);
+    print_side_effects(plan, out);
     if (plan->disables_registry_unit)
         fputs("  systemctl disable --now " REGISTRY_UNIT ", because regha starts the registry\n",
               out);
@@ -341,6 +371,55 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
         fputs("  systemctl enable --now " REGHAD_UNIT "\n", out);
     if (plan->enables_drain_unit)
         fputs("  systemctl enable --now " DRAIN_UNIT ", which drains this node at shutdown\n", out);
+}
+
+/* Prints the lines of the preview that are not about a file, such as warnings and the login's URL. */
+static void print_remarks(const struct setup_plan *plan, FILE *out)
+{
+    for (const char *line = plan->file_changes; *line; line += *line == '\n') {
+        const int length = (int)strcspn(line, "\n");
+
+        if (*line != ' ' && !string_has_prefix(line, "add /") &&
+            !string_has_prefix(line, "change /"))
+            fprintf(out, "  %.*s\n", length, line);
+        line += length;
+    }
+}
+
+static void print_join(const struct setup_plan *plan, FILE *out)
+{
+    fprintf(out,
+            "  make this machine node %s of the cluster at %s, with the cluster's configuration\n",
+            settings_get_local_node_name(plan->settings), plan->options->answers.virtual_address);
+    if (plan->machine->join->shared)
+        fputs("  let root on any node change that configuration\n", out);
+    if (plan->garage.settings)
+        fprintf(out, "  keep this node's copy of the images in %s\n",
+                admin_garage_files_get_directory(plan->settings));
+}
+
+void setup_plan_print(const struct setup_plan *plan, FILE *out)
+{
+    const struct setup_machine *machine = plan->machine;
+    const struct setup_options *options = plan->options;
+    const bool edits_existing_files =
+        !plan->is_new_node || (!machine->join && !machine->needs_new_registry_config);
+
+    if (plan->is_new_node && machine->join)
+        print_join(plan, out);
+    else if (plan->is_new_node && !options->is_confirmed)
+        setup_outline_print(options, out);
+    if (edits_existing_files || options->is_verbose || options->dry_run) {
+        print_all_steps(plan, out);
+        return;
+    }
+    print_remarks(plan, out);
+    print_abandoned_images(plan, out);
+    print_side_effects(plan, out);
+    if (plan->starts_reghad)
+        fprintf(out, "  start regha%s\n",
+                plan->disables_registry_unit ? " in place of " REGISTRY_UNIT : "");
+    fputs("With --verbose or --dry-run, setup also lists each file and unit.\n", out);
 }
 
 static int lower_port_limit(unsigned port, struct err *err)
@@ -378,6 +457,8 @@ static int apply_files(struct setup_plan *plan, struct admin_call *call, struct 
     quiet_call.out = fopen("/dev/null", "we");
     if (!quiet_call.out)
         return err_set_from_errno(err, "cannot open /dev/null");
+    /* The next run would refuse a config.yml whose keys and certificates are missing. */
+    SETUP_INTERRUPT_BLOCK_IN_SCOPE();
     r = commit_files(plan, &quiet_call, err);
     fclose(quiet_call.out);
     return r;

@@ -6,8 +6,9 @@
 #include "base/net/url.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/edits.h"
-#include "supervisord/tools/setup/firewall.h"
 #include "supervisord/tools/setup/garage/store.h"
+#include "supervisord/tools/setup/system/firewall.h"
+#include "supervisord/tools/setup/terminal/password.h"
 
 struct setup_plan {
     const struct setup_machine *machine;
@@ -18,11 +19,13 @@ struct setup_plan {
     struct registry_config_info registry;
     struct url client_url; /* The host is "" if it is unknown, and for a join. */
 
+    bool is_new_node; /* This machine has no regha.conf yet. */
     bool creates_bucket, tests_bucket;
     struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
     bool creates_directory, changes_directory, updates_drop_ins;
     struct setup_garage_server garage; /* `settings` is NULL unless regha runs a Garage here. */
     bool changes_layout;
+    bool is_layout_postponed; /* Set by setup_summary_report(). */
     bool changes_files;
     char *file_changes;     /* Describes the changes of files, in lines. */
     bool lowers_port_limit; /* The registry, which is unprivileged, needs a port below the limit. */
@@ -32,7 +35,7 @@ struct setup_plan {
     bool disables_registry_unit; /* The registry's own systemd service would occupy the port. */
     bool starts_reghad, enables_drain_unit;
 
-    struct admin_htpasswd_password password; /* Of the user that was added; empty if none was. */
+    struct setup_password password; /* Of the user that was added; empty if none was. */
 };
 
 /*

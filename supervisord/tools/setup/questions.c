@@ -11,13 +11,11 @@
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/garage/store.h"
-#include "supervisord/tools/setup/gateway.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/nodes.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/store.h"
-
-#define NODE_LIST_BYTES (SETUP_ANSWERS_NODES_MAX * 64)
+#include "supervisord/tools/setup/system/gateway.h"
 
 static int fail_missing_option(const char *description, const char *option, struct err *err)
 {
@@ -27,19 +25,23 @@ static int fail_missing_option(const char *description, const char *option, stru
 static int prompt_nodes(const struct setup_machine *machine, struct setup_answers *answers,
                         struct err *err)
 {
-    char node_list[NODE_LIST_BYTES];
+    const struct setup_answers defaults =
+        answers->node_count > 0 ? *answers : machine->guessed_values;
+    char node_list[SETUP_NODES_LIST_BYTES];
     int r;
 
     if (machine->minio_volumes_problem)
         printf("MINIO_VOLUMES %s.\n", machine->minio_volumes_problem);
-    setup_nodes_format(&machine->guessed_values, node_list, sizeof(node_list));
     do {
-        if (setup_prompt_text("Addresses of all nodes, separated by spaces", node_list,
-                              sizeof(node_list), err) < 0)
+        setup_nodes_format(&defaults, node_list, sizeof(node_list));
+        if (setup_prompt_text("Addresses of all nodes (IPs or host names), separated by spaces",
+                              node_list, sizeof(node_list), err) < 0)
             return -ECANCELED;
         r = setup_nodes_parse(node_list, answers, err);
         if (r == 0)
             r = setup_check_nodes(machine, answers, err);
+        if (r == 0)
+            r = setup_check_subnet(machine, answers, err);
         if (r < 0)
             printf("  %s\n", err->text);
     } while (r < 0);
@@ -254,6 +256,19 @@ static int select_features(const struct setup_machine *machine, struct setup_opt
     return 0;
 }
 
+/* The features without a question come together with undo, and some depend on other answers. */
+static int complete_draft_features(const struct setup_machine *machine,
+                                   struct setup_options *options, struct err *err)
+{
+    if (options->selects_recommended)
+        return select_features(machine, options, false, err);
+    for (enum setup_feature i = 0; options->enables[SETUP_FEATURE_UNDO] && i < SETUP_FEATURE_COUNT;
+         i++)
+        if (!feature_questions[i] && lacks_feature(machine, options, i))
+            options->enables[i] = true;
+    return 0;
+}
+
 static int ask_for_public_name(const struct setup_machine *machine, struct setup_options *options,
                                struct err *err)
 {
@@ -296,7 +311,7 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     int r = setup_check_numbers(answers, err);
     if (r == 0)
         r = complete_nodes(machine, answers, is_interactive, err);
-    if (r == 0)
+    if (r == 0 && !options->is_correction)
         r = complete_virtual_address(machine, answers, is_interactive, err);
     if (r < 0)
         return r;
@@ -305,11 +320,15 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (choice < 0)
         return choice;
     const bool is_managed = choice == SETUP_GARAGE_STORE_MANAGED;
-    checks_storage &= !is_managed || has_s3_setting;
+    checks_storage &= (!is_managed || has_s3_setting) && answers->directory[0] == '\0';
     if (!checks_storage && !is_managed)
         setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
         checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
+    if (has_bucket >= 0 && options->is_from_draft) {
+        r = complete_draft_features(machine, options, err);
+        return r < 0 ? r : has_bucket;
+    }
     /* A configured cluster gets a feature only through its option. */
     if (has_bucket >= 0 &&
         (options->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
@@ -321,4 +340,69 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (r == 0 && has_bucket >= 0 && is_interactive)
         r = setup_backup_ask(machine, options, err);
     return r < 0 ? r : has_bucket;
+}
+
+static int revise_optional_text(const char *prompt, char *answer, size_t size_bytes,
+                                struct err *err)
+{
+    const int r = setup_prompt_text(prompt, answer, size_bytes, err);
+
+    if (strcmp(answer, "-") == 0)
+        answer[0] = '\0';
+    return r;
+}
+
+static int revise_tls(struct setup_options *options, struct err *err)
+{
+    bool *uses_tls = &options->enables[SETUP_FEATURE_TLS];
+
+    if (!options->certificate_path && !options->selects_recommended)
+        *uses_tls = setup_prompt_confirm(feature_questions[SETUP_FEATURE_TLS], *uses_tls);
+    if (*uses_tls)
+        return revise_optional_text("Name that clients use (- for none)", options->public_name,
+                                    sizeof(options->public_name), err);
+    options->public_name[0] = '\0';
+    options->dns_name_count = 0;
+    return 0;
+}
+
+static int revise_login(struct setup_options *options, struct err *err)
+{
+    const bool had_login = options->enables[SETUP_FEATURE_LOGIN];
+    const bool has_login = options->selects_recommended ||
+                           setup_prompt_confirm(feature_questions[SETUP_FEATURE_LOGIN], had_login);
+
+    if (has_login != had_login) {
+        options->enables[SETUP_FEATURE_LOGIN] = options->enables[SETUP_FEATURE_ROLES] = has_login;
+        snprintf(options->login_user, sizeof(options->login_user), "%s", has_login ? "admin" : "");
+    }
+    if (!has_login)
+        return 0;
+    return setup_prompt_text("Name of the first user", options->login_user,
+                             sizeof(options->login_user), err);
+}
+
+int setup_questions_revise(const struct setup_machine *machine, struct setup_options *options,
+                           struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    int r = prompt_nodes(machine, answers, err);
+
+    if (r == 0)
+        r = setup_prompt_text("Address that clients use", answers->virtual_address,
+                              sizeof(answers->virtual_address), err);
+    if (r == 0 && options->store_directory[0] != '\0')
+        r = setup_prompt_text("Directory for the images on each node", options->store_directory,
+                              sizeof(options->store_directory), err);
+    if (r == 0 && answers->directory[0] != '\0')
+        r = setup_prompt_text("Directory for the images", answers->directory,
+                              sizeof(answers->directory), err);
+    if (r == 0)
+        r = revise_tls(options, err);
+    if (r == 0)
+        r = revise_login(options, err);
+    if (r == 0)
+        r = revise_optional_text("Daily backup to (- for none)", options->backup_location,
+                                 sizeof(options->backup_location), err);
+    return r;
 }

@@ -14,4 +14,8 @@
 int setup_questions_complete(const struct setup_machine *machine, struct setup_options *options,
                              bool is_interactive, struct err *err);
 
+/* Prompts again for the answers in `options`, which are the defaults. The caller validates them. */
+int setup_questions_revise(const struct setup_machine *machine, struct setup_options *options,
+                           struct err *err);
+
 #endif

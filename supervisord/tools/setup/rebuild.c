@@ -17,6 +17,7 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/users/rights.h"
 #include "supervisord/tools/backup/archive.h"
+#include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/prompt.h"
 
 static int read_recovery_key(char key[LINE_MAX], struct err *err)
@@ -106,6 +107,8 @@ static int confirm_and_install(const struct setup_options *options, const struct
     if (!options->dry_run && !options->assume_yes &&
         !setup_prompt_confirm("\nRestore this configuration?", false))
         return err_set(err, ECANCELED, "nothing was changed");
+    if (!options->dry_run)
+        setup_record_remove();
     return admin_join_install(files, call, err);
 }
 

@@ -5,6 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
@@ -43,12 +48,25 @@ static int check_issuer_reachable(const struct setup_plan *plan, struct err *err
                    plan->firewall.name, plan->registry.issuer_port);
 }
 
+static void warn_about_new_node(const struct setup_plan *plan)
+{
+    struct err problem;
+
+    if (setup_check_subnet(plan->machine, &plan->options->answers, &problem) < 0)
+        fprintf(stderr, "Warning: %s.\n", problem.text);
+    if (!plan->machine->join)
+        setup_check_warn_silent_nodes(plan->machine, &plan->options->answers);
+    if (plan->garage.settings)
+        setup_check_warn_memory();
+    setup_check_warn_clock(plan->machine);
+}
+
 static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     const struct setup_options *options = plan->options;
 
     offer_firewall_rules(plan);
-    const int r = check_issuer_reachable(plan, err);
+    int r = check_issuer_reachable(plan, err);
     if (r < 0)
         return r;
     if (!setup_plan_has_changes(plan)) {
@@ -57,27 +75,37 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
     }
     puts(options->dry_run ? "\nSetup would:" : "\nSetup will:");
     setup_plan_print(plan, stdout);
+    if (plan->is_new_node)
+        warn_about_new_node(plan);
     /* Pasting a token is the confirmation, and the token occupies standard input. */
     if (!options->dry_run && !options->assume_yes && !joins_with_token(options) &&
-        !setup_prompt_confirm("\nMake these changes?", false))
+        !options->is_confirmed && !setup_prompt_confirm("\nMake these changes?", false))
         return err_set(err, ECANCELED, "nothing was changed");
     call->is_changed = true;
-    return options->dry_run ? 0 : setup_plan_apply(plan, call, err);
+    if (options->dry_run)
+        return 0;
+    r = setup_draft_begin(plan->machine, options, err);
+    return r < 0 ? r : setup_plan_apply(plan, call, err);
 }
 
 static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     const struct setup_options *options = plan->options;
-    int r = confirm_and_apply(plan, call, err);
 
+    if (!options->dry_run)
+        setup_password_recover(plan->registry.htpasswd_path, &plan->password);
+    int r = confirm_and_apply(plan, call, err);
     if (r == 0 && !options->dry_run)
         r = setup_summary_report(plan, call, err);
-    setup_summary_report_password(plan, call); /* The user exists even if a later step failed. */
+    /* The user exists even if a later step failed. */
+    setup_password_report(&plan->password, call);
     if (r != -ECANCELED)
         setup_summary_warn(plan);
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);
+    if (r == 0 && !options->dry_run && !call->json)
+        setup_summary_print_next_step(plan);
     return r;
 }
 
@@ -129,10 +157,67 @@ static int check_option_combination(const struct setup_options *options, struct 
     return 0;
 }
 
+static int join_cluster(struct admin_join *join, struct setup_options *options,
+                        struct admin_call *call, struct err *err)
+{
+    struct setup_machine machine;
+    const int draft_result = setup_draft_leave(join, options, err);
+
+    if (draft_result < 0)
+        return draft_result;
+    call->is_changed |= draft_result == SETUP_DRAFT_RESET;
+    if (draft_result == SETUP_DRAFT_RESET && options->dry_run)
+        return 0;
+    int r = admin_join_compare(join, err);
+    if (r < 0)
+        return r;
+    r = setup_machine_inspect(&machine, join, err);
+    if (r == 0)
+        r = set_up_machine(&machine, options, call, err);
+    if (r == 0 && !options->dry_run)
+        admin_join_finish(join, call->out);
+    setup_machine_free(&machine);
+    return r;
+}
+
+static int set_up_after_reset(struct setup_options *options, struct admin_call *call,
+                              struct err *err)
+{
+    struct setup_machine machine;
+
+    if (call->json)
+        json_object_object_add(call->json, "started_over", json_object_new_boolean(true));
+    call->is_changed = true;
+    if (options->dry_run)
+        return 0;
+    int r = setup_machine_inspect(&machine, NULL, err);
+    if (r == 0)
+        r = set_up_machine(&machine, options, call, err);
+    if (r < 0)
+        fputs("The answers are saved. To correct one or to continue, run setup again.\n", stderr);
+    setup_machine_free(&machine);
+    return r;
+}
+
+static int set_up_cluster(struct setup_options *options, struct admin_call *call, struct err *err)
+{
+    CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
+    struct setup_machine machine;
+    int r = setup_machine_inspect(&machine, NULL, err);
+
+    if (r == 0 && draft)
+        r = setup_draft_resume(&machine, &draft, options, err);
+    if (r == SETUP_DRAFT_RESET)
+        r = set_up_after_reset(options, call, err);
+    else if (r == SETUP_DRAFT_CONTINUE)
+        r = set_up_machine(&machine, options, call, err);
+    setup_machine_free(&machine);
+    return r;
+}
+
 int setup_run(struct setup_options *options, struct admin_call *call, struct err *err)
 {
     struct admin_join *join = NULL;
-    struct setup_machine machine;
     int r = check_option_combination(options, err);
 
     if (r == 0 && options->restore_source) {
@@ -144,17 +229,12 @@ int setup_run(struct setup_options *options, struct admin_call *call, struct err
     if (r == 0 && options->recovers_store)
         return setup_garage_recovery_run(options, call, err);
     if (r == 0 && options->join_source)
-        r = admin_join_open(options->join_source, &join, err);
+        r = admin_join_load(options->join_source, &join, err);
     if (r < 0)
         return r;
-    r = setup_machine_inspect(&machine, join, err);
-    if (r == 0)
-        r = set_up_machine(&machine, options, call, err);
-    if (r == 0 && join && !options->dry_run)
-        admin_join_finish(join, call->out);
+    r = join ? join_cluster(join, options, call, err) : set_up_cluster(options, call, err);
     if (r == 0 && options->restore_source)
         puts("\nWhen all nodes have joined, restore the images with: reghactl restore");
-    setup_machine_free(&machine);
     admin_join_free(join);
     return r;
 }

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/monotime.h"
 #include "base/net/tcp_probe.h"
+#include "base/os/process.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/name_lookup.h"
@@ -115,11 +116,22 @@ static void push_probe_image(const struct setup_plan *plan)
              "Push any small image with that name, or the registry logs an error for each probe.");
 }
 
+/* After the correction of a draft, a node of the old draft can answer at the VIP. */
+static bool is_registry_up(const struct setup_plan *plan, const char *url)
+{
+    char local_url[URL_BYTES];
+
+    if (plan->options->is_correction &&
+        !setup_http_is_registry_responding(format_url(plan, "127.0.0.1", local_url)))
+        return false;
+    return setup_http_is_registry_responding(url);
+}
+
 static void wait_for_registry(const struct setup_plan *plan, const char *url)
 {
     const struct monotime deadline = monotime_add(monotime_now(), REGISTRY_TIMEOUT_NS);
 
-    while (!setup_http_is_registry_responding(url)) {
+    while (!is_registry_up(plan, url)) {
         if (monotime_is_deadline_reached(deadline, monotime_now())) {
             printf("\nThe registry does not respond at %s yet; see `reghactl show health`.\n", url);
             return;
@@ -148,17 +160,6 @@ static int print_client_instructions(const struct setup_plan *plan, struct admin
     return r;
 }
 
-void setup_summary_report_password(struct setup_plan *plan, struct admin_call *call)
-{
-    if (plan->password.text[0] == '\0')
-        return;
-    add_to_json(call, "password", plan->password.text);
-    if (!call->json)
-        printf("\nThe password of %s is shown only now:\n\n  %s\n", plan->options->login_user,
-               plan->password.text);
-    explicit_bzero(plan->password.text, sizeof(plan->password.text));
-}
-
 static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *call,
                               struct err *err)
 {
@@ -169,6 +170,8 @@ static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *
         return 0;
     if (admin_shared_is_enabled() && !plan->options->enables[SETUP_FEATURE_SHARED_CONFIG])
         return 0;
+    if (call->json && access(PROCESS_DRAFT_PATH, F_OK) == 0)
+        json_object_object_add(call->json, "draft", json_object_new_boolean(true));
     if (admin_shared_is_enabled())
         return admin_invite_nodes(call, NULL, err);
     const int r = admin_join_write_file(JOIN_PATH, err);
@@ -200,13 +203,14 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
                             : ADMIN_GARAGE_UPDATE_DONE;
     if (storage < 0)
         return storage;
+    plan->is_layout_postponed = storage == ADMIN_GARAGE_UPDATE_POSTPONED;
     if (has_registry && is_running && storage == ADMIN_GARAGE_UPDATE_DONE)
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;
     if (has_registry && !call->json)
         r = print_client_instructions(plan, call, err);
-    setup_summary_report_password(plan, call);
+    setup_password_report(&plan->password, call);
     return r < 0 ? r : invite_other_nodes(plan, call, err);
 }
 
@@ -306,4 +310,30 @@ void setup_summary_warn(const struct setup_plan *plan)
             stderr,
             "\nWarning: the registry is open: anyone who can reach it can pull, push and delete images.\n"
             "To require a login, run `reghactl setup --recommended`.\n");
+}
+
+void setup_summary_print_next_step(const struct setup_plan *plan)
+{
+    const bool is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
+
+    if (plan->machine->join) {
+        puts(plan->is_layout_postponed ? "\nNext: join the remaining nodes."
+                                       : "\nNext: check the nodes with `reghactl show cluster`.");
+        return;
+    }
+    if (!plan->is_new_node && !is_draft)
+        return;
+    if (plan->settings->node_count == 1) {
+        puts(
+            "\nOne machine has no failover. To grow, move the images to a storage for several nodes:\n"
+            "see \"Move to another store\" in regha-install(7).\n"
+            "Next: paste the client commands on a client, and push an image.");
+        return;
+    }
+    if (is_draft)
+        printf(
+            "\nUntil all nodes have joined or a client has pushed, `%sreghactl setup` on this node\n"
+            "corrects any answer and prints a new join line.\n",
+            get_sudo_prefix());
+    puts("\nNext: join the other nodes, and then paste the client commands on a client.");
 }

@@ -8,10 +8,9 @@
 /* Call this after the plan was applied. Fails if a joining node reaches no other node. */
 int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struct err *err);
 
-/* Prints the new user's password, unless it has been printed. With -j, adds it to the result. */
-void setup_summary_report_password(struct setup_plan *plan, struct admin_call *call);
-
 /* Warns on standard error of an open registry and of missing firewall rules. */
 void setup_summary_warn(const struct setup_plan *plan);
+
+void setup_summary_print_next_step(const struct setup_plan *plan);
 
 #endif

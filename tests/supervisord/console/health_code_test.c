@@ -101,6 +101,10 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_NODE_REMOVED:
         world->outdated.state = OUTDATED_REMOVED;
         return true;
+    case HEALTH_CODE_CLUSTER_UNFINISHED:
+        world->is_draft = true;
+        world->nodes[0]->last_seen_at.ns = 0;
+        return true;
     case HEALTH_CODE_STORE_UNFINISHED:
         snprintf(world->pending_store_work, sizeof(world->pending_store_work), "is being changed");
         return true;

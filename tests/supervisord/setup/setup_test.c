@@ -12,12 +12,13 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/minio_volumes.h"
 
 static const struct setup_answers sample_answers = {
     .node_count = 2,
-    .nodes = {{"n1", "10.0.0.11"}, {"n2", "10.0.0.12"}},
+    .nodes = {{"n1", "10.0.0.11", ""}, {"n2", "10.0.0.12", ""}},
     .virtual_address = "10.0.0.100",
     .vrid = "51",
     .port = "5000",
@@ -129,11 +130,27 @@ static void test_reads_minio_volumes(void **state)
     }
 }
 
+static void test_token_shows_clock_skew(void **state)
+{
+    enum { ISSUED_AT_S = 1800000000, EXPIRES_AT_S = ISSUED_AT_S + 3600 };
+    static struct admin_join join = {.token_server.family = AF_INET,
+                                     .token_expires_at_s = EXPIRES_AT_S};
+
+    (void)state;
+    assert_true(setup_check_has_clock_skew(&join, ISSUED_AT_S - 60));
+    assert_false(setup_check_has_clock_skew(&join, ISSUED_AT_S));
+    assert_false(setup_check_has_clock_skew(&join, EXPIRES_AT_S));
+    assert_true(setup_check_has_clock_skew(&join, EXPIRES_AT_S + 60));
+    join.token_server.family = 0; /* A join file has no time. */
+    assert_false(setup_check_has_clock_skew(&join, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_docs_match_generated_config),
                                        cmocka_unit_test(test_generated_registry_config_parses_back),
                                        cmocka_unit_test(test_completes_and_validates_answers),
+                                       cmocka_unit_test(test_token_shows_clock_skew),
                                        cmocka_unit_test(test_reads_minio_volumes)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,8 +14,6 @@
 #include "supervisord/tools/admin/nodes/ticket.h"
 #include "supervisord/tools/admin/shared/shared.h"
 
-#define TOKEN_LIFETIME_MINUTES 60
-
 _Static_assert(JOIN_FRAME_ADDRESSES_MAX >= SETTINGS_NODES_MAX, "a ticket can name every node");
 
 struct export
@@ -70,7 +68,8 @@ static struct admin_ticket_params make_ticket_params(const struct settings *sett
         .dirs = {JOIN_SERVER_TICKET_DIR, JOIN_SERVER_REVOCATION_DIR},
         .server = settings->nodes[settings->self_index].address,
         .port = (uint16_t)settings->cluster.port,
-        .header.expires_at_s = (uint32_t)(wall_clock_ns() / NS_PER_S + TOKEN_LIFETIME_MINUTES * 60),
+        .header.expires_at_s =
+            (uint32_t)(wall_clock_ns() / NS_PER_S + ADMIN_INVITE_LIFETIME_MINUTES * 60),
     };
 
     for (size_t i = 0; i < settings->node_count; i++)
@@ -104,7 +103,7 @@ static void print_token(const struct admin_call *call, const struct settings *se
                                json_object_new_int64(token->expires_at_s));
         return;
     }
-    fprintf(call->out, "\nWithin %d minutes, run this on ", TOKEN_LIFETIME_MINUTES);
+    fprintf(call->out, "\nWithin %d minutes, run this on ", ADMIN_INVITE_LIFETIME_MINUTES);
     for (size_t i = 0; i < settings->node_count; i++) {
         if (!is_invited(settings, i, name))
             continue;

@@ -14,6 +14,8 @@ struct admin_invite {
     size_t node_count;
 };
 
+#define ADMIN_INVITE_LIFETIME_MINUTES 60
+
 /* Parses the installed regha.conf, without local edits. Needs neither reghad nor a majority. */
 int admin_invite_read_settings(struct settings **ret_settings, struct err *err);
 

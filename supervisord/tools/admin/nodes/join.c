@@ -75,6 +75,7 @@ static int load_from_token(struct admin_join *join, struct err *err)
         r = admin_ticket_fetch(&token, &payload, &length, err);
     if (r == 0) {
         join->token_server = token.server;
+        join->token_expires_at_s = token.expires_at_s;
         return put_shared_entry(&join->files, join->arena, (char *)payload, length, err);
     }
     /* Pasting the line again on the node that has joined with it changes nothing. */
@@ -142,14 +143,15 @@ static int check_if_installed(struct admin_join *join, struct err *err)
     return r < 0 ? r : 0;
 }
 
-static int inspect_files(struct admin_join *join, struct err *err)
+static int parse_files(struct admin_join *join, struct err *err)
 {
-    int r = unpack_shared_entry(join, err);
+    const int r = unpack_shared_entry(join, err);
 
-    if (r == 0)
-        r = admin_stage_parse(&join->files, stderr, &join->settings, err);
-    if (r < 0)
-        return r;
+    return r < 0 ? r : admin_stage_parse(&join->files, stderr, &join->settings, err);
+}
+
+int admin_join_compare(struct admin_join *join, struct err *err)
+{
     if (!join->shared && admin_shared_is_enabled())
         return err_set(err, EPERM,
                        "this node has a shared configuration, but the join file has none");
@@ -168,11 +170,8 @@ static struct admin_join *new_join(void)
     return NULL;
 }
 
-static int finish_open(struct admin_join *join, int load_result, struct admin_join **ret_join,
-                       struct err *err)
+static int finish_open(struct admin_join *join, int r, struct admin_join **ret_join)
 {
-    const int r = load_result < 0 ? load_result : inspect_files(join, err);
-
     if (r < 0)
         admin_join_free(join);
     else
@@ -180,15 +179,25 @@ static int finish_open(struct admin_join *join, int load_result, struct admin_jo
     return r;
 }
 
-int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
+int admin_join_load(const char *source, struct admin_join **ret_join, struct err *err)
 {
     struct admin_join *join = new_join();
 
     if (!join)
         return err_set(err, ENOMEM, "out of memory");
-    const int r =
+    int r =
         strcmp(source, "-") == 0 ? load_from_token(join, err) : load_from_file(join, source, err);
-    return finish_open(join, r, ret_join, err);
+    if (r >= 0)
+        r = parse_files(join, err);
+    return finish_open(join, r, ret_join);
+}
+
+int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
+{
+    struct admin_join *join = NULL;
+    const int r = admin_join_load(source, &join, err);
+
+    return join ? finish_open(join, admin_join_compare(join, err), ret_join) : r;
 }
 
 int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
@@ -201,7 +210,11 @@ int admin_join_open_text(const char *text, size_t length, struct admin_join **re
     int r = admin_join_file_parse(text, length, join->arena, &join->files);
     if (r < 0)
         r = err_set(err, -r, "the configuration is invalid, or from a later release of regha");
-    return finish_open(join, r, ret_join, err);
+    if (r >= 0)
+        r = parse_files(join, err);
+    if (r >= 0)
+        r = admin_join_compare(join, err);
+    return finish_open(join, r, ret_join);
 }
 
 void admin_join_free(struct admin_join *join)

@@ -20,6 +20,7 @@ struct admin_join {
     bool is_installed;       /* This node has that configuration, or a later generation of it. */
     bool has_former_cluster; /* This node has the votes and bundles of a different cluster. */
     struct address token_server; /* The node that sent a ticket; its family is 0 if none did. */
+    int64_t token_expires_at_s;  /* Unix time, by the clock of that node. */
     struct arena *arena;
 };
 
@@ -31,6 +32,9 @@ int admin_join_open(const char *source, struct admin_join **ret_join, struct err
 /* Does that for the content of a join file, which has a NUL after `length` bytes. */
 int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
                          struct err *err);
+/* The two steps of admin_join_open(). Only the second looks at this node's own cluster. */
+int admin_join_load(const char *source, struct admin_join **ret_join, struct err *err);
+int admin_join_compare(struct admin_join *join, struct err *err);
 void admin_join_free(struct admin_join *join); /* Accepts NULL. */
 
 /* Prints one line for each change that admin_join_install() would make, and returns their number. */

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/monotime.h"
+#include "base/os/process.h"
 #include "base/strbuf.h"
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/syntax/edit.h"
@@ -503,6 +504,10 @@ int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *e
         return err_set(err, EPERM,
                        "this cluster has no shared configuration; run `reghactl setup "
                        "--shared-config` first, or edit regha.conf on every node");
+    if (access(PROCESS_DRAFT_PATH, F_OK) == 0)
+        fputs(
+            "Note: not all nodes have joined. Until a client has pushed, `reghactl setup` corrects the node list.\n",
+            call->out);
     struct node_change change = {.call = call};
     change.confirmation_result = confirm_files(call, &change.confirmation_err);
     const int r = admin_invite_read_settings(&settings, err);

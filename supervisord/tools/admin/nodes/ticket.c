@@ -279,10 +279,12 @@ static int explain_refusal(const struct fetch *fetch, struct err *err)
     char source[ADDRESS_TEXT_BYTES], allowed[ADDRESS_TEXT_BYTES];
 
     if (header->status == JOIN_FRAME_WRONG_ADDRESS)
-        return err_set(err, EACCES, "the token was issued for %s%s, not for this host's address %s",
-                       address_format_host(&header->addresses[0], allowed),
-                       header->address_count > 1 ? " and other nodes" : "",
-                       address_format_host(&fetch->source, source));
+        return err_set(
+            err, EACCES,
+            "the token was issued for %s%s, not for this host's address %s; to correct an address, run `reghactl setup` on %s if the cluster is new, or else `reghactl node replace`",
+            address_format_host(&header->addresses[0], allowed),
+            header->address_count > 1 ? " and other nodes" : "",
+            address_format_host(&fetch->source, source), fetch->server);
     if (header->is_used)
         return err_set(err, EALREADY, "the token has already been used; " NEW_TOKEN_HINT);
     if (header->status == JOIN_FRAME_EXPIRED ||

@@ -36,6 +36,16 @@ static bool is_same_cluster(const struct admin_generation *installed,
     return key ? is_key_on_disk(key) : !id;
 }
 
+bool admin_former_cluster_differs(const struct admin_snapshot *files,
+                                  const struct settings *settings)
+{
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    struct err ignored_err;
+
+    return admin_state_load(stderr, &state, &ignored_err) == 0 &&
+           !is_same_cluster(&state->generation, files, settings);
+}
+
 int admin_former_cluster_detect(const struct admin_snapshot *files, const struct settings *settings,
                                 struct err *err)
 {

@@ -16,6 +16,10 @@
 int admin_former_cluster_detect(const struct admin_snapshot *files, const struct settings *settings,
                                 struct err *err);
 
+/* Whether this node's files are known to be those of a different cluster. */
+bool admin_former_cluster_differs(const struct admin_snapshot *files,
+                                  const struct settings *settings);
+
 int admin_former_cluster_set_aside(struct err *err);
 
 #endif

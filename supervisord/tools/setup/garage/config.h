@@ -11,9 +11,10 @@
 #include "base/strbuf.h"
 
 /* The first line of garage.toml and of the unit. Setup replaces no file that lacks it. */
-#define SETUP_GARAGE_MARKER     "# Written by reghactl setup.\n"
-#define SETUP_GARAGE_REGION     "garage"
-#define SETUP_GARAGE_TEXT_BYTES 65536
+#define SETUP_GARAGE_MARKER_TEXT "# Written by reghactl setup."
+#define SETUP_GARAGE_MARKER      SETUP_GARAGE_MARKER_TEXT "\n"
+#define SETUP_GARAGE_REGION      "garage"
+#define SETUP_GARAGE_TEXT_BYTES  65536
 
 struct setup_garage_config {
     const char *directory;

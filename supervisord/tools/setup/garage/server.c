@@ -21,10 +21,9 @@
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/machine.h"
 
-#define UNIT_PATH        "/etc/systemd/system/" MANAGED_STORE_UNIT
-#define ID_FILE_NAME     "regha-store-id"
 #define START_TIMEOUT_NS (60 * NS_PER_S)
 #define PEERS_BYTES      8192
+#define RESET_ADVICE     "to start over, run `reghactl reset`, which moves the data aside"
 #define NOT_OURS         "regha changes only a Garage that it has created; "
 
 static const char *const subdirectories[] = {"meta", "data"};
@@ -99,7 +98,8 @@ static int plan_config_file(const struct setup_garage_server *server, struct con
     snprintf(metadata_dir, sizeof(metadata_dir), "\"%s/meta\"", values.directory);
     if (toml_edit_has(&text, "metadata_dir", NULL) &&
         !toml_edit_has(&text, "metadata_dir", metadata_dir))
-        return err_set(err, EEXIST, NOT_OURS GARAGE_TOML_PATH " names another directory");
+        return err_set(err, EEXIST,
+                       NOT_OURS GARAGE_TOML_PATH " names another directory; " RESET_ADVICE);
     int r = setup_garage_config_update(&values, &text, err);
     config->has_new_settings = strcmp(current, text.data) != 0;
     format_peers(server, &peers);
@@ -110,6 +110,33 @@ static int plan_config_file(const struct setup_garage_server *server, struct con
 }
 
 /* Inspection. */
+
+bool setup_garage_server_find_directory(char ret_directory[PATH_MAX])
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    const char *text = read_text(GARAGE_TOML_PATH, &file);
+    struct garage_toml toml;
+    struct err ignored_err;
+
+    if (!setup_garage_config_has_lines(text, SETUP_GARAGE_MARKER) ||
+        garage_toml_parse(text, strlen(text), &toml, &ignored_err) < 0)
+        return false;
+    char *name = strrchr(toml.metadata_dir, '/');
+    if (!name || strcmp(name, "/meta") != 0)
+        return false;
+    *name = '\0';
+    return !setup_garage_config_validate_path(toml.metadata_dir) &&
+           strbuf_format_exact(ret_directory, PATH_MAX, "%s", toml.metadata_dir) >= 0;
+}
+
+bool setup_garage_server_has_id_file(const char *directory)
+{
+    char path[PATH_MAX];
+
+    return strbuf_format_exact(path, sizeof(path), "%s/" SETUP_GARAGE_ID_FILE_NAME, directory) >=
+               0 &&
+           access(path, F_OK) == 0;
+}
 
 static int check_program(const char *program, struct err *err)
 {
@@ -172,6 +199,16 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
     return 0;
 }
 
+static int refuse_foreign_data(const char *directory, const char *path, struct err *err)
+{
+    char former_directory[PATH_MAX];
+
+    if (setup_garage_server_find_directory(former_directory) &&
+        strcmp(former_directory, directory) == 0)
+        return err_set(err, EEXIST, "%s is not this cluster's; " RESET_ADVICE, path);
+    return err_set(err, EEXIST, NOT_OURS "%s is not this cluster's, so move it away", path);
+}
+
 /* The data of another cluster would merge its layout into this one. */
 static int inspect_directory(struct setup_garage_server *server, struct err *err)
 {
@@ -180,7 +217,8 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
     CLEANUP(file_free) struct file file = {.bytes = NULL};
     char path[PATH_MAX];
     const bool is_ours =
-        strcmp(read_text(format_path(server, ID_FILE_NAME, path), &file), server->files.id) == 0;
+        strcmp(read_text(format_path(server, SETUP_GARAGE_ID_FILE_NAME, path), &file),
+               server->files.id) == 0;
 
     if (problem)
         return err_set(err, EINVAL, "the storage directory %s", problem);
@@ -188,7 +226,7 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
         const bool exists = access(format_path(server, subdirectories[i], path), F_OK) == 0;
 
         if (exists && !is_ours)
-            return err_set(err, EEXIST, NOT_OURS "%s is not this cluster's, so move it away", path);
+            return refuse_foreign_data(directory, path, err);
         server->creates_directories |= !exists;
     }
     if (server->creates_directories && !server->may_be_empty)
@@ -205,7 +243,7 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     CLEANUP(file_free) struct file toml_file = {.bytes = NULL};
     CLEANUP(file_free) struct file unit_file = {.bytes = NULL};
     const char *toml = read_text(GARAGE_TOML_PATH, &toml_file);
-    const char *unit = read_text(UNIT_PATH, &unit_file);
+    const char *unit = read_text(SETUP_GARAGE_UNIT_PATH, &unit_file);
     CLEANUP(free_config_file) struct config_file config = {.has_new_settings = false};
     char ignored[1];
 
@@ -248,7 +286,7 @@ void setup_garage_server_print_plan(const struct setup_garage_server *server, FI
     if (server->writes_config)
         fputs("  write " GARAGE_TOML_PATH "\n", out);
     if (server->writes_unit)
-        fprintf(out, "  write " UNIT_PATH ", which runs %s\n", server->program);
+        fprintf(out, "  write " SETUP_GARAGE_UNIT_PATH ", which runs %s\n", server->program);
     if (server->starts)
         fputs("  enable and (re)start " MANAGED_STORE_UNIT "\n", out);
 }
@@ -283,7 +321,8 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
     int r = privileges_lookup_user(MANAGED_STORE_USER, &uid, &gid, err);
 
     if (r == 0 && server->creates_directories)
-        r = write_file(format_path(server, ID_FILE_NAME, path), server->files.id, 0644, err);
+        r = write_file(format_path(server, SETUP_GARAGE_ID_FILE_NAME, path), server->files.id, 0644,
+                       err);
     for (size_t i = 0; r == 0 && i < ARRAY_SIZE(subdirectories); i++) {
         if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
             return err_set_from_errno(err, "cannot create %s", path);

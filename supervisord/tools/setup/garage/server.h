@@ -9,7 +9,11 @@
 
 #include <limits.h>
 
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/garage/files.h"
+
+#define SETUP_GARAGE_UNIT_PATH    "/etc/systemd/system/" MANAGED_STORE_UNIT
+#define SETUP_GARAGE_ID_FILE_NAME "regha-store-id"
 
 struct setup_garage_server {
     /* Set by the caller. */
@@ -34,5 +38,11 @@ int setup_garage_server_install(const struct setup_garage_server *server,
 
 /* Saves the servers of `server->files.record` for the next start. */
 int setup_garage_server_save_peers(const struct setup_garage_server *server, struct err *err);
+
+/* Finds the directory of a server whose garage.toml is from setup. Needs no regha.conf. */
+bool setup_garage_server_find_directory(char ret_directory[PATH_MAX]);
+
+/* Whether setup has prepared `directory`, for any cluster. */
+bool setup_garage_server_has_id_file(const char *directory);
 
 #endif

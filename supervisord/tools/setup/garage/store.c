@@ -14,18 +14,25 @@
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/prompt.h"
 
-#define DEFAULT_DIRECTORY "/var/lib/garage"
+#define DEFAULT_DIRECTORY       "/var/lib/garage"
+#define DEFAULT_PLAIN_DIRECTORY "/var/lib/docker-registry"
 #define FEW_NODES_TEXT                                                                              \
     "regha creates a storage only on three or more machines: with fewer, a failed machine stops "   \
     "the pushes or loses images. With one machine, use --folder. With two, use --folder on a file " \
     "server, or --s3, or add a third"
 
-static bool has_no_storage(const struct setup_machine *machine, const struct setup_options *options)
+static bool is_storage_chosen(const struct setup_machine *machine,
+                              const struct setup_options *options)
 {
-    if (machine->join || setup_machine_is_configured(machine) ||
-        !machine->needs_new_registry_config || options->answers.directory[0] != '\0' ||
-        options->garage_config_path || setup_answers_has_s3_setting(&options->answers) ||
-        access(GARAGE_TOML_PATH, F_OK) == 0 || machine->guessed_values.node_count > 1)
+    return machine->join || setup_machine_is_configured(machine) ||
+           !machine->needs_new_registry_config || options->store_directory[0] != '\0' ||
+           options->answers.directory[0] != '\0' || options->garage_config_path ||
+           setup_answers_has_s3_setting(&options->answers);
+}
+
+static bool has_no_storage(const struct setup_machine *machine)
+{
+    if (access(GARAGE_TOML_PATH, F_OK) == 0 || machine->guessed_values.node_count > 1)
         return false;
     for (enum store_kind kind = 0; kind < STORE_KIND_COUNT; kind++)
         if (setup_machine_is_listening(store_kind_get(kind)->s3_port))
@@ -51,6 +58,37 @@ static int prompt_directory(struct setup_options *options, struct err *err)
     return 0;
 }
 
+static int prompt_plain_directory(struct setup_answers *answers, struct err *err)
+{
+    puts("One machine keeps its images in a directory, and can grow into a cluster later.");
+    snprintf(answers->directory, sizeof(answers->directory), DEFAULT_PLAIN_DIRECTORY);
+    const int r = setup_prompt_text("Directory for the images", answers->directory,
+                                    sizeof(answers->directory), err);
+    setup_answers_remove_trailing_slashes(answers->directory);
+    return r;
+}
+
+static int offer_storage(const struct setup_machine *machine, struct setup_options *options,
+                         bool is_interactive, struct err *err)
+{
+    char former_directory[PATH_MAX];
+
+    /* A purge of the package leaves Garage, but deletes its S3 key. */
+    if (setup_garage_server_find_directory(former_directory))
+        return err_set(
+            err, EEXIST,
+            "%s has the Garage of a former cluster; to start over, run `reghactl reset`, "
+            "which moves the data aside. To use that Garage, give its key with --access-key",
+            former_directory);
+    if (!is_interactive || !has_no_storage(machine))
+        return 0;
+    if (options->answers.node_count == 1)
+        return prompt_plain_directory(&options->answers, err);
+    if (options->answers.node_count < MANAGED_STORE_COPIES)
+        return err_set(err, EINVAL, "no storage answers. " FEW_NODES_TEXT);
+    return prompt_directory(options, err);
+}
+
 /* Garage accepts only keys of this form. */
 static void generate_s3_key(struct setup_answers *answers)
 {
@@ -63,16 +101,25 @@ static void generate_s3_key(struct setup_answers *answers)
     sodium_bin2hex(answers->secret_key, sizeof(answers->secret_key), secret, sizeof(secret));
 }
 
-static int create(const struct setup_machine *machine, struct setup_options *options,
-                  struct err *err)
+int setup_garage_store_check_options(const struct setup_options *options, struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
     const char *problem = setup_garage_config_validate_path(options->store_directory);
 
     if (problem)
         return err_set(err, EINVAL, "the directory of --create-store %s", problem);
-    if (answers->node_count < MANAGED_STORE_COPIES)
+    if (options->answers.node_count < MANAGED_STORE_COPIES)
         return err_set(err, EINVAL, FEW_NODES_TEXT);
+    return 0;
+}
+
+static int create(const struct setup_machine *machine, struct setup_options *options,
+                  struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    const int r = setup_garage_store_check_options(options, err);
+
+    if (r < 0)
+        return r;
     if (answers->secret_key[0] == '\0')
         generate_s3_key(answers);
     snprintf(answers->minio_url, sizeof(answers->minio_url), "http://127.0.0.1:%d",
@@ -92,10 +139,8 @@ int setup_garage_store_choose(const struct setup_machine *machine, struct setup_
     const char *configured = admin_garage_files_get_directory(machine->settings);
     char *directory = options->store_directory;
 
-    if (is_interactive && directory[0] == '\0' && has_no_storage(machine, options)) {
-        const int r = options->answers.node_count < MANAGED_STORE_COPIES
-                          ? err_set(err, EINVAL, "no storage answers. " FEW_NODES_TEXT)
-                          : prompt_directory(options, err);
+    if (!is_storage_chosen(machine, options)) {
+        const int r = offer_storage(machine, options, is_interactive, err);
         if (r < 0)
             return r;
     }

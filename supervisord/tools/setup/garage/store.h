@@ -17,6 +17,9 @@ enum setup_garage_store_choice {
 int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
                               bool is_interactive, struct err *err);
 
+/* Checks the directory and the number of nodes for --create-store. */
+int setup_garage_store_check_options(const struct setup_options *options, struct err *err);
+
 /* Whether this node's server lacks its role, or has to finish a change of the layout. */
 bool setup_garage_store_needs_layout(const struct setup_garage_server *server);
 

@@ -5,8 +5,8 @@
  * They let the registry and regha-gc write there despite their sandboxes, and keep the registry from
  * starting while the directory's file system is not mounted.
  */
-#ifndef SUPERVISORD_SETUP_DROP_INS_H
-#define SUPERVISORD_SETUP_DROP_INS_H
+#ifndef SUPERVISORD_SETUP_SYSTEM_DROP_INS_H
+#define SUPERVISORD_SETUP_SYSTEM_DROP_INS_H
 
 #include "supervisord/tools/setup/directory.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/gateway.h"
+#include "supervisord/tools/setup/system/gateway.h"
 
 #include <net/if.h>
 #include <netinet/ip_icmp.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall - the commands that let regha's traffic through an active ufw or firewalld. */
-#ifndef SUPERVISORD_SETUP_FIREWALL_H
-#define SUPERVISORD_SETUP_FIREWALL_H
+#ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_H
+#define SUPERVISORD_SETUP_SYSTEM_FIREWALL_H
 
 #include <stdio.h>
 

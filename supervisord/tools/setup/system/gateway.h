@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* gateway - finds a value for policy.gateway, with which an isolated node notices a dead link. */
-#ifndef SUPERVISORD_SETUP_GATEWAY_H
-#define SUPERVISORD_SETUP_GATEWAY_H
+#ifndef SUPERVISORD_SETUP_SYSTEM_GATEWAY_H
+#define SUPERVISORD_SETUP_SYSTEM_GATEWAY_H
 
 #include "supervisord/tools/setup/answers.h"
 

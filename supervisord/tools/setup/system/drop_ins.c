@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/drop_ins.h"
+#include "supervisord/tools/setup/system/drop_ins.h"
 
 #include <errno.h>
 #include <fcntl.h>

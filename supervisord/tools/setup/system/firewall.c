@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/firewall.h"
+#include "supervisord/tools/setup/system/firewall.h"
 
 #include <stdarg.h>
 #include <string.h>

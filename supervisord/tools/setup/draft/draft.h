@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * draft - lets setup correct a new cluster that is unfinished, and so cannot commit a change.
+ *
+ * A cluster is a draft until the reghad of its first node has seen all nodes, and only while its
+ * storage is known to have no images. A correction resets the first node and founds a new cluster from
+ * the saved answers. A node that had joined resets itself when it gets the new cluster's token.
+ */
+#ifndef SUPERVISORD_SETUP_DRAFT_DRAFT_H
+#define SUPERVISORD_SETUP_DRAFT_DRAFT_H
+
+#include "supervisord/tools/setup/draft/record.h"
+#include "supervisord/tools/setup/machine.h"
+
+/* Call before setup changes the machine. Saves the answers if they found a draft. */
+int setup_draft_begin(const struct setup_machine *machine, const struct setup_options *options,
+                      struct err *err);
+
+enum setup_draft_result {
+    SETUP_DRAFT_CONTINUE,
+    SETUP_DRAFT_RESET, /* This node was reset, or would be without --dry-run. */
+};
+
+/*
+ * Completes `options` from the draft's `*record`, which may be replaced and must outlive them. Resets
+ * this node if an answer differs. Returns an enum setup_draft_result, or a negative errno.
+ */
+int setup_draft_resume(const struct setup_machine *machine, struct json_object **record,
+                       struct setup_options *options, struct err *err);
+
+/* Resets this node if `join` is the correction of its draft. Returns like setup_draft_resume(). */
+int setup_draft_leave(const struct admin_join *join, const struct setup_options *options,
+                      struct err *err);
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/draft/validate.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/macro.h"
+#include "supervisord/tools/admin/tls/public_name.h"
+#include "supervisord/tools/admin/users/htpasswd.h"
+#include "supervisord/tools/setup/backup.h"
+#include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/garage/store.h"
+
+/* Only the draft's own nodes may already run regha. */
+static int check_added_nodes(const struct setup_machine *machine, const struct setup_answers *old,
+                             const struct setup_answers *new, struct err *err)
+{
+    for (size_t i = 0; i < new->node_count; i++) {
+        const char *address = new->nodes[i].address;
+
+        if (!setup_answers_find_address(old, address) &&
+            setup_check_is_running_peer(machine, address))
+            return err_set(
+                err, EADDRINUSE,
+                "%s already runs regha; check the address, or run `reghactl reset` there", address);
+    }
+    return 0;
+}
+
+static int check_files(const struct setup_options *options, struct err *err)
+{
+    const char *const paths[] = {options->certificate_path, options->private_key_path,
+                                 options->storage_ca_path, options->garage_config_path,
+                                 options->garage_program};
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        if (paths[i] && access(paths[i], R_OK) < 0)
+            return err_set_from_errno(
+                err,
+                "restore the saved file, name another, or run `reghactl reset`; cannot read %s",
+                paths[i]);
+    return 0;
+}
+
+int setup_validate_correction(const struct setup_machine *machine, const struct setup_answers *old,
+                              struct setup_options *options, struct err *err)
+{
+    struct setup_answers *answers = &options->answers;
+    bool ignored_must_join;
+    int r = setup_check_numbers(answers, err);
+
+    if (r == 0)
+        r = check_added_nodes(machine, old, answers, err);
+    /* A node of the draft may still have the old VIP. */
+    if (r == 0 && (strcmp(answers->virtual_address, old->virtual_address) != 0 ||
+                   setup_answers_find_address(answers, answers->virtual_address)))
+        r = setup_check_virtual_address(machine, answers, &ignored_must_join, err);
+    if (r == 0 && options->store_directory[0] != '\0')
+        r = setup_garage_store_check_options(options, err);
+    if (r == 0 && options->public_name[0] != '\0')
+        r = admin_public_name_validate(options->public_name, err);
+    if (r == 0 && options->login_user[0] != '\0')
+        r = admin_htpasswd_validate_name(options->login_user, err);
+    if (r == 0 && options->backup_location[0] != '\0')
+        r = setup_backup_check_location(options->backup_location, err);
+    return r < 0 ? r : check_files(options, err);
+}

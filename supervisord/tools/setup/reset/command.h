@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* command - `reghactl reset`: refuses a node that its cluster still needs, and gets the confirmation. */
+#ifndef SUPERVISORD_SETUP_RESET_COMMAND_H
+#define SUPERVISORD_SETUP_RESET_COMMAND_H
+
+#include "supervisord/tools/admin/call.h"
+#include "supervisord/tools/setup/options.h"
+
+/* Returns like options_read(). */
+int setup_reset_command_parse(int argc, char **argv, struct setup_options *options);
+
+int setup_reset_command_run(const struct setup_options *options, struct admin_call *call,
+                            struct err *err);
+
+#endif

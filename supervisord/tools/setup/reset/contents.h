@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* contents - finds out whether the storage of this node's cluster has images. It only reads. */
+#ifndef SUPERVISORD_SETUP_RESET_CONTENTS_H
+#define SUPERVISORD_SETUP_RESET_CONTENTS_H
+
+#include "base/err.h"
+
+enum setup_contents {
+    SETUP_CONTENTS_UNKNOWN,
+    SETUP_CONTENTS_IMAGES,
+    SETUP_CONTENTS_EMPTY,      /* Except for the probe's image. */
+    SETUP_CONTENTS_NO_STORAGE, /* regha's own Garage still waits for its first layout. */
+};
+
+/* Sets `reason` for the first two results. */
+enum setup_contents setup_contents_inspect(struct err *reason);
+
+#endif

@@ -1,0 +1,191 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Setup's checks, drafts and reset on one machine, whose systemctl starts nothing.
+
+usage: first_day_test.py PROGRAMS [--all]. Most cases need --all, because each setup waits some seconds for reghad.
+"""
+
+import json
+import os
+import pathlib
+import re
+import sys
+import tempfile
+
+from names_test import NAME, Node
+from program_test import ADDRESS, KEY, NODE, minio
+
+CONF, RECORD, MARK = "/etc/regha/regha.conf", "/etc/regha/local/draft.json", "/var/lib/regha/draft"
+SECOND, THIRD = "192.0.2.12", "192.0.2.13"
+SETUP = f"setup --yes --recommended --address {ADDRESS} --folder /var/lib/images"
+DRAFT = f"{SETUP} --nodes {NODE},{SECOND}"
+CORRECTION = f"setup --yes --nodes {NODE},{THIRD}"
+GARAGE_TOML = 'metadata_dir = "/var/lib/garage/meta"\nreplication_factor = 3\n'
+BLOB = f"/var/lib/images/docker/registry/v2/blobs/sha256/aa/{'a' * 64}/data"
+
+
+class FirstNode(Node):
+    def begin(self):
+        super().begin()
+        for name in ("systemctl", "systemd-tmpfiles"):
+            (self.folder / "sbin" / name).write_text('#!/bin/sh\ncase "$*" in *firewalld*) exit 1 ;; esac\n')
+            (self.folder / "sbin" / name).chmod(0o755)
+        for address in (ADDRESS, "192.0.2.101", SECOND, THIRD):  # A connection then fails without a timeout.
+            self.shell(f"ip route add unreachable {address}")
+
+    def ctl(self, line, fails=False):
+        return self.shell(f"PATH=$PWD/sbin:$PATH reghactl {line} </dev/null", fails)
+
+    def reset(self):
+        super().reset()
+        self.shell(f"find {self.folder}/state -mindepth 1 -delete; mkdir -p /run/systemd/system")
+        self.shell("echo 'hosts: files' >/etc/nsswitch.conf")
+
+
+def nodes_are_resolved_and_checked(node):
+    node.shell(f"printf '127.0.1.1 one\\n{SECOND} two.example.org\\n' >/etc/hosts")
+    for wrong, cause in (
+        ("three", "three does not resolve"),
+        ("192.0.12", "must be an IP address or a host name"),
+        (NODE, "two nodes have the address"),
+    ):
+        node.refuses(f"{SETUP} --nodes one,{wrong}", cause)
+    assert "is not in any subnet" in node.ctl(f"{SETUP} --dry-run --nodes one,198.51.100.12")
+    output = node.ctl(f"{SETUP} --nodes one,two.example.org")
+    assert f"one ({NODE}), two ({SECOND})" in output and f"two ({SECOND}) does not answer" in output, output
+    assert f'"{SECOND}"' in node.read(CONF)
+    assert "start it over" not in node.ctl(f"{SETUP}/ --nodes two.example.org,one")
+
+
+def the_plan_is_short_and_ends_with_the_next_step(node):
+    output = node.ctl(f"{SETUP} 2>/dev/null")
+    plan = output.partition("Setup will:\n")[2].partition("With --verbose")[0]
+    assert 0 < len(plan.splitlines()) <= 12 and "/etc" not in plan, output
+    assert "To grow" in output and output.splitlines()[-1].startswith("Next: "), output
+    node.reset()
+    assert f"add {CONF}" in node.ctl(f"{SETUP} --verbose")
+
+
+def a_password_is_kept_until_it_is_shown(node):
+    node.ctl(f"{DRAFT} --json >/dev/full", fails=True)
+    assert "shown only now" not in node.ctl("setup --dry-run")
+    password = re.search(r"of admin is shown only now:\s+(\S+)", node.ctl("setup --yes"))[1]
+    assert "shown only now" not in node.ctl("setup --yes")
+    node.shell(f"grep -rF -e {password} /etc/regha /var/lib", fails=True)
+    node.shell("printf admin:replaced >/etc/regha/.unshown-password")
+    assert "shown only now" not in node.ctl("setup --yes")
+
+
+def a_correction_keeps_the_other_answers(node):
+    node.ctl(f"{DRAFT} --port 5001 --login me --public-name wrong.example.org")
+    before = node.contents()
+    assert "would start it over" in node.ctl(f"{CORRECTION} --dry-run") and node.contents() == before
+    node.refuses(CORRECTION.replace(" --yes", ""), "nothing was changed")
+    node.refuses("setup --yes --public-name https://a", "DNS name")
+    node.refuses("setup --yes --address 198.51.100.1", "not in any subnet")
+    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
+    output = node.ctl(f"{CORRECTION} --folder /var/lib/images --address 192.0.2.101 --public-name {NAME}")
+    assert f"me {NAME}:5001" in output and "password of me" in output and "--join" in output, output
+    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "every"):
+        assert text in node.read(CONF), text
+
+
+def a_correction_finds_a_moved_certificate(node):
+    node.issue(f"IP:{ADDRESS}")
+    node.shell("mkdir /etc/regha; cp own.crt own.key /etc/regha")
+    node.ctl(f"{DRAFT} --certificate /etc/regha/own.crt --certificate-key /etc/regha/own.key")
+    node.ctl(CORRECTION)
+    assert THIRD in node.read(CONF) and node.read("/etc/docker/registry/tls.crt") == node.read("own.crt")
+
+
+def only_a_proven_draft_starts_over(node):
+    node.ctl(DRAFT)
+    node.shell("mv /var/lib/images/docker /var/lib/unmounted")
+    node.refuses(CORRECTION, "cannot be checked")
+    node.shell(f"mv /var/lib/unmounted /var/lib/images/docker; mv {MARK} mark")
+    node.refuses(CORRECTION, "reghactl node")
+    node.shell(f"mv mark {MARK}")
+    record = json.loads(node.read(RECORD))
+    for damaged in ([], record | {"port": 1}, record | {"port": "1" * 9}, record | {"dns-names": [None]}):
+        (node.folder / RECORD[1:]).write_text(json.dumps(damaged))
+        node.refuses(CORRECTION, "is damaged")
+
+
+def a_garage_that_was_taken_over_stays(node):
+    node.ctl(SETUP)
+    (node.folder / "etc/garage.toml").write_text('# Written by reghactl setup.\n' + GARAGE_TOML)
+    assert "Garage" not in node.ctl("reset --yes") and "Nothing to reset" in node.ctl("reset --yes")
+    assert node.read("/etc/garage.toml") == GARAGE_TOML
+    node.shell("rm /etc/garage.toml")
+
+
+def a_bucket_is_checked_for_images(node):
+    node.shell("echo 127.0.0.1 localhost >/etc/hosts")
+    node.start_minio(minio.find())
+    node.ctl(DRAFT)
+    assert "start it over" in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
+    assert "start it over" not in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
+    assert "in the bucket registry" in node.ctl(CORRECTION) and THIRD in node.read(CONF)
+    url = BLOB.replace("/var/lib/images", "http://127.0.0.1:9000/registry")
+    signing = f'--aws-sigv4 aws:amz:us-east-1:s3 -u "{KEY}:$(cat secret)" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"'
+    node.shell(f"curl -sSf {signing} -T {CONF} {url}")
+    node.refuses(f"setup --yes --nodes {NODE},{SECOND}", "the storage has images")
+    node.server.stop()
+
+
+def images_end_a_draft_and_a_reset_deletes_nothing(node):
+    assert "Nothing to reset" in node.ctl("reset")
+    node.ctl(DRAFT)
+    node.shell(f"install -D {CONF} {BLOB}")
+    node.refuses(CORRECTION, "the storage has images")
+    before, images = node.contents(), node.shell("find /var/lib/images -ls")
+    node.refuses("reset --yes", "n2 does not answer")
+    node.refuses("setup reset --yes", "unexpected argument")
+    node.shell(f"ip route add local {SECOND} dev lo")
+    node.refuses("reset", "nothing was changed")
+    assert "Reset would" in node.ctl("reset --dry-run") and node.contents() == before
+    target = json.loads(node.ctl("-j reset --yes 2>/dev/null"))["files"]
+    node.shell(f"ip route delete local {SECOND} dev lo")
+    moved = node.folder / "state" / target.removeprefix("/var/lib/")
+    assert moved.stat().st_mode & 0o777 == 0o700 and node.shell("find /var/lib/images -ls") == images
+    assert node.shell("find /etc/regha /etc/docker/registry /var/lib/regha -type f") == ""
+    for path in before.keys() - node.contents().keys():
+        assert (moved / path.relative_to(node.folder)).read_bytes() == before[path]
+    assert "shown only now" in node.ctl(SETUP)
+    node.shell("echo damaged >/etc/regha/shared/state")
+    node.refuses("reset --yes", "--force")
+    node.ctl("reset --yes --force")
+    assert "Nothing to reset" in node.ctl("reset")
+
+
+CASES = (images_end_a_draft_and_a_reset_deletes_nothing, a_correction_finds_a_moved_certificate)
+LONG_CASES = (
+    nodes_are_resolved_and_checked,
+    the_plan_is_short_and_ends_with_the_next_step,
+    a_password_is_kept_until_it_is_shown,
+    a_correction_keeps_the_other_answers,
+    only_a_proven_draft_starts_over,
+    a_bucket_is_checked_for_images,
+    a_garage_that_was_taken_over_stays,
+)
+
+
+def main():
+    if os.geteuid() != 0 or not minio.find():
+        print("skipped: needs root and MinIO")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="regha-first-day-") as directory:
+        os.chmod(directory, 0o755)
+        node = FirstNode(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
+        try:
+            node.begin()
+            for case in CASES + LONG_CASES if "--all" in sys.argv else CASES:
+                node.reset()
+                case(node)
+                print(f"ok {case.__name__}", flush=True)
+        finally:
+            node.machine.switch_off()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
