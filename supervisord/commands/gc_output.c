@@ -186,15 +186,19 @@ static void write_removals(const struct gc_coordinator_run *run, FILE *out)
 static void write_untagged_usage(const struct gc_coordinator_run *run, FILE *out)
 {
     const uint64_t bytes = run->result.report.untagged_bytes;
+    const bool do_expire = run->job.settings.untagged_retention_ns > 0;
     char size[WORLD_GC_SIZE_BYTES];
 
     if (bytes == 0)
         return;
-    fprintf(
-        out, "untagged images: %s; %s\n", world_gc_format_size(bytes, size),
-        run->job.settings.untagged_retention_ns > 0
-            ? "they expire after gc.untagged"
-            : "to expire them all after 30 days, add untagged = \"720h\"; inside gc in regha.conf");
+    fprintf(out, "untagged images: %s; %s%s\n", world_gc_format_size(bytes, size),
+            do_expire ? "they expire after gc.untagged" : "they stay",
+            run->job.settings.retention_rule_count > 0 ? " unless a retention rule sets untagged"
+                                                       : "");
+    if (!do_expire)
+        fputs("  To let gc delete them after 30 days, even if deployments pin their digests,\n"
+              "  add untagged = \"720h\"; inside gc in regha.conf, and run reghactl apply.\n",
+              out);
 }
 
 static void write_usage_table(const struct gc_coordinator_run *run, FILE *out)

@@ -146,11 +146,12 @@ static bool requires_login(const struct world *world, const char *name)
     return registry && registry->settings.is_config_parsed && !registry->settings.is_open;
 }
 
-static bool may_be_open(const struct world *world, const char *name)
+/* Whether reghad runs without `require_login = false`. */
+static bool expects_login(const struct world *world, const char *name)
 {
     const struct world_registry *registry = world_find_registry(world, name);
 
-    return registry && registry->settings.may_be_open;
+    return registry && !registry->settings.may_be_open;
 }
 
 static int write_protections(struct command_call *call, const char *name)
@@ -264,8 +265,8 @@ int command_shared_run(struct command_call *call)
                                    find_node_without_issuer(call->context->core));
     if (strcmp(action, "closed") == 0)
         return answer(call, requires_login(replication->world, argument));
-    if (strcmp(action, "may-be-open") == 0)
-        return answer(call, may_be_open(replication->world, argument));
+    if (strcmp(action, "expects-login") == 0)
+        return answer(call, expects_login(replication->world, argument));
     if (strcmp(action, "protections") == 0)
         return write_protections(call, argument);
     if (strcmp(action, "shared") == 0)

@@ -7,14 +7,24 @@ static bool follows_recommendations(const struct settings_registry *registry)
     return registry->requires_login || registry->gc.keep_deleted_ns > 0;
 }
 
+/* The collector itself recognizes a store of the kind "auto". */
+static bool may_have_lagging_listings(const struct settings_registry *registry)
+{
+    return registry->store.kind != STORE_KIND_AUTO && !registry->gc.has_consistent_listing &&
+           store_kind_get(registry->store.kind)->listing != STORE_LISTING_CONSISTENT;
+}
+
 static void check_schedules(const struct health_report *report,
                             const struct settings_registry *registry)
 {
-    if (!registry->is_gc_interval_set)
+    if (registry->gc.interval_ns == 0 && !registry->is_gc_interval_set)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GC_UNSCHEDULED,
-            "registry \"%s\" has no scheduled garbage collection, so deleted images keep their space",
-            registry->params.name);
+            "registry \"%s\" has no scheduled garbage collection, so deleted images keep their space%s",
+            registry->params.name,
+            may_have_lagging_listings(registry)
+                ? "; on this store, first see gc.consistent_listing in regha.conf(5)"
+                : "");
     if (!registry->is_backup_interval_set && registry->backup.location[0] == '\0')
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_MISSING,
                                 "registry \"%s\" has no backup", registry->params.name);

@@ -202,9 +202,12 @@ static void write_upkeep(const struct world *world, const struct world_registry 
                settings->gc.interval_ns > 0 ? "none since startup" : "not scheduled", wall_ns, out);
     write_date("Last backup", registry->backup.success_wall_ns,
                settings->backup.location[0] != '\0' ? "none known" : "not set up", wall_ns, out);
-    write_date("Certificate expiry", expiry_ns,
-               settings->params.certificate_path[0] != '\0' ? "unknown" : "no certificate", wall_ns,
-               out);
+    if (expiry_ns != 0 && expiry_ns <= wall_ns)
+        fputs("<div><dt>Certificate expiry</dt><dd class=\"bad\">expired</dd></div>\n", out);
+    else
+        write_date("Certificate expiry", expiry_ns,
+                   settings->params.certificate_path[0] != '\0' ? "unknown" : "no certificate",
+                   wall_ns, out);
     fputs("</dl>\n", out);
 }
 

@@ -452,6 +452,22 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_lb_add_registry_port(defaults, registry, info);
 }
 
+/* Setup writes gc.daily_at, so that an operator's script can still add gc.every and gc.offset. */
+static void derive_schedules(struct defaults_context *defaults, struct settings_registry *registry)
+{
+    const struct value_origin_table *origins = defaults->settings->origins;
+    struct settings_gc *gc = &registry->gc;
+
+    registry->is_backup_interval_set =
+        value_origin_is_set_in_file(origins, &registry->backup.interval_ns);
+    registry->is_gc_interval_set = value_origin_is_set_in_file(origins, &gc->interval_ns);
+    if (registry->is_gc_interval_set || !value_origin_is_set_in_file(origins, &gc->daily_at_ns))
+        return;
+    gc->interval_ns = 24 * NS_PER_HOUR;
+    if (!value_origin_is_set_in_file(origins, &gc->schedule_offset_ns))
+        gc->schedule_offset_ns = gc->daily_at_ns;
+}
+
 void settings_registry_fill_defaults(struct defaults_context *defaults, size_t registry_index)
 {
     struct settings_registry *registry = &defaults->settings->registries[registry_index];
@@ -459,10 +475,7 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_name(defaults, registry, registry_index);
     set_default_router(defaults, registry);
     set_default_user(defaults, registry);
-    registry->is_gc_interval_set =
-        value_origin_is_set_in_file(defaults->settings->origins, &registry->gc.interval_ns);
-    registry->is_backup_interval_set =
-        value_origin_is_set_in_file(defaults->settings->origins, &registry->backup.interval_ns);
+    derive_schedules(defaults, registry);
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);

@@ -37,6 +37,7 @@ static inline bool settings_retention_rule_has_limit(const struct settings_reten
 struct settings_gc {
     int64_t interval_ns; /* Interval between garbage collections; 0 means only on command. */
     int64_t schedule_offset_ns;
+    int64_t daily_at_ns; /* If it is in the file, it supplies the defaults of the two above. */
     int64_t untagged_retention_ns; /* Age at which untagged manifests are deleted; 0 means never. */
     int64_t min_blob_age_ns;
     int64_t keep_deleted_ns; /* The undo period: how long removed images keep their data. */

@@ -28,7 +28,7 @@ const char *protection_describe_loss(enum protection protection)
         [PROTECTION_MANAGED_STORE] =
             "its managed store (store.managed_directory): regha no longer operates Garage",
         [PROTECTION_GC_SCHEDULE] =
-            "its scheduled garbage collection (gc.every): only reghactl gc frees space",
+            "its scheduled garbage collection (gc.daily_at or gc.every): only reghactl gc frees space",
         [PROTECTION_BACKUP_SCHEDULE] =
             "its scheduled backup (backup.every): only reghactl backup writes snapshots",
     };

@@ -2,7 +2,10 @@
 #include "supervisord/tools/setup/backup.h"
 
 #include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include <json.h>
 
@@ -21,6 +24,25 @@ int setup_backup_check_location(const char *path, struct err *err)
     return r;
 }
 
+/* `backup init` checks this too, but only after the confirmation. */
+static int check_separate_disk(const struct setup_options *options, struct err *err)
+{
+    struct stat backup, store;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s",
+             options->store_directory[0] != '\0' ? options->store_directory
+                                                 : options->answers.directory);
+    if (path[0] == '\0' || stat(options->backup_location, &backup) < 0 || !S_ISDIR(backup.st_mode))
+        return 0;
+    /* Setup may have yet to create the store's directory. */
+    if (stat(path, &store) < 0 && stat(dirname(path), &store) < 0)
+        return 0;
+    if (store.st_dev != backup.st_dev)
+        return 0;
+    return err_set(err, EPERM, "%s is on the same disk as the images", options->backup_location);
+}
+
 int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
                      struct err *err)
 {
@@ -33,7 +55,8 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_options *
         if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",
                               location, sizeof(options->backup_location), err) < 0)
             return -ECANCELED;
-        if (location[0] == '\0' || setup_backup_check_location(location, err) == 0)
+        if (location[0] == '\0' || (setup_backup_check_location(location, err) == 0 &&
+                                    check_separate_disk(options, err) == 0))
             return 0;
         printf("  %s\n", err->text);
         location[0] = '\0';
@@ -65,7 +88,8 @@ void setup_backup_init(const char *location)
                 err.text);
     else if (json_object_object_get_ex(quiet_call.json, "recovery_key", &key))
         printf(
-            "\nKeep the backup's recovery key outside the cluster. It is not shown again:\n\n  %s\n",
+            "\nKeep the backup's recovery key outside the cluster. It is not shown again:\n\n  %s\n\n"
+            "If it is lost, `reghactl backup init --force LOCATION` creates a new one.\n",
             json_object_get_string(key));
     json_object_put(quiet_call.json);
     if (quiet_call.out)

@@ -282,10 +282,9 @@ static int declare_directory_shared(char **text, const struct setup_machine *mac
 static int schedule_gc(char **text, struct err *err)
 {
     char offset[16];
-    const int r = settings_edit_set_string(text, "registries[0].gc.every", "24h", err);
 
     snprintf(offset, sizeof(offset), "%uh", setup_config_choose_gc_hour(wall_clock_ns()));
-    return r < 0 ? r : settings_edit_set_string(text, "registries[0].gc.offset", offset, err);
+    return settings_edit_set_string(text, "registries[0].gc.daily_at", offset, err);
 }
 
 /* Putting the files into the change. */

@@ -94,12 +94,12 @@ def keeps_the_login_of_the_running_registry(stage):
 
 def stale_files_do_not_turn_the_login_off(stage):
     reset(stage, TWO_NODES)
-    admin = with_mock_daemon(stage, "*closed*) echo yes;; *may-be-open*) cat mock/declared;; *outcome) echo serving;;")
+    admin = with_mock_daemon(stage, "*closed*) echo yes;; *expects-login*) cat mock/reply;; *outcome) echo serving;;")
     for command in ("apply", "apply --force"):
         expect("set require_login = false" in stage.sh(f"{admin} {command}", 6).stderr, command)
     stage.path(CONF).write_text(TWO_NODES.replace("config =", "require_login = false; config ="))
-    for was_declared, command, status in (("no", "apply", 0), ("yes", "apply", 6), ("yes", "apply --force", 0)):
-        stage.path("mock/declared").write_text(f"{was_declared}\n")
+    for reply, command, status in (("yes", "apply", 0), ("no", "apply", 6), ("", "apply", 6), ("no", "apply --force", 0)):
+        stage.path("mock/reply").write_text(f"{reply}\n")
         expect("the login off" in stage.sh(f"{admin} {command}", status).stderr, command)
 
 

@@ -208,7 +208,7 @@ static void test_usage_shows_untagged_images_and_how_to_expire_them(void **state
     assert_null(strstr(render(false), "untagged"));
     run.result.report.untagged_bytes = 300;
     expect_part(true, "\"untagged_bytes\":300,");
-    expect_part(false, "untagged images: 300 B; to expire");
+    expect_part(false, "untagged images: 300 B; they stay\n  To let gc delete");
     run.job.settings.untagged_retention_ns = NS_PER_HOUR;
     expect_part(false, "untagged images: 300 B; they expire");
 }

@@ -171,6 +171,10 @@ static void test_status_page_matches_golden_file(void **state)
     response = request_page("GET", "/", NULL);
     golden_check("page_well.html", response.body);
     free(response.body);
+    fixture.probes.states[3].certificate_expiry_s = 1;
+    response = request_page("GET", "/", NULL);
+    assert_non_null(strstr(response.body, ">expired</dd>"));
+    free(response.body);
     response = request_page("GET", "/status.js", NULL);
     golden_check("status.js", response.body);
     free(response.body);

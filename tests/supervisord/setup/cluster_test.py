@@ -193,7 +193,7 @@ def recommended_on_an_existing_cluster(first, second, password):
     expect(second, 0, "The registry answers", "--join", "-", text_in=result["token"])
     for stage in (first, second):
         assert 'keep_deleted = "1h"' in stage.read(FILES[0]) and not changed(stage, "--recommended")
-        assert "every =" not in stage.read(FILES[0])
+        assert "daily_at" not in stage.read(FILES[0])
     wait_for("a push with a token", lambda: push_status(
         second, f"https://{ADDRESS}", *with_token(second, f"me:{password}")) == "202", 60, every=0.5)
     ok("--recommended needs the issuer's port, and keeps the users, the certificate and the undo period")

@@ -39,7 +39,8 @@ SETUP = (
     f"reghactl setup --recommended --nodes {NODE},192.0.2.12,192.0.2.13 --address {ADDRESS} --dns-name r.example.org "
     "--create-store /var/lib/garage --garage /run/garage"
 )
-PROTECTIONS = {"require_login", "gc.keep_deleted", "gc.every", "store.managed_directory", "backup.every"}
+PROTECTIONS = {"require_login", "gc.keep_deleted", "gc.daily_at", "store.managed_directory", "backup.every"}
+INTENDED_LOSSES = {"Remove a user": {"require_login"}, "backup-missing": {"backup.to", "backup.every"}}
 WHOLE_REGISTRY = f'registries = ( {{ config = "{CONFIG_YML}"; }} );'
 
 
@@ -72,7 +73,7 @@ def setup_offers_a_backup(node):
     words = node.machine.enter_words(SETUP.split())
     process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
     os.close(terminal)
-    dialogue = {"Daily backup": "backup", "not an absolute path": "/run/backup", "Make these changes": "y"}
+    dialogue = {"Daily backup": "backup", "absolute path": "/var/lib", "same disk": "/run/backup", "Make these": "y"}
     for question, answer in dialogue.items():
         hear(master, "", question)
         os.write(master, f"{answer}\n".encode())
@@ -86,8 +87,17 @@ def setup_offers_a_backup(node):
 
 def first_collection_is_hours_away(node):
     text = node.read(REGHA_CONF)
-    hour = int(re.search(r'every = "24h";\s+offset = "(\d+)h";', text)[1])
+    hour = int(re.search(r'daily_at = "(\d+)h";', text)[1])
     assert (hour - time.gmtime().tm_hour) % 24 in (11, 12) and "untagged" not in text, text
+
+
+def own_schedule_can_be_added(node):
+    original = node.read(REGHA_CONF)
+    for added, expected in (("", ("24h", "5h")), ('offset = "3h";', ("24h", "3h")), ('every = "1h";', ("1h", "0s"))):
+        node.write({REGHA_CONF: re.sub("daily_at = .*", f'daily_at = "5h"; {added}', original)})
+        dump = node.run("reghad -t --dump").stdout
+        assert re.search(r'gc = {.*\s+every = "(\w+)".*\s+offset = "(\w+)"', dump).groups() == expected, dump
+    node.write({REGHA_CONF: original})
 
 
 def each_key_has_its_own_line(node):
@@ -111,8 +121,8 @@ def paste_all(node, markdown):
         try:
             print(f"  {section}: {' '.join(sorted(named_keys))}", flush=True)
             node.write(files)
-            lost = {key.split(".")[-1] for key, _ in recommended.items() - node.values().items()}
-            assert lost <= named_keys, f"{section} loses {lost}"
+            lost = {key.removeprefix("registries[0].") for key, _ in recommended.items() - node.values().items()}
+            assert lost == INTENDED_LOSSES.get(section, set()), f"{section} loses {lost}"
             assert re.search("(?m)^auth:", files[CONFIG_YML]) and "  tls:" in files[CONFIG_YML], section
         finally:
             node.write(original)
@@ -139,7 +149,7 @@ def harmful_recipes_are_found(node):
 def apply_names_each_lost_protection(node):
     def find_losses(text):
         node.write({REGHA_CONF: text})
-        return set(re.findall(r"loses .* \((\S+)\):", node.run("reghactl apply --dry-run", check=False).stderr))
+        return set(re.findall(r"loses .* \(([\w.]+)", node.run("reghactl apply --dry-run", check=False).stderr))
 
     original = node.read(REGHA_CONF)
     pasted = re.sub(r"(?ms)^registries = .*?^\} \);", WHOLE_REGISTRY, original)
@@ -158,15 +168,16 @@ def health_notes_a_schedule_that_is_neither_set_nor_declined(node):
         wait_for(str(notes), lambda: re.findall(pattern, node.run("reghactl show health", False).stdout) == notes, 30)
 
     original = node.read(REGHA_CONF)
-    without_target = re.sub(r" to = .*", "", original)
+    without_target = re.sub(r" (to|daily_at) = .*", "", original)
     wait_for_notes(without_target.replace('every = "24h";', ""), ["gc-unscheduled", "backup-missing"])
-    wait_for_notes(without_target.replace('"24h"', '"0s"'), [])
+    wait_for_notes(without_target.replace('"24h"', '"0s"').replace("gc = {", 'gc = { every = "0s";'), [])
     wait_for_notes(original, [])
 
 
 CASES = (
     setup_offers_a_backup,
     first_collection_is_hours_away,
+    own_schedule_can_be_added,
     each_key_has_its_own_line,
     recommended_settings_survive_each_recipe,
     harmful_recipes_are_found,

@@ -85,7 +85,7 @@ def a_correction_keeps_the_other_answers(node):
     assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
     output = node.ctl(f"{CORRECTION} --folder /var/lib/images --address 192.0.2.101 --public-name {NAME}")
     assert f"me {NAME}:5001" in output and "password of me" in output and "--join" in output, output
-    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "every"):
+    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "daily_at"):
         assert text in node.read(CONF), text
 
 

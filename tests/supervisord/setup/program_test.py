@@ -240,7 +240,7 @@ def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
     assert conversation.wait(120) == 0, heard
     os.close(master)
     assert 'keep_deleted = "72h"' in stage.read(FILES[0]), stage.read(FILES[0])
-    assert 'every = "24h"' in stage.read(FILES[0]), stage.read(FILES[0])
+    assert "daily_at" in stage.read(FILES[0]), stage.read(FILES[0])
     assert ("regha-issuer" in config.read_text()) == ("TCP port 5002" in heard) == (choice == ""), heard
     assert ("Nothing to change" in stage.setup("--yes", "--recommended", "--dry-run").stdout) == (choice == "")
     stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha && "

@@ -51,11 +51,11 @@ def find_group(text, name):
 
 
 def paste_setting(text, snippet, groups):
-    """`groups` can have the snippet's key. Returns None if the key is for a group that setup does not write."""
+    """`groups` can have the snippet's key. Returns None for a mere mention of a group that setup does not write."""
     named = [group for group in groups if re.search(rf"\b{PROSE_NAMES.get(group, group)}\b", snippet.introduction)]
     spans = list(filter(None, (find_group(text, group) for group in named or groups)))
     is_added = snippet.verb in ("add", "append", "give")
-    if not spans and not is_added:
+    if not spans and not snippet.verb:
         return None
     assert len(spans) == 1, f"the text does not name one of the groups {groups}: {snippet}"
     start, end = spans[0]

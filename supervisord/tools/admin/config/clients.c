@@ -67,7 +67,7 @@ static int check_opening_is_requested(const struct edit *edit,
         return 0;
     if (registry->may_be_open &&
         (edit->call->is_forced ||
-         !admin_daemon_is_true(edit->settings, "bundle admin may-be-open %s", name)))
+         admin_daemon_is_true(edit->settings, "bundle admin expects-login %s", name)))
         return 0;
     return err_set(err, EPERM,
                    "registry %s requires a login, but this node's files would turn the login off; "
