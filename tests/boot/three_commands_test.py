@@ -113,6 +113,11 @@ class TestBookworm:
         assert "already joined" in output and f"{ADDRESSES[1]}: joined" in output, output
         assert f"join-nodes {UNUSED_ADDRESS}\n" in output and "status 1" in output, output
 
+    def test_ctrl_c_at_a_remote_prompt_skips_the_other_hosts(self, cluster):
+        with unittest.mock.patch.dict(first_pull.ANSWERS, {"Password:": "\x03"}):
+            output = cluster.join_again(ADDRESSES[2], ADDRESSES[1])
+        assert (output.count(": connecting"), output.count("NOT joined")) == (1, 2) and "status 1" in output, output
+
     def test_changed_host_key_is_refused(self, cluster):
         cluster.nodes[1].run("sh", "-ec", "rm /etc/ssh/ssh_host_*; ssh-keygen -t ed25519 -N '' -f $0", HOST_KEY)
         cluster.nodes[1].run("systemctl", "restart", "ssh")
