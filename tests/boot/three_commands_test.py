@@ -28,6 +28,8 @@ ANSWERS = {
     "Addresses of all nodes": " ".join(ADDRESSES),
     "Directory for the images": "",
     "with your ssh? [Y/n]": "",
+    f"skip {UNUSED_ADDRESS}):": "",
+    f"skip {ADDRESSES[1]}):": "",
     "Password:": ROOT_PASSWORD,
 }
 
@@ -112,6 +114,11 @@ class TestBookworm:
         output = cluster.join_again(UNUSED_ADDRESS, f"{USER}@{ADDRESSES[1]}")
         assert "already joined" in output and f"{ADDRESSES[1]}: joined" in output, output
         assert f"join-nodes {UNUSED_ADDRESS}\n" in output and "status 1" in output, output
+
+    def test_another_user_can_be_named_after_a_refused_login(self, cluster):
+        with unittest.mock.patch.dict(first_pull.ANSWERS, {f"skip {ADDRESSES[1]}):": USER}):
+            output = cluster.join_again(f"root@{ADDRESSES[1]}")
+        assert "Permission denied" in output and "status 0" in output, output
 
     def test_ctrl_c_at_a_remote_prompt_skips_the_other_hosts(self, cluster):
         with unittest.mock.patch.dict(first_pull.ANSWERS, {"Password:": "\x03"}):

@@ -7,13 +7,15 @@ tests/boot/three_commands_test.py uses the real programs.
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 
 SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/join-nodes").resolve()
-JOIN_LINE = "sudo reghactl setup --join - <<<secret-token\n"
+TOKEN = "regha1-" + "Ab_-" * 9 + "Cd.2"
+JOIN_LINE = f"Run this on regha1-b:\n\n  sudo reghactl setup --join - <<<{TOKEN}"
 # The name of a host selects its behaviour.
 STAND_INS = {
     "ssh": """
@@ -22,7 +24,7 @@ STAND_INS = {
         [ "$1" != off ] || exit 255
         HOST=$1 exec sh -c "$2" """,
     "id": 'if [ "$1" = -u ]; then echo 0; else exec /usr/bin/id "$@"; fi',
-    "systemctl": '[ "$HOST" = member ]',
+    "systemctl": '[ "$HOST $3" = "member reghad.service" ] || [ "$HOST $3" = "busy docker-registry.service" ]',
     "dpkg-query": 'echo "$3_2_all"',
     "dpkg-deb": 'cat "$3"',
     "apt-get": '[ "$HOST" != no-mirror ] || { echo "E: Failed to fetch" && exit 100; }',
@@ -58,14 +60,14 @@ class JoinNodes(unittest.TestCase):
         )
         output, self.calls = done.stdout + done.stderr, (self.stage / "calls").read_text()
         self.assertEqual(done.returncode, status, output)
-        self.assertNotIn("secret-token", self.calls + output)
+        self.assertNotIn(TOKEN, self.calls + output)
         for path in re.findall(r"/tmp/regha-(?:ssh|join)\.\w+", self.calls):
             self.assertFalse(os.path.exists(path), path)
         return output
 
     def joined(self):
         files = self.stage.glob("joined-*")
-        return {file.name.removeprefix("joined-") for file in files if file.read_text() == JOIN_LINE}
+        return {file.name.removeprefix("joined-") for file in files if file.read_text() == TOKEN + "\n"}
 
     def installed(self, host):
         return re.findall(rf"^{host}: apt-get .* install (.*)", self.calls, re.M)
@@ -73,7 +75,7 @@ class JoinNodes(unittest.TestCase):
     def test_each_host_gets_the_installed_versions_and_the_token(self):
         self.assertIn("[2/2] me@fd00::3: joined", self.join("n2", "me@fd00::3", status=0))
         self.assertEqual(self.joined(), {"n2", "me@fd00::3"})
-        self.assertEqual(self.installed("n2"), ["./garage_2_all.deb ./regha_2_all.deb"])
+        self.assertEqual(self.installed("n2"), ["./garage_2_all.deb ./regha_2_all.deb docker-registry"])
 
     def test_failed_hosts_are_named_and_the_others_join(self):
         output = self.join("off", "no-mirror", "n4", status=1)
@@ -89,6 +91,12 @@ class JoinNodes(unittest.TestCase):
         self.join("member", status=0)
         self.assertEqual(self.installed("member"), [])
 
+    @unittest.skipIf(shutil.which("reghactl"), "regha is installed on this machine")
+    def test_host_with_its_own_registry_needs_a_confirmation(self):
+        (self.stage / "reghactl").unlink()
+        self.assertIn("already runs docker-registry", self.join("busy", status=1))
+        self.assertNotIn("apt-get", self.calls)
+
     def test_host_with_regha_joins_without_package_files(self):
         for file in self.stage.glob("*_2_all.deb"):
             file.unlink()
@@ -96,16 +104,18 @@ class JoinNodes(unittest.TestCase):
         self.assertEqual((self.joined(), self.installed("n2")), ({"n2"}, []))
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
-    def test_package_of_another_user_is_ignored(self):
+    def test_package_of_another_user_counts_only_in_that_users_directory(self):
         os.chown(self.stage / "garage_2_all.deb", 65534, -1)
         self.assertIn("belongs to another user", self.join("n2", status=0))
-        self.assertEqual(self.installed("n2"), ["./regha_2_all.deb"])
+        self.assertEqual(self.installed("n2"), ["./regha_2_all.deb docker-registry"])
+        os.chown(self.stage, 65534, -1)
+        self.assertIn("copying regha_2_all.deb garage_2_all.deb", self.join("n2", status=0))
 
     def test_bad_input_is_refused_before_any_connection(self):
         for hosts in ((), ("",), ("n2", "-v")):
             self.assertIn("usage", self.join(*hosts, status=2))
             self.assertEqual(self.calls, "")
-        self.assertIn("must hold the join line", self.join("n2", status=1, line=""))
+        self.assertIn("must hold the join line", self.join("n2", status=1, line="regha1-cut\n"))
 
 
 unittest.main()

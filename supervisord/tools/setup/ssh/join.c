@@ -38,12 +38,12 @@ int setup_ssh_join_offer(const struct setup_options *options, struct admin_invit
         !setup_command_check_unit_state("is-active", "reghad.service"))
         return 0;
 
-    fputs("\nSetup can install the packages and run the join line for you on", stdout);
+    fputs("\nSetup can install this directory's packages and run the join line on", stdout);
     for (size_t i = 0; i < invite->node_count; i++) {
         argv[i + 1] = invite->addresses[i];
         printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
     }
-    puts(".");
+    puts(".\nFirst save any password or key above, because more output follows.");
     if (!setup_prompt_confirm("Do that now, with your ssh?", true))
         return 0;
     return execute_script(argv, invite->token, err);
