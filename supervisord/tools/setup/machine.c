@@ -24,6 +24,8 @@
 #define SILO_ENV_FILE_PATH       "/etc/default/silo" /* Silo reads it after MinIO's file. */
 #define MINIO_ENV_FILE_BYTES_MAX 65536
 
+#define DEBIAN_EXAMPLE_DIRECTORY "/var/lib/docker-registry"
+
 bool setup_machine_is_configured(const struct setup_machine *machine)
 {
     return machine->settings && machine->settings->registry_count > 0;
@@ -93,7 +95,7 @@ void setup_machine_copy_registry_values(const struct registry_config_info *info,
     copy_if_fits(answers->secret_key, sizeof(answers->secret_key), s3->secret_key);
 }
 
-/* The example in Debian's package names a directory as its htpasswd file. */
+/* The example in Debian 12's package names a directory as its htpasswd file. */
 static bool has_usable_login(const struct registry_config_info *info)
 {
     struct stat status;
@@ -102,6 +104,17 @@ static bool has_usable_login(const struct registry_config_info *info)
         if (stat(path, &status) == 0 && S_ISDIR(status.st_mode))
             return false;
     return info->auth_backend[0] != '\0';
+}
+
+/* Debian 13's package has an empty htpasswd file instead, so nobody can log in either. */
+static bool is_example_without_users(const struct registry_config_info *info,
+                                     const struct registry_storage *storage)
+{
+    struct stat status;
+
+    return storage->driver == REGISTRY_STORAGE_FILESYSTEM &&
+           strcmp(storage->directory, DEBIAN_EXAMPLE_DIRECTORY) == 0 && !info->uses_tls &&
+           stat(info->htpasswd_path, &status) == 0 && status.st_size == 0;
 }
 
 static int read_registry_config(struct setup_machine *machine, const struct admin_snapshot *files,
@@ -124,7 +137,8 @@ static int read_registry_config(struct setup_machine *machine, const struct admi
     if (admin_stage_parse_storage(files, &params, info, &storage, &cause) < 0)
         return err_set(err, EINVAL, "correct or remove %s first: %s", params.config_path,
                        cause.text);
-    machine->has_login = has_usable_login(info);
+    machine->has_login =
+        has_usable_login(info) && (is_configured || !is_example_without_users(info, &storage));
     machine->needs_new_registry_config = !is_configured && storage.driver != REGISTRY_STORAGE_S3 &&
                                          !machine->has_login && !info->uses_tls;
     if (!machine->needs_new_registry_config)

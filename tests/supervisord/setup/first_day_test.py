@@ -157,7 +157,23 @@ def images_end_a_draft_and_a_reset_deletes_nothing(node):
     assert "Nothing to reset" in node.ctl("reset")
 
 
-CASES = (images_end_a_draft_and_a_reset_deletes_nothing, a_correction_finds_a_moved_certificate)
+def debian_13s_example_is_no_login(node):
+    config, users = "/etc/docker/registry/config.yml", "/etc/docker/registry/htpasswd"
+    example = (
+        "version: 0.1\nstorage:\n  filesystem:\n    rootdirectory: /var/lib/docker-registry\nhttp:\n  addr: :5000\n"
+        f"auth:\n  htpasswd:\n    realm: basic-realm\n    path: {users}\n"
+    )
+    node.shell(f"echo '{example}' >{config}; install -m 644 /dev/null {users}")
+    assert "shown only now" in node.ctl(DRAFT)
+    assert "basic-realm" not in node.read(config)
+    assert node.shell(f"find {users} -perm /o=r") == "", "anyone can read the password hashes"
+
+
+CASES = (
+    images_end_a_draft_and_a_reset_deletes_nothing,
+    a_correction_finds_a_moved_certificate,
+    debian_13s_example_is_no_login,
+)
 LONG_CASES = (
     nodes_are_resolved_and_checked,
     the_plan_is_short_and_ends_with_the_next_step,
