@@ -29,6 +29,7 @@
 #include "supervisord/tools/admin/shared/writer.h"
 #include "supervisord/tools/admin/tls/certificate_command.h"
 #include "supervisord/tools/admin/users/user.h"
+#include "supervisord/tools/backup/parser.h"
 
 #define EXIT_USAGE        2
 #define EXIT_DENIED       4
@@ -186,6 +187,8 @@ int main(int argc, char **argv)
     struct admin_call call = {.out = stdout};
     bool wants_help = false;
 
+    if (argc == 2 && strcmp(argv[1], BACKUP_PARSER_COMMAND) == 0)
+        _exit(backup_parser_serve()); /* LeakSanitizer cannot run without privileges. */
     if (argc == 2 && is_option(argv[1], "-V", "--version")) {
         printf("regha-admin %s\n", version_get());
         return EXIT_SUCCESS;

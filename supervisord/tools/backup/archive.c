@@ -185,6 +185,17 @@ int backup_archive_find(const struct backup_archive *archive, const char *prefix
                    prefix ? prefix : "yet");
 }
 
+int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name)
+{
+    size_t index;
+    const int r = read_marker_and_names(archive);
+
+    if (r < 0 || backup_archive_find(archive, name, &index) == 0)
+        return r;
+    return err_set(archive->job->err, ESTALE,
+                   "snapshot %s was pruned meanwhile; repeat the command with a newer one", name);
+}
+
 static int store_length(void *owner, const struct gc_store_request *request, const char *bytes,
                         size_t length)
 {

@@ -12,7 +12,7 @@ struct backup_archive_snapshot {
     char name[BACKUP_ARCHIVE_NAME_BYTES];
     int64_t time_ns;
     uint64_t list_bytes;
-    bool is_kept; /* Set by backup_upkeep_prune(). */
+    bool is_kept, is_pinned; /* Set by backup_upkeep_prune(). */
 };
 
 /* To initialize it, zero it and set `job` and `side`. */
@@ -41,6 +41,9 @@ int backup_archive_find(const struct backup_archive *archive, const char *prefix
 /* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged. */
 int backup_archive_load(const struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory);
+
+/* Lists the snapshots again, and fails if `name` is no longer among them. */
+int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name);
 
 /* Commits the job's complete names as the newest snapshot. */
 int backup_archive_save(struct backup_archive *archive, int64_t time_ns);

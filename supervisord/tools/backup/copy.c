@@ -2,110 +2,15 @@
 #include "supervisord/tools/backup/copy.h"
 
 #include <errno.h>
-#include <string.h>
 
-#include "base/strbuf.h"
+#include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/scan.h"
 #include "supervisord/tools/backup/transfer.h"
-#include "supervisord/tools/gc/manifest.h"
 
-#define MANIFEST_BYTES_MAX (16 * 1024 * 1024) /* The registry accepts 4 MiB. */
-#define RETRIES_MIN        2
-#define RETRY_DELAY_NS     (100 * NS_PER_MS)
+#define RETRIES_MIN    2
+#define RETRY_DELAY_NS (100 * NS_PER_MS)
 /* gc can delete a key that a new push needs, and puts it back after gc.settle. */
 #define RETRIES_DURING_GC_MAX 50
-
-struct manifest_reader {
-    struct backup_inventory *inventory;
-    struct backup_blob *manifest;
-};
-
-static int add_descriptor(void *owner, const struct gc_descriptor *descriptor)
-{
-    const struct manifest_reader *reader = owner;
-    struct backup_blob *blob = backup_inventory_add_blob(reader->inventory, descriptor->digest);
-
-    if (!blob)
-        return -ENOMEM;
-    struct backup_blob *data = backup_inventory_resolve(blob);
-    const bool is_manifest =
-        descriptor->kind == GC_DESCRIPTOR_MANIFEST ||
-        (descriptor->kind == GC_DESCRIPTOR_OTHER_INDEX_ENTRY && data->is_manifest);
-    if (data->size_bytes == 0)
-        data->size_bytes = descriptor->size_bytes;
-    return backup_inventory_add_part(reader->inventory, reader->manifest, blob, is_manifest)
-               ? 0
-               : -ENOMEM;
-}
-
-static int ignore_reference(void *owner, const char *digest, enum gc_reference_kind kind)
-{
-    (void)owner;
-    (void)digest;
-    (void)kind;
-    return 0;
-}
-
-static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
-                           size_t length)
-{
-    struct backup_job *job = owner;
-    struct backup_blob *manifest = request->context;
-    struct manifest_reader reader = {&job->inventory, manifest};
-    char hex[DIGEST_TEXT_BYTES];
-
-    if (!bytes) {
-        manifest->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_ABSENT;
-        return 0;
-    }
-    digest_compute(bytes, length, hex);
-    if (strcmp(hex, manifest->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0) {
-        manifest->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
-        return 0;
-    }
-    manifest->size_bytes = length;
-    manifest->is_invalid = gc_manifest_parse(bytes, length, ignore_reference, NULL) < 0;
-    if (manifest->is_invalid)
-        return 0;
-    manifest->is_parsed = true;
-    return gc_manifest_list_descriptors(bytes, length, add_descriptor, &reader) < 0
-               ? backup_job_fail_no_memory(job)
-               : 0;
-}
-
-static int queue_unread_manifests(struct backup_job *job)
-{
-    backup_inventory_want_images(&job->inventory, BACKUP_NAME_PENDING);
-    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
-        blob->is_wanted &= blob->is_manifest && !blob->is_parsed;
-    int r = backup_transfer_look_up(job, BACKUP_SOURCE);
-    for (struct backup_blob *blob = job->inventory.blobs; blob && r == 0; blob = blob->next) {
-        if (!blob->is_wanted || blob->in[BACKUP_SOURCE].presence != BACKUP_PRESENCE_LISTED)
-            continue;
-        blob->is_invalid |= blob->in[BACKUP_SOURCE].size_bytes > MANIFEST_BYTES_MAX;
-        if (!blob->is_invalid)
-            r = gc_store_enqueue_blob_request(job->stores[BACKUP_SOURCE], GC_STORE_READ, blob,
-                                              blob->digest);
-    }
-    return r;
-}
-
-/* Each pass reads one more level of nested indexes. */
-static int read_manifests(struct backup_job *job)
-{
-    const struct gc_store_handlers handlers = {.owner = job,
-                                               .on_read = handle_manifest,
-                                               .on_read_error = backup_transfer_handle_read_error};
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
-    int r = queue_unread_manifests(job);
-
-    while (r == 0 && source->queue) {
-        r = gc_store_run_requests(source, &handlers);
-        if (r == 0)
-            r = queue_unread_manifests(job);
-    }
-    return r;
-}
 
 static int copy_missing_blobs(struct backup_job *job)
 {
@@ -141,7 +46,7 @@ static int check_image(struct backup_job *job, const struct backup_name *name, s
 int backup_copy_images(struct backup_job *job)
 {
     struct err ignored_err;
-    int r = read_manifests(job);
+    int r = backup_manifests_read(job);
 
     if (r == 0)
         r = copy_missing_blobs(job);
@@ -151,7 +56,7 @@ int backup_copy_images(struct backup_job *job)
     return r;
 }
 
-static bool has_pending_name(const struct backup_job *job)
+bool backup_copy_has_damage(const struct backup_job *job)
 {
     for (const struct backup_name *name = job->inventory.names.first; name; name = name->next)
         if (name->state == BACKUP_NAME_PENDING)
@@ -173,7 +78,7 @@ int backup_copy_live_images(struct backup_job *job)
 {
     int r = backup_copy_images(job);
 
-    for (int count = 0; r == 0 && has_pending_name(job); count++) {
+    for (int count = 0; r == 0 && backup_copy_has_damage(job); count++) {
         if (count >= (job->is_gc_deleting ? RETRIES_DURING_GC_MAX : RETRIES_MIN))
             break;
         gc_store_sleep_until(monotime_add(monotime_now(), count * RETRY_DELAY_NS));

@@ -19,6 +19,8 @@ int backup_copy_images(struct backup_job *job);
  */
 int backup_copy_live_images(struct backup_job *job);
 
+bool backup_copy_has_damage(const struct backup_job *job); /* Whether a name is still pending. */
+
 /* Reports each pending name as damaged, with the cause. */
 void backup_copy_report_damage(struct backup_job *job);
 

@@ -17,8 +17,7 @@ static int load_previous_snapshot(const struct backup_archive *archive)
 
     for (size_t i = 0; i < archive->count && r == -EBADMSG; i++)
         r = backup_archive_load(archive, i, inventory);
-    inventory->former_names = inventory->names;
-    inventory->names = (struct backup_names){.first = NULL};
+    backup_inventory_begin_update(inventory);
     return r == -EBADMSG ? 0 : r;
 }
 

@@ -15,6 +15,17 @@ void backup_inventory_fini(struct backup_inventory *inventory)
     *inventory = (struct backup_inventory){.arena = NULL};
 }
 
+void backup_inventory_begin_update(struct backup_inventory *inventory)
+{
+    gc_graph_destroy_tree(inventory->former_names.tree);
+    inventory->former_names = inventory->names;
+    inventory->names = (struct backup_names){.first = NULL};
+    for (struct backup_blob *blob = inventory->blobs; blob; blob = blob->next) {
+        blob->is_outdated = blob->is_partial;
+        blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_UNKNOWN;
+    }
+}
+
 void *backup_inventory_allocate(struct backup_inventory *inventory, size_t size_bytes)
 {
     if (!inventory->arena)
@@ -103,16 +114,17 @@ struct backup_name *backup_inventory_add_name(struct backup_inventory *inventory
     return name;
 }
 
-bool backup_inventory_add_part(struct backup_inventory *inventory, struct backup_blob *manifest,
-                               struct backup_blob *blob, bool is_manifest)
+struct backup_part *backup_inventory_add_part(struct backup_inventory *inventory,
+                                              struct backup_blob *manifest,
+                                              struct backup_blob *blob, bool is_manifest)
 {
     struct backup_part *part = backup_inventory_allocate(inventory, sizeof(*part));
 
     if (!part)
-        return false;
-    *part = (struct backup_part){manifest->parts, blob, is_manifest};
+        return NULL;
+    *part = (struct backup_part){.next = manifest->parts, .blob = blob, .is_manifest = is_manifest};
     manifest->parts = part;
-    return true;
+    return part;
 }
 
 struct backup_blob *backup_inventory_resolve(struct backup_blob *blob)

@@ -28,12 +28,14 @@ struct backup_part {
     struct backup_part *next;
     struct backup_blob *blob;
     bool is_manifest;
+    bool needs_link; /* The part is optional (manifests.h), and no link to it was found yet. */
 };
 
 struct backup_blob {
     struct backup_blob *next, *next_in_walk;
     struct backup_blob *alias_target; /* Has the data, if the digest is not a sha256. */
     struct backup_part *parts;
+    const char *subject; /* The digest that a referrer refers to, or NULL. */
     uint64_t size_bytes; /* As a manifest declares it, until the data has been verified. */
     struct {
         enum backup_presence presence;
@@ -41,9 +43,11 @@ struct backup_blob {
     } in[BACKUP_SIDE_COUNT];
     uint64_t walk_number;
     bool is_manifest;
-    bool is_parsed;  /* `parts` is complete. */
-    bool is_invalid; /* The data is no manifest. */
-    bool is_wanted;  /* Selects the blob for the next step. */
+    bool is_parsed;   /* `parts` is valid. */
+    bool is_partial;  /* The source lacked an optional part. */
+    bool is_outdated; /* The source may have that part by now. */
+    bool is_invalid;  /* The data is no manifest. */
+    bool is_wanted;   /* Selects the blob for the next step. */
     char digest[];
 };
 
@@ -78,22 +82,26 @@ struct backup_inventory {
     void *blob_tree;
     uint64_t walk_count;
     struct backup_names names;
-    struct backup_names former_names; /* During a backup, those of the previous snapshot. */
+    struct backup_names former_names; /* Of the previous snapshot or scan. */
     const char *configuration;        /* Sealed, in Base64; may be NULL. */
     uint64_t damaged_count; /* The names that a snapshot lacks, or has in an earlier version. */
 };
 
 void backup_inventory_fini(struct backup_inventory *inventory); /* Leaves it empty. */
 
-/* These return NULL or false if memory runs out. An existing blob or name is returned as it is. */
+/* Prepares another scan of the source: the names become the former names. */
+void backup_inventory_begin_update(struct backup_inventory *inventory);
+
+/* These return NULL if memory runs out. An existing blob or name is returned as it is. */
 void *backup_inventory_allocate(struct backup_inventory *inventory, size_t size_bytes);
 char *backup_inventory_copy_string(struct backup_inventory *inventory, const char *string);
 struct backup_blob *backup_inventory_add_blob(struct backup_inventory *inventory,
                                               const char *digest);
 struct backup_name *backup_inventory_add_name(struct backup_inventory *inventory,
                                               const char *repository, const char *reference);
-bool backup_inventory_add_part(struct backup_inventory *inventory, struct backup_blob *manifest,
-                               struct backup_blob *blob, bool is_manifest);
+struct backup_part *backup_inventory_add_part(struct backup_inventory *inventory,
+                                              struct backup_blob *manifest,
+                                              struct backup_blob *blob, bool is_manifest);
 
 struct backup_blob *backup_inventory_find_blob(const struct backup_inventory *inventory,
                                                const char *digest);

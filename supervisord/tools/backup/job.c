@@ -4,21 +4,57 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/backup/parser.h"
 #include "supervisord/tools/gc/removal/journal.h"
 
 #define LOCK_LIFETIME_NS    (60 * NS_PER_S)
 #define RENEWAL_INTERVAL_NS (5 * NS_PER_S)
+#define PIN_INTERVAL_NS     NS_PER_MINUTE
+/* A prune must take the lock as soon as it has made room, because another command then can. */
+#define FULL_BACKUP_RETRY_NS (100 * NS_PER_MS)
 
-static int renew_lock(struct backup_job *job)
+static bool is_tolerated(const struct backup_job *job, size_t side, int lock_result)
 {
-    if (!job->locked_store)
-        return 0;
+    return job->may_be_full[side] && gc_store_is_out_of_space(lock_result);
+}
+
+static int renew_locks(struct backup_job *job)
+{
+    int64_t interval_ns = RENEWAL_INTERVAL_NS;
+    int r = 0;
+
     job->next_renewal_at = MONOTIME_NEVER; /* A renewal can run the periodic tasks. */
-    const int r = job->locked_store->driver->renew_lock(job->locked_store);
-    job->next_renewal_at = monotime_add(monotime_now(), RENEWAL_INTERVAL_NS);
+    for (size_t side = 0; side < BACKUP_SIDE_COUNT && r == 0; side++) {
+        struct gc_store *store = job->stores[side];
+
+        r = job->is_locked[side] ? store->driver->renew_lock(store) : 0;
+        if (!is_tolerated(job, side, r))
+            continue;
+        r = 0;
+        if (store->is_backup)
+            interval_ns = FULL_BACKUP_RETRY_NS;
+    }
+    job->next_renewal_at = monotime_add(monotime_now(), interval_ns);
     return r == -EBUSY
                ? err_set(job->err, ENOLCK, "the lock has expired, or another process has taken it")
                : r;
+}
+
+static int write_pin(struct backup_job *job)
+{
+    struct gc_store *source = job->stores[BACKUP_SOURCE];
+
+    job->next_pin_at = MONOTIME_NEVER;
+    const int r = source->driver->write_object(source, job->pin_key, "");
+    job->next_pin_at = monotime_add(monotime_now(), PIN_INTERVAL_NS);
+    return r;
+}
+
+void backup_job_pin(struct backup_job *job, const char *key)
+{
+    snprintf(job->pin_key, sizeof(job->pin_key), "%s", key);
+    if (write_pin(job) < 0)
+        job->pin_key[0] = '\0';
 }
 
 static int run_periodic_tasks(void *owner)
@@ -30,7 +66,9 @@ static int run_periodic_tasks(void *owner)
         job->next_progress_at = monotime_add(now, NS_PER_S);
         job->callbacks.on_progress(job->callbacks.owner, job);
     }
-    return monotime_is_deadline_reached(job->next_renewal_at, now) ? renew_lock(job) : 0;
+    if (job->pin_key[0] != '\0' && monotime_is_deadline_reached(job->next_pin_at, now))
+        (void)write_pin(job); /* The pin outlasts several failures. */
+    return monotime_is_deadline_reached(job->next_renewal_at, now) ? renew_locks(job) : 0;
 }
 
 int backup_job_open(struct backup_job *job, enum backup_side side,
@@ -53,7 +91,13 @@ void backup_job_fini(struct backup_job *job)
 {
     const struct err cause = *job->err;
 
-    job->locked_store = NULL;
+    job->next_renewal_at = job->next_pin_at = MONOTIME_NEVER;
+    backup_parser_stop(job->parser);
+    job->parser = NULL;
+    if (job->pin_key[0] != '\0') {
+        gc_store_discard_queue(job->stores[BACKUP_SOURCE]);
+        (void)gc_store_run_request(job->stores[BACKUP_SOURCE], GC_STORE_DELETE, job->pin_key, NULL);
+    }
     for (size_t i = 0; i < BACKUP_SIDE_COUNT; i++) {
         gc_store_close(job->stores[i]);
         job->stores[i] = NULL;
@@ -73,10 +117,10 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
     if (r == -EBUSY || r == -EAGAIN)
         return err_set(job->err, EBUSY, "%s has the lock on %s",
                        store->is_backup ? "another backup command" : "gc or another restore", name);
-    if (r < 0)
+    if (r < 0 && !is_tolerated(job, side, r))
         return err_set(job->err, -r, "%s: %s", name, job->err->text);
-    job->locked_store = store;
-    job->next_renewal_at = monotime_add(monotime_now(), RENEWAL_INTERVAL_NS);
+    job->is_locked[side] = true;
+    job->next_renewal_at = monotime_add(monotime_now(), r < 0 ? 0 : RENEWAL_INTERVAL_NS);
     return 0;
 }
 
@@ -85,7 +129,7 @@ int backup_job_flush(struct backup_job *job)
     struct gc_store *target = job->stores[BACKUP_TARGET];
     const int r = job->is_dry_run ? 0 : target->driver->flush(target);
 
-    return r < 0 ? r : renew_lock(job);
+    return r < 0 ? r : renew_locks(job);
 }
 
 int backup_job_find_removal(struct backup_job *job, enum backup_side side, bool *ret_is_deleting)

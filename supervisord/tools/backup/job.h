@@ -10,6 +10,8 @@
 #include "supervisord/tools/backup/inventory.h"
 #include "supervisord/tools/backup/location.h"
 
+#define BACKUP_JOB_PIN_LIFETIME_NS (10 * NS_PER_MINUTE)
+
 enum backup_outcome {
     BACKUP_OUTCOME_DAMAGED,
     BACKUP_OUTCOME_RESTORED,
@@ -20,6 +22,7 @@ enum backup_outcome {
 };
 
 struct backup_job;
+struct backup_parser;
 
 struct backup_job_callbacks {
     void *owner;
@@ -37,12 +40,15 @@ struct backup_job {
     struct backup_job_callbacks callbacks;
     const char *lock_holder; /* No other running process may have the same name. */
     bool is_dry_run, is_confirmed;
+    bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
     struct gc_store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];
-    struct gc_store *locked_store;
+    bool is_locked[BACKUP_SIDE_COUNT];
+    char pin_key[GC_KEY_BYTES]; /* In the source; "" if there is none. */
+    struct backup_parser *parser;
     bool is_gc_deleting; /* In the source, when its names were last read. */
-    struct monotime next_renewal_at, next_progress_at;
+    struct monotime next_renewal_at, next_pin_at, next_progress_at;
     struct backup_inventory inventory;
     uint64_t outcome_counts[BACKUP_OUTCOME_COUNT];
     uint64_t bytes_to_read, read_bytes, copied_bytes, freed_bytes, written_link_count;
@@ -51,13 +57,16 @@ struct backup_job {
 /* `location` must outlive the job. */
 int backup_job_open(struct backup_job *job, enum backup_side side,
                     const struct backup_location *location);
-void backup_job_fini(struct backup_job *job); /* Releases the lock. */
+void backup_job_fini(struct backup_job *job); /* Releases the locks and the pin. */
 
 /*
  * Takes the store's gc lock, unless this is a dry run. Requests to either store then renew it.
  * Returns -EBUSY if another process has it.
  */
 int backup_job_lock(struct backup_job *job, enum backup_side side);
+
+/* Keeps rewriting an empty object in the source until the job ends, unless the source is read-only. */
+void backup_job_pin(struct backup_job *job, const char *key);
 
 /* Makes the writes and deletions in the target durable, and verifies that the lock is still held. */
 int backup_job_flush(struct backup_job *job);

@@ -9,6 +9,8 @@
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
+#include "supervisord/tools/backup/manifests.h"
+#include "supervisord/tools/backup/pin.h"
 #include "supervisord/tools/backup/scan.h"
 
 static int read_storage(struct backup_job *job, const struct backup_location *source)
@@ -37,7 +39,11 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r != 0)
         return r;
     memcpy(restore->used_snapshot, archive.snapshots[index].name, sizeof(restore->used_snapshot));
+    backup_pin_snapshot(job, restore->used_snapshot);
     r = backup_archive_load(&archive, index, &job->inventory);
+    if (r == -EBADMSG &&
+        backup_archive_check_not_pruned(&archive, restore->used_snapshot) == -ESTALE)
+        return -ESTALE;
     if (r == 0 && !job->inventory.names.first)
         return err_set(job->err, ENOENT, "snapshot %s is empty; --snapshot selects an earlier one",
                        restore->used_snapshot);
@@ -62,10 +68,22 @@ static bool matches(const char *image, const struct backup_name *name)
            (name->is_tag == (*separator == ':') && fnmatch(separator + 1, name->reference, 0) == 0);
 }
 
+/* Only its manifest shows that a revision of a storage is a referrer. */
+static int read_repositories(struct backup_job *job, const char *image)
+{
+    for (struct backup_name *name = job->inventory.names.first; name; name = name->next)
+        if (name->state == BACKUP_NAME_PENDING && !matches_repository(image, name))
+            name->state = BACKUP_NAME_EXCLUDED;
+    return backup_manifests_read(job);
+}
+
 static int select_names(struct backup_job *job, const struct backup_restore *restore)
 {
+    const int r = read_repositories(job, restore->image);
     bool has_match = false;
 
+    if (r < 0)
+        return r;
     for (struct backup_name *name = job->inventory.names.first; name; name = name->next) {
         if (name->state == BACKUP_NAME_PENDING && !matches(restore->image, name))
             name->state = BACKUP_NAME_EXCLUDED;
@@ -81,19 +99,31 @@ static int select_names(struct backup_job *job, const struct backup_restore *res
                    restore->used_snapshot, restore->image);
 }
 
+/* Returns the image that a signature's tag or a referrer's revision belongs to, or NULL. */
+static struct backup_blob *find_subject(const struct backup_inventory *inventory,
+                                        const struct backup_name *name)
+{
+    char digest[GC_KEY_DIGEST_BYTES];
+    const char *subject = NULL;
+
+    if (!name->is_tag)
+        subject = backup_inventory_resolve(name->manifest)->subject;
+    else if (gc_key_parse_signature_tag(name->reference, strlen(name->reference), digest))
+        subject = digest;
+    return subject ? backup_inventory_find_blob(inventory, subject) : NULL;
+}
+
 /* Selects the signatures and referrers of the complete images. Returns false if none is left. */
 static bool select_signatures(struct backup_inventory *inventory, const char *image)
 {
-    char digest[GC_KEY_DIGEST_BYTES];
     bool has_selected = false;
 
     backup_inventory_want_images(inventory, BACKUP_NAME_COMPLETE);
     for (struct backup_name *name = inventory->names.first; name; name = name->next) {
-        if (name->state != BACKUP_NAME_EXCLUDED || !matches_repository(image, name) ||
-            !gc_key_parse_signature_tag(name->reference, strlen(name->reference), digest))
+        if (name->state != BACKUP_NAME_EXCLUDED || !matches_repository(image, name))
             continue;
-        const struct backup_blob *subject = backup_inventory_find_blob(inventory, digest);
-        if (subject && subject->is_wanted) {
+        struct backup_blob *subject = find_subject(inventory, name);
+        if (subject && backup_inventory_resolve(subject)->is_wanted) {
             name->state = BACKUP_NAME_PENDING;
             has_selected = true;
         }
@@ -131,6 +161,17 @@ static int set_marker(const struct backup_job *job, const struct backup_restore 
     return r < 0 ? r : gc_store_run_requests(target, NULL);
 }
 
+/* A read-only backup takes no pin. */
+static int check_not_pruned(struct backup_job *job, const char *snapshot)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
+
+    return snapshot[0] != '\0' && backup_copy_has_damage(job)
+               ? backup_archive_check_not_pruned(&archive, snapshot)
+               : 0;
+}
+
 int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
 {
     int r = backup_job_open(job, BACKUP_TARGET, restore->target);
@@ -149,6 +190,8 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
         r = restore->used_snapshot[0] != '\0' ? backup_copy_images(job)
                                               : backup_copy_live_images(job);
     while (r == 0 && restore->image && select_signatures(&job->inventory, restore->image));
+    if (r == 0)
+        r = check_not_pruned(job, restore->used_snapshot);
     if (r < 0)
         return r;
     backup_copy_report_damage(job);

@@ -36,7 +36,8 @@ static void print_blobs(const struct backup_inventory *inventory, FILE *out)
     for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next) {
         if (!blob->is_wanted || !blob->is_parsed)
             continue;
-        fprintf(out, "manifest %s %" PRIu64 "\n", blob->digest, blob->size_bytes);
+        fprintf(out, "manifest %s %" PRIu64 " %s %s\n", blob->digest, blob->size_bytes,
+                blob->is_partial ? "partial" : "whole", blob->subject ? blob->subject : "-");
         for (const struct backup_part *part = blob->parts; part; part = part->next)
             fprintf(out, "%s %s %" PRIu64 "\n", part->is_manifest ? "child" : "layer",
                     part->blob->digest, backup_inventory_resolve(part->blob)->size_bytes);
@@ -79,8 +80,8 @@ int backup_snapshot_format(struct backup_inventory *inventory, char **ret_text, 
 
 struct parser {
     struct backup_inventory *inventory;
-    struct backup_blob *manifest; /* The one whose parts follow. */
-    const char *fields[FIELDS_MAX];
+    struct backup_blob *manifest;   /* The one whose parts follow. */
+    const char *fields[FIELDS_MAX]; /* An optional field that is absent is NULL. */
 };
 
 static int parse_number(const char *text, uint64_t *ret_number)
@@ -132,6 +133,16 @@ static int parse_alias(struct parser *parser)
     return r < 0 ? r : parse_digest(parser, parser->fields[1], &alias->alias_target);
 }
 
+static int parse_subject(const struct parser *parser, const char *text)
+{
+    char digest[GC_KEY_DIGEST_BYTES];
+
+    if (!text || !gc_key_parse_digest(text, strlen(text), digest))
+        return 0;
+    parser->manifest->subject = backup_inventory_copy_string(parser->inventory, digest);
+    return parser->manifest->subject ? 0 : -ENOMEM;
+}
+
 static int parse_manifest(struct parser *parser)
 {
     const int r = parse_digest_and_size(parser, &parser->manifest);
@@ -141,7 +152,8 @@ static int parse_manifest(struct parser *parser)
     if (parser->manifest->is_parsed || !gc_key_is_sha256(parser->manifest->digest))
         return -EBADMSG;
     parser->manifest->is_parsed = true;
-    return 0;
+    parser->manifest->is_partial = !parser->fields[2] || strcmp(parser->fields[2], "whole") != 0;
+    return parse_subject(parser, parser->fields[3]);
 }
 
 static int parse_part(struct parser *parser, bool is_manifest)
@@ -193,7 +205,7 @@ static int parse_tag(struct parser *parser)
 
 static const struct line_kind {
     const char *keyword;
-    size_t field_count;
+    size_t required_field_count;
     int (*parse)(struct parser *parser);
 } line_kinds[] = {
     {"layer", 2, parse_layer},       {"child", 2, parse_child},
@@ -210,9 +222,10 @@ static int parse_line(struct parser *parser, char *line)
     for (size_t i = 0; i < ARRAY_SIZE(line_kinds); i++) {
         if (strcmp(keyword, line_kinds[i].keyword) != 0)
             continue;
-        for (size_t j = 0; j < line_kinds[i].field_count; j++) {
+        for (size_t j = 0; j < FIELDS_MAX; j++) {
             parser->fields[j] = strsep(&line, " ");
-            if (!parser->fields[j] || parser->fields[j][0] == '\0')
+            if (j < line_kinds[i].required_field_count &&
+                (!parser->fields[j] || parser->fields[j][0] == '\0'))
                 return -EBADMSG;
         }
         return line_kinds[i].parse(parser);

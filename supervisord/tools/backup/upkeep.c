@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/backup/pin.h"
 #include "supervisord/tools/backup/transfer.h"
 #include "supervisord/tools/gc/store/multipart.h"
 
@@ -37,6 +38,27 @@ static int select_kept_snapshots(const struct backup_archive *archive, size_t ke
         archive->snapshots[i].is_kept = ++*count <= keep_count;
         if (archive->snapshots[i].is_kept)
             r = want_blobs(archive->job, &snapshot);
+    }
+    return r;
+}
+
+static int keep_pinned_snapshots(struct backup_archive *archive)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory inventory = {.arena = NULL};
+    bool has_unkept_pin;
+    int r = backup_pin_read_all(archive, &has_unkept_pin);
+
+    for (size_t i = 0; r == 0 && has_unkept_pin && i < archive->count; i++) {
+        struct backup_archive_snapshot *snapshot = &archive->snapshots[i];
+
+        if (snapshot->is_kept || !snapshot->is_pinned)
+            continue;
+        snapshot->is_kept = true;
+        backup_job_report(archive->job, BACKUP_OUTCOME_SKIPPED, snapshot->name,
+                          "it is being restored");
+        r = backup_archive_load(archive, i, &inventory);
+        if (r == 0)
+            r = want_blobs(archive->job, &inventory);
     }
     return r;
 }
@@ -125,6 +147,7 @@ int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
     struct backup_job *job = archive->job;
     const struct gc_store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
     struct gc_store *store = job->stores[BACKUP_TARGET];
+    bool has_unkept_pin = false;
     size_t index;
     /* Without any list, the blobs are those of an interrupted first backup, or the only copies. */
     int r = backup_archive_find(archive, NULL, &index);
@@ -132,10 +155,17 @@ int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
     backup_inventory_fini(&job->inventory);
     if (r == 0)
         r = select_kept_snapshots(archive, keep_count);
+    if (r == 0)
+        r = keep_pinned_snapshots(archive);
     if (r < 0)
         return err_set(job->err, -r, "nothing was pruned: %s", job->err->text);
     r = delete_lists(archive);
     if (r == 0)
+        r = backup_pin_read_all(archive, &has_unkept_pin);
+    if (r == 0 && has_unkept_pin)
+        backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unused blobs",
+                          "a pruned snapshot is being restored");
+    else if (r == 0)
         r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
     if (r == 0 && store->bucket && !job->is_dry_run)
         abort_multipart_uploads(job);

@@ -305,11 +305,11 @@ static int report_descriptor(struct json_scanner *json_scanner,
 {
     struct gc_descriptor *descriptor = &json_scanner->descriptor;
 
-    if (!is_descriptor(container->manifest_part) || descriptor->digest[0] == '\0' ||
-        json_scanner->has_urls)
+    if (!is_descriptor(container->manifest_part) || descriptor->digest[0] == '\0')
         return 0;
     if (container->manifest_part == MANIFEST_PART_BLOB_ENTRY)
-        descriptor->kind = GC_DESCRIPTOR_BLOB;
+        descriptor->kind =
+            json_scanner->has_urls ? GC_DESCRIPTOR_FOREIGN_LAYER : GC_DESCRIPTOR_BLOB;
     else
         descriptor->kind = container->has_manifest_media_type ? GC_DESCRIPTOR_MANIFEST
                                                               : GC_DESCRIPTOR_OTHER_INDEX_ENTRY;

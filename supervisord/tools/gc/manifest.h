@@ -51,6 +51,7 @@ enum gc_descriptor_kind {
     GC_DESCRIPTOR_BLOB,              /* A config or a layer. */
     GC_DESCRIPTOR_MANIFEST,          /* An index entry with the media type of a manifest. */
     GC_DESCRIPTOR_OTHER_INDEX_ENTRY, /* Such as a layer in a BuildKit cache index. */
+    GC_DESCRIPTOR_FOREIGN_LAYER,     /* It has `urls`, so the registry need not store it. */
 };
 
 struct gc_descriptor {
@@ -61,10 +62,7 @@ struct gc_descriptor {
 
 typedef int gc_manifest_descriptor_callback(void *owner, const struct gc_descriptor *descriptor);
 
-/*
- * Calls `callback` for the config, each layer and each index entry of a valid manifest. Foreign
- * layers, which have `urls`, are omitted because the registry need not store them.
- */
+/* Calls `callback` for the config, each layer and each index entry of a valid manifest. */
 int gc_manifest_list_descriptors(const char *bytes, size_t length,
                                  gc_manifest_descriptor_callback *callback, void *owner);
 

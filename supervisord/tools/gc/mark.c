@@ -494,6 +494,9 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
 static int record_dependency(void *owner, const struct gc_descriptor *descriptor)
 {
     const struct manifest_context *context = owner;
+
+    if (descriptor->kind == GC_DESCRIPTOR_FOREIGN_LAYER)
+        return 0;
     struct gc_blob *blob = gc_graph_add_blob(context->mark, descriptor->digest);
     struct gc_pull_dependency *dependency = gc_graph_allocate(context->mark, sizeof(*dependency));
 

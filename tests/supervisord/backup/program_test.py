@@ -249,6 +249,54 @@ class Directories(Copies, Case):
         self.restore(status=6, environment=self.intercept(push_tag))
         self.assertEqual(pullable_tags(self.store), {"latest": pushed[0]})
 
+    def test_optional_parts_are_saved_if_the_repository_has_them(self):
+        stored, private = self.store.layer("stored"), self.store.layer("private", "other")
+        urls = {"urls": ["https://example.org/layer"]}
+        layers = [pretended.named(layer) | urls for layer in (stored, private, "0" * 64)]
+        children = [self.store.image(self.store.layer("{}"), layers=layers), push(self.store, None)[0]]
+        entries = [pretended.named(child) | {"mediaType": pretended.IMAGE} for child in children]
+        self.store.manifest({"schemaVersion": 2, "mediaType": pretended.INDEX, "manifests": entries}, "v1")
+        late = self.store.get(pretended.data(children[1])).decode()
+        self.store.remove(pretended.data(children[1]))
+        self.assertIn("a/b:v1", self.refuses("damaged", "backup")["damaged"])
+        self.store.remove(pretended.revision(children[1]))
+        admin("backup")
+        keys = self.restore_elsewhere().keys()
+        self.assertLess({tag_key("v1"), pretended.data(stored)}, keys)
+        self.assertNotRegex("".join(keys), f"{private}|{children[1]}")
+        self.store.manifest(late)
+        admin("backup")
+        self.assertIn(pretended.revision(children[1]), self.restore_elsewhere("a/b:v1").keys())
+
+    def test_image_returns_with_its_referrers(self):
+        def refer_to(subject):
+            return self.store.image(self.store.layer("{}"), subject=pretended.named(subject))
+
+        image = push(self.store, "v1")[0]
+        expected = [image, referrer := refer_to(image), refer_to(referrer)]
+        refer_to(push(self.store, "v2")[0])
+        # The first lists had no subjects.
+        path = self.list_path(admin("backup")["snapshot"])
+        body = re.sub(" whole .*", "", path.read_text().rpartition("end ")[0])
+        path.write_text(f"{body}end {hashlib.sha256(body.encode()).hexdigest()}\n")
+        admin("backup", "check")
+        admin("backup")
+        for source in (self.location, self.store.root):
+            keys = self.restore_elsewhere("a/b:v1", "--from", source).keys()
+            self.assertCountEqual([key for key in keys if "/revisions/" in key], map(pretended.revision, expected))
+
+    def test_manifests_are_parsed_without_privileges(self):
+        def inspect_parser(*_):
+            for process in pathlib.Path("/proc").glob("[0-9]*"):
+                if b"parse-manifests" in (process / "cmdline").read_bytes():
+                    statuses.append((process / "status").read_text())
+
+        statuses = []
+        push(self.store, "v1")
+        self.store.manifest("no JSON", "v2")
+        self.assertIn("is invalid", admin("backup", status=1, environment=self.intercept(inspect_parser))["output"])
+        self.assertRegex(statuses[-1], r"(?s)Uid:(\t65534){4}.*CapPrm:\t0+\n.*NoNewPrivs:\t1")
+
     def test_import_only_adds(self):
         own, old = push(self.store, "own")[0], self.new_directory()
         imported, deleted = push(old, "imported")[0], push(old, "leftover")[0]
@@ -286,6 +334,44 @@ class Guards(Case):
 
     def check_first_snapshot(self):
         self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", self.first)), self.tags)
+
+    def replace_first_image(self):
+        self.store.remove(pretended.revision(self.images[0][0]))
+        push(self.store, "v0")
+
+    def restore_during_prune(self, *words, **options):
+        def prune(_, key):
+            if "restoring" in key and not results:
+                results.append(admin("backup", "prune"))
+
+        results = []
+        self.replace_first_image()
+        self.keep(2)
+        admin("backup")
+        self.keep(1)
+        self.lose_store()
+        return self.restore("--snapshot", self.first, *words, environment=self.intercept(prune), **options), results[0]
+
+    def test_prune_spares_a_snapshot_that_is_being_restored(self):
+        self.assertEqual(self.restore_during_prune()[1]["skipped"], [self.first])
+        self.assertEqual(pullable_tags(self.store), self.tags)
+        self.assertEqual(admin("backup", "prune")["pruned"], [self.first])
+
+    def test_restore_from_a_read_only_backup_reports_a_prune(self):
+        view = self.new_directory().root
+        shell(f"mount --bind -o ro {self.location} {view}")
+        self.assertIn("was pruned meanwhile", self.restore_during_prune("--from", view, status=1)[0]["error"])
+
+    def test_late_pin_keeps_the_blobs_until_it_expires(self):
+        pin, layer = self.list_path(f"{self.first}.pin-n2"), pretended.data(self.images[0][1])
+        self.replace_first_image()
+        admin("backup", environment=self.intercept(lambda _, key: pin.touch() if self.first in key else None))
+        self.assertEqual(admin("backup", "prune")["skipped"], ["unused blobs"])
+        self.assertIn(layer, self.archive.keys())
+        os.utime(pin, (1000, 1000))
+        admin("backup", "prune")
+        self.assertNotIn(layer, self.archive.keys())
+        self.assertFalse(pin.exists())
 
     def test_emptied_source(self):
         for tag in ("v0", "v1"):
@@ -469,6 +555,27 @@ class InBuckets(Case):
 
 class Buckets(InBuckets):
     test_every_kind_of_image_returns = Copies.test_every_kind_of_image_returns
+
+    def test_prune_frees_a_full_bucket(self):
+        self.archive, self.store = self.store, self.new_directory()
+        one_node.use_storage(self.store.yaml)
+        pathlib.Path("/run/bucket.yml").write_text(one_node.with_version(self.archive.yaml))
+        admin("backup", "init", "/run/bucket.yml")
+        old, layer = push(self.store, "latest")
+        admin("backup")
+        self.store.remove(pretended.revision(old))
+        push(self.store, "latest")
+        admin("backup")
+        garage = self.archive.minio
+        buckets = json.loads(garage.run("json-api", "ListBuckets").stdout)
+        identity = next(each["id"] for each in buckets if f'"{self.archive.name}"' in json.dumps(each))
+        garage.run("bucket", "set-quotas", identity, "--max-objects", "1").check_returncode()
+        paths = (f"/{self.archive.name}/{number}" for number in itertools.count())
+        real.wait_for("the quota", lambda: garage.request("PUT", next(paths)).status == 403, 30)
+        self.keep(1)
+        admin("backup", "prune")
+        self.assertNotIn(pretended.data(layer), self.archive.keys())
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
     def test_wrong_settings(self):
         push(self.store, "v1")

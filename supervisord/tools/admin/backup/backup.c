@@ -54,8 +54,9 @@ static int prune(struct admin_backup_task *task)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
-    const int r = open_for_changes(task, &archive);
 
+    task->job.may_be_full[BACKUP_TARGET] = true;
+    const int r = open_for_changes(task, &archive);
     return r < 0 ? r : prune_archive(task, &archive);
 }
 

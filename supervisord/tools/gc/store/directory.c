@@ -472,19 +472,22 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
     return r;
 }
 
+/* A backup's readers write without the lock, so they must not use its holder's temporary file. */
 static int write_file(struct gc_store *store, const char *key, const char *content)
 {
+    const bool has_lock = ((struct directory_store *)store)->lock_fd >= 0;
     const struct file_replace_params target = {.path = key,
-                                               .temporary_path = TEMPORARY_FILE_PATH,
+                                               .temporary_path =
+                                                   has_lock ? TEMPORARY_FILE_PATH : NULL,
                                                .mode = 0644,
                                                .flags = FILE_REPLACE_FSYNC_FILE};
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
     if (scope.result < 0)
         return scope.result;
-    const int r = ((struct directory_store *)store)->lock_fd < 0
-                      ? -ENOSPC
-                      : file_replace(AT_FDCWD, &target, content, strlen(content));
+    const int r = has_lock || store->is_backup
+                      ? file_replace(AT_FDCWD, &target, content, strlen(content))
+                      : -ENOSPC;
 
     return r < 0 ? set_write_error(store, key, r) : 0;
 }

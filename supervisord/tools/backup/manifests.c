@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/manifests.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/parser.h"
+#include "supervisord/tools/backup/transfer.h"
+
+struct manifest_reader {
+    struct backup_inventory *inventory;
+    struct backup_blob *manifest;
+};
+
+static int add_descriptor(void *owner, const struct gc_descriptor *descriptor)
+{
+    const struct manifest_reader *reader = owner;
+    struct backup_blob *blob = backup_inventory_add_blob(reader->inventory, descriptor->digest);
+
+    if (!blob)
+        return -ENOMEM;
+    struct backup_blob *data = backup_inventory_resolve(blob);
+    const bool is_manifest =
+        descriptor->kind == GC_DESCRIPTOR_MANIFEST ||
+        (descriptor->kind == GC_DESCRIPTOR_OTHER_INDEX_ENTRY && data->is_manifest);
+    if (data->size_bytes == 0)
+        data->size_bytes = descriptor->size_bytes;
+    struct backup_part *part =
+        backup_inventory_add_part(reader->inventory, reader->manifest, blob, is_manifest);
+    if (!part)
+        return -ENOMEM;
+    part->needs_link = descriptor->kind == GC_DESCRIPTOR_MANIFEST ||
+                       descriptor->kind == GC_DESCRIPTOR_FOREIGN_LAYER;
+    return 0;
+}
+
+static int set_subject(void *owner, const char *digest)
+{
+    const struct manifest_reader *reader = owner;
+
+    reader->manifest->subject = backup_inventory_copy_string(reader->inventory, digest);
+    return reader->manifest->subject ? 0 : -ENOMEM;
+}
+
+static int parse_manifest(struct backup_job *job, struct backup_blob *manifest, const char *bytes,
+                          size_t length)
+{
+    struct manifest_reader reader = {&job->inventory, manifest};
+    const struct backup_parser_handlers handlers = {&reader, add_descriptor, set_subject};
+
+    manifest->size_bytes = length;
+    manifest->parts = NULL;
+    manifest->is_partial = false;
+    const int r = backup_parser_parse(job->parser, bytes, length, &handlers);
+    manifest->is_invalid = r == -EBADMSG;
+    manifest->is_parsed = r == 0;
+    if (r == -EPIPE)
+        return err_set(job->err, EIO, "the process that parses manifests has failed on %s",
+                       manifest->digest);
+    return r == -ENOMEM ? backup_job_fail_no_memory(job) : 0;
+}
+
+static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
+                           size_t length)
+{
+    struct backup_blob *manifest = request->context;
+    char hex[DIGEST_TEXT_BYTES];
+
+    if (!bytes) {
+        manifest->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_ABSENT;
+        return 0;
+    }
+    digest_compute(bytes, length, hex);
+    if (strcmp(hex, manifest->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0) {
+        manifest->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
+        return 0;
+    }
+    return parse_manifest(owner, manifest, bytes, length);
+}
+
+struct link_search {
+    struct backup_job *job;
+    const char *repository;
+};
+
+static int look_for_links(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    const struct link_search *search = owner;
+    const struct backup_names *names = &search->job->inventory.names;
+    int r = 0;
+
+    if (!is_manifest)
+        return 0;
+    for (struct backup_part *part = backup_inventory_resolve(blob)->parts; part && r == 0;
+         part = part->next) {
+        if (!part->needs_link)
+            continue;
+        if (backup_inventory_find_name(names, search->repository, part->blob->digest))
+            part->needs_link = false;
+        else
+            r = gc_store_enqueue(
+                search->job->stores[BACKUP_SOURCE], GC_STORE_READ_FIRST_BYTES, part, "%s",
+                backup_layout_link(search->repository, part->blob, part->is_manifest).text);
+    }
+    return r;
+}
+
+static int handle_link(void *owner, const struct gc_store_request *request, const char *bytes,
+                       size_t length)
+{
+    struct backup_part *part = request->context;
+
+    (void)owner;
+    (void)length;
+    if (bytes)
+        part->needs_link = false;
+    return 0;
+}
+
+/* A damaged link exists. */
+static int handle_link_error(void *owner, const struct gc_store_request *request,
+                             const struct gc_store_read_failure *failure)
+{
+    return failure->kind == GC_STORE_FAILURE_DATA ? handle_link(owner, request, "", 0) : -EIO;
+}
+
+static void drop_unlinked_parts(struct backup_blob *manifest)
+{
+    for (struct backup_part **place = &manifest->parts; *place;) {
+        if ((*place)->needs_link) {
+            *place = (*place)->next;
+            manifest->is_partial = true;
+        } else {
+            place = &(*place)->next;
+        }
+    }
+}
+
+static int settle_optional_parts(struct backup_job *job)
+{
+    const struct gc_store_handlers handlers = {.on_read = handle_link,
+                                               .on_read_error = handle_link_error};
+    struct backup_inventory *inventory = &job->inventory;
+    int r = 0;
+
+    for (const struct backup_name *name = inventory->names.first; name && r == 0; name = name->next)
+        if (name->state == BACKUP_NAME_PENDING)
+            r = backup_inventory_walk(inventory, name->manifest, look_for_links,
+                                      &(struct link_search){job, name->repository});
+    if (r == 0)
+        r = gc_store_run_requests(job->stores[BACKUP_SOURCE], &handlers);
+    for (struct backup_blob *blob = inventory->blobs; blob && r == 0; blob = blob->next)
+        drop_unlinked_parts(blob);
+    return r;
+}
+
+static int queue_unread_manifests(struct backup_job *job)
+{
+    backup_inventory_want_images(&job->inventory, BACKUP_NAME_PENDING);
+    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
+        blob->is_wanted &= blob->is_manifest && (!blob->is_parsed || blob->is_outdated);
+    int r = backup_transfer_look_up(job, BACKUP_SOURCE);
+    for (struct backup_blob *blob = job->inventory.blobs; blob && r == 0; blob = blob->next) {
+        if (!blob->is_wanted || blob->in[BACKUP_SOURCE].presence != BACKUP_PRESENCE_LISTED)
+            continue;
+        blob->is_outdated = false;
+        blob->is_invalid |= blob->in[BACKUP_SOURCE].size_bytes > BACKUP_PARSER_MANIFEST_BYTES_MAX;
+        if (!blob->is_invalid)
+            r = gc_store_enqueue_blob_request(job->stores[BACKUP_SOURCE], GC_STORE_READ, blob,
+                                              blob->digest);
+    }
+    return r;
+}
+
+/* Each pass reads one more level of nested indexes. */
+int backup_manifests_read(struct backup_job *job)
+{
+    const struct gc_store_handlers handlers = {.owner = job,
+                                               .on_read = handle_manifest,
+                                               .on_read_error = backup_transfer_handle_read_error};
+    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    int r = queue_unread_manifests(job);
+
+    if (r == 0 && source->queue && !job->parser)
+        r = backup_parser_start(&job->parser, job->err);
+    while (r == 0 && source->queue) {
+        r = gc_store_run_requests(source, &handlers);
+        if (r == 0)
+            r = settle_optional_parts(job);
+        if (r == 0)
+            r = queue_unread_manifests(job);
+    }
+    gc_store_discard_queue(source);
+    return r;
+}
