@@ -10,6 +10,7 @@
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/issuer_link.h"
+#include "supervisord/core/state/freeze.h"
 #include "supervisord/settings/model/protection.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/client_view.h"
@@ -242,6 +243,18 @@ static int answer(struct command_call *call, bool is_true)
     return command_call_finish(call, WORLD_COMMAND_DONE, is_true ? "yes" : "no");
 }
 
+/* Prints the name of a node that may still accept pushes, or "-". */
+static int print_writer(struct command_call *call, const char *registry_name)
+{
+    const struct core *core = call->context->core;
+    const struct world_registry *registry = world_find_registry(&core->world, registry_name);
+
+    if (!registry)
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "there is no such registry");
+    const struct world_node *node = freeze_find_writer(core, registry, call->now);
+    return command_call_finish(call, WORLD_COMMAND_DONE, "%s", node ? node->settings.name : "-");
+}
+
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
@@ -263,6 +276,8 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "no-issuer") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    find_node_without_issuer(call->context->core));
+    if (strcmp(action, "writer") == 0)
+        return print_writer(call, argument);
     if (strcmp(action, "closed") == 0)
         return answer(call, requires_login(replication->world, argument));
     if (strcmp(action, "expects-login") == 0)

@@ -15,6 +15,7 @@
 #include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
 #include "supervisord/core/issuer_link.h"
+#include "supervisord/core/state/freeze.h"
 #include "supervisord/core/yield/port_checks.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/host.h"
@@ -131,6 +132,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             (uint32_t)(world->registries[i]->gc.cluster_success_wall_ns / NS_PER_S);
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
+        registry->is_frozen = freeze_is_registry_frozen(core, world->registries[i]);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);
         registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.readiness_probe[0] != '\0'

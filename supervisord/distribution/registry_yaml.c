@@ -398,8 +398,11 @@ static void extract_storage(struct extractor *extractor)
     struct registry_config_info *info = &extractor->info;
 
     strbuf_format_message(info->storage_driver, sizeof(info->storage_driver), "%s", driver);
-    info->readonly = registry_option_get_bool(
-        yaml_tree_find(yaml_tree_find(storage, "maintenance"), "readonly"), "enabled", false);
+    const struct yaml_tree_node *readonly =
+        yaml_tree_find(yaml_tree_find(storage, "maintenance"), "readonly");
+    info->readonly = registry_option_get_bool(readonly, "enabled", false);
+    info->is_readonly_for_move =
+        info->readonly && registry_option_get_bool(readonly, REGISTRY_YAML_MOVE_KEY, false);
     info->s3_tls_verify = !registry_option_get_bool(options, "skipverify", false);
     const struct yaml_value threshold = yaml_value_parse_scalar(
         registry_option_get_string(options, "multipartcopythresholdsize"), true);

@@ -22,6 +22,9 @@
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/distribution/registry_storage.h"
 
+/* In storage.maintenance.readonly while a move refuses pushes. The registry ignores the key. */
+#define REGISTRY_YAML_MOVE_KEY "reghamove"
+
 #define REGISTRY_YAML_BYTES_MAX     ((size_t)1024 * 1024)
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
 
@@ -54,6 +57,7 @@ struct registry_config_info {
     bool has_http2_setting;     /* http.http2.disabled is set, to either value. */
     bool has_http_secret;       /* http.secret is set. */
     bool readonly;              /* storage.maintenance.readonly.enabled is true. */
+    bool is_readonly_for_move;  /* That section also has REGISTRY_YAML_MOVE_KEY. */
     bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
     int64_t drain_timeout_ns;   /* http.draintimeout; 0 if not set. */
     /* http.draintimeout is the 30s that setup used to write, so nobody chose it. */

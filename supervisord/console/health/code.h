@@ -301,6 +301,7 @@
     CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \
     CODE(BACKUP_OVERDUE, "backup-overdue", "journalctl -u regha-backup, then run reghactl backup") \
+    CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl setup --move, or repeat it")       \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

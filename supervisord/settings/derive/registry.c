@@ -418,6 +418,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     check_login(defaults, registry, info);
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
+    registry->is_readonly_for_move = info->is_readonly_for_move;
     registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&
                                   (strcmp(info->storage_driver, "s3") == 0 ||
                                    strcmp(info->storage_driver, "filesystem") == 0);

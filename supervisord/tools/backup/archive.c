@@ -12,7 +12,6 @@
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/snapshot.h"
 
-#define MARKER_KEY    "regha/backup"
 #define MARKER_HEADER "regha-backup 1\n"
 #define NAME_FORMAT   "%Y%m%dT%H%M%SZ"
 #define TIME_MAX_S    (INT64_MAX / NS_PER_S / 2)
@@ -97,7 +96,8 @@ static int read_marker_and_names(struct backup_archive *archive)
     int r = gc_store_run_request(get_store(archive), GC_STORE_LIST_RECURSIVE,
                                  BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
     if (r == 0)
-        r = gc_store_read_file(get_store(archive), MARKER_KEY, parse_marker, archive);
+        r = gc_store_read_file(get_store(archive), BACKUP_LAYOUT_BACKUP_MARKER, parse_marker,
+                               archive);
     return r < 0 ? err_set(archive->job->err, -r, "%s: %s", get_name(archive),
                            archive->job->err->text)
                  : 0;
@@ -172,7 +172,7 @@ int backup_archive_claim(struct backup_archive *archive, const char *owner)
     if (r < 0 || archive->job->is_dry_run)
         return r;
     snprintf(marker, sizeof(marker), MARKER_HEADER "%s\n", owner);
-    r = store->driver->write_object(store, MARKER_KEY, marker);
+    r = store->driver->write_object(store, BACKUP_LAYOUT_BACKUP_MARKER, marker);
     return r < 0 ? r : store->driver->flush(store);
 }
 

@@ -113,7 +113,8 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
 
     if (job->is_dry_run)
         return 0;
-    const int r = store->driver->acquire_lock(store, job->lock_holder, LOCK_LIFETIME_NS);
+    const int r = store->driver->acquire_lock(store, job->lock_holder,
+                                              LOCK_LIFETIME_NS + job->longest_pause_ns);
     if (r == -EBUSY || r == -EAGAIN)
         return err_set(job->err, EBUSY, "%s has the lock on %s",
                        store->is_backup ? "another backup command" : "gc or another restore", name);
@@ -141,6 +142,21 @@ int backup_job_find_removal(struct backup_job *job, enum backup_side side, bool 
 
     *ret_is_deleting = r == 0 && gc_journal_has_unfinished_removal(&listing);
     return r;
+}
+
+int backup_job_exclude_gc(struct backup_job *job, enum backup_side side)
+{
+    bool is_deleting = false;
+    int r = backup_job_lock(job, side);
+
+    if (r == -ENOLCK || r == -ENOTSUP) /* gc refuses such a storage. */
+        return 0;
+    if (r == 0 && !job->is_dry_run)
+        r = backup_job_find_removal(job, side, &is_deleting);
+    return is_deleting
+               ? err_set(job->err, EBUSY,
+                         "an interrupted garbage collection is not finished; see reghactl show gc")
+               : r;
 }
 
 void backup_job_report(struct backup_job *job, enum backup_outcome outcome, const char *subject,

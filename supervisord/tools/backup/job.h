@@ -18,6 +18,7 @@ enum backup_outcome {
     BACKUP_OUTCOME_MOVED, /* The tag points to another image in the target, and stays. */
     BACKUP_OUTCOME_PRUNED,
     BACKUP_OUTCOME_SKIPPED,
+    BACKUP_OUTCOME_DELETED,
     BACKUP_OUTCOME_COUNT,
 };
 
@@ -38,7 +39,8 @@ struct backup_job_callbacks {
 struct backup_job {
     struct err *err;
     struct backup_job_callbacks callbacks;
-    const char *lock_holder; /* No other running process may have the same name. */
+    const char *lock_holder;  /* No other running process may have the same name. */
+    int64_t longest_pause_ns; /* The locks must last this long without a request. */
     bool is_dry_run, is_confirmed;
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
@@ -73,6 +75,9 @@ int backup_job_flush(struct backup_job *job);
 
 /* Sets `*ret_is_deleting` if a removal by gc is running or was interrupted. */
 int backup_job_find_removal(struct backup_job *job, enum backup_side side, bool *ret_is_deleting);
+
+/* Locks a registry's storage if gc could. Returns -EBUSY also after an interrupted removal. */
+int backup_job_exclude_gc(struct backup_job *job, enum backup_side side);
 
 void backup_job_report(struct backup_job *job, enum backup_outcome outcome, const char *subject,
                        const char *detail);

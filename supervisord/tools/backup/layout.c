@@ -54,3 +54,13 @@ struct backup_key backup_layout_tag_history(const struct backup_name *tag)
              get_hex(tag->manifest));
     return key;
 }
+
+void backup_layout_split_link(const char *key, const struct gc_parsed_key *parsed,
+                              char ret_repository[GC_KEY_BYTES], char ret_tag[GC_KEY_BYTES])
+{
+    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
+
+    snprintf(ret_repository, GC_KEY_BYTES, "%.*s", (int)(parsed->repo_prefix_length - start - 1),
+             key + start);
+    snprintf(ret_tag, GC_KEY_BYTES, "%.*s", (int)parsed->tag_length, key + parsed->tag_offset);
+}

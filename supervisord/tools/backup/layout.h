@@ -5,6 +5,8 @@
 
 #include "supervisord/tools/backup/inventory.h"
 
+#define BACKUP_LAYOUT_BACKUP_MARKER "regha/backup"
+#define BACKUP_LAYOUT_MIRROR_MARKER "regha/mirror"
 /* Exists in a registry's storage until a restore of a whole snapshot has finished. */
 #define BACKUP_LAYOUT_RESTORE_MARKER "regha/restoring"
 
@@ -21,5 +23,9 @@ struct backup_key backup_layout_link(const char *repository, const struct backup
 
 struct backup_key backup_layout_tag(const struct backup_name *tag);
 struct backup_key backup_layout_tag_history(const struct backup_name *tag);
+
+/* Copies the names out of the key of a link. The tag may be "". */
+void backup_layout_split_link(const char *key, const struct gc_parsed_key *parsed,
+                              char ret_repository[GC_KEY_BYTES], char ret_tag[GC_KEY_BYTES]);
 
 #endif

@@ -131,21 +131,6 @@ static bool select_signatures(struct backup_inventory *inventory, const char *im
     return has_selected;
 }
 
-static int exclude_gc(struct backup_job *job)
-{
-    bool is_deleting = false;
-    int r = backup_job_lock(job, BACKUP_TARGET);
-
-    if (r == -ENOLCK || r == -ENOTSUP) /* gc refuses such a storage. */
-        return 0;
-    if (r == 0 && !job->is_dry_run)
-        r = backup_job_find_removal(job, BACKUP_TARGET, &is_deleting);
-    return is_deleting
-               ? err_set(job->err, EBUSY,
-                         "an interrupted garbage collection is not finished; see reghactl show gc")
-               : r;
-}
-
 /* A snapshot of a half-restored storage would become the one that a repeated restore uses. */
 static int set_marker(const struct backup_job *job, const struct backup_restore *restore,
                       bool is_running)
@@ -177,7 +162,7 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
     int r = backup_job_open(job, BACKUP_TARGET, restore->target);
 
     if (r == 0)
-        r = exclude_gc(job);
+        r = backup_job_exclude_gc(job, BACKUP_TARGET);
     if (r == 0)
         r = read_source(job, restore);
     if (r == 0 && restore->image)

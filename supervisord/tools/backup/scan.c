@@ -81,7 +81,6 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
     const struct scan *scan = owner;
     const struct gc_parsed_key parsed = gc_key_parse(entry->key);
     const bool is_tag = parsed.kind == GC_KEY_TAG_CURRENT_LINK;
-    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
     char repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
 
     (void)request;
@@ -91,9 +90,7 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
         return skip_key(scan->job, entry->key, "this object can hide images from listings");
     if (!is_tag && parsed.kind != GC_KEY_REVISION_LINK && parsed.kind != GC_KEY_LAYER_LINK)
         return 0;
-    snprintf(repository, sizeof(repository), "%.*s", (int)(parsed.repo_prefix_length - start - 1),
-             entry->key + start);
-    snprintf(tag, sizeof(tag), "%.*s", (int)parsed.tag_length, entry->key + parsed.tag_offset);
+    backup_layout_split_link(entry->key, &parsed, repository, tag);
     if (is_tag ? !gc_key_is_valid_name(repository, tag) : !gc_key_is_valid_repository(repository)) {
         backup_job_report(scan->job, BACKUP_OUTCOME_SKIPPED, entry->key,
                           "no client can pull this name");
@@ -163,7 +160,8 @@ static bool may_be_live(const struct backup_job *job, const struct backup_name *
     const struct backup_name *former =
         backup_inventory_find_name(&job->inventory.former_names, tag->repository, tag->reference);
 
-    return job->is_gc_deleting || (former && former->manifest == tag->manifest);
+    return job->is_gc_deleting ||
+           (job->stores[BACKUP_TARGET]->is_backup && former && former->manifest == tag->manifest);
 }
 
 /*

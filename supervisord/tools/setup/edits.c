@@ -375,6 +375,9 @@ static int stage_regha_config(const struct setup_machine *machine,
     int r = edit_regha_config(&text, machine, answers, err);
     if (r >= 0)
         r = setup_store_edit_config(&text, machine, answers, err);
+    if (r >= 0 && options->move_step == SETUP_MOVE_STEP_CREATE_STORE)
+        r = settings_edit_set_string(&text, "registries[0].store.managed_directory",
+                                     options->store_directory, err);
     if (r >= 0)
         r = declare_directory_shared(&text, machine, answers, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_UNDO])
@@ -489,7 +492,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
         r = check_values_take_effect(machine, &options->answers, change, err);
     if (r >= 0)
         r = stage_cluster_key(machine, change, err);
-    if (r >= 0 && !change->is_shared &&
+    if (r >= 0 && (!change->is_shared || options->move_step == SETUP_MOVE_STEP_CREATE_STORE) &&
         (options->store_directory[0] != '\0' ||
          admin_garage_files_get_directory(machine->settings)))
         r = admin_garage_files_create(change, err);

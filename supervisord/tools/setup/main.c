@@ -56,6 +56,7 @@ static const char usage[] =
     "      --storage-ca FILE   CA certificate of an endpoint that uses TLS\n"
     "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n"
     "      --folder PATH       store the images in this directory instead of S3\n"
+    "      --move              move the images to the storage that these options name\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
     "      --public-name NAME  use this DNS name in the certificate and the login URL\n"
@@ -147,6 +148,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"folder", OPTIONS_BUFFER(answers->directory)},
         {"create-store", OPTIONS_BUFFER(options->store_directory)},
         {"recover-store", .flag = &options->recovers_store},
+        {"move", .flag = &options->moves_images},
         {"garage", .value = &options->garage_program},
         {"garage-config", .value = &options->garage_config_path},
         {"bucket", 'b', OPTIONS_BUFFER(answers->bucket)},

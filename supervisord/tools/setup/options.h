@@ -19,6 +19,13 @@ enum setup_feature {
     SETUP_FEATURE_COUNT,
 };
 
+enum setup_move_step {
+    SETUP_MOVE_STEP_NONE,
+    SETUP_MOVE_STEP_CREATE_STORE, /* Garage is created beside the store that is in use. */
+    SETUP_MOVE_STEP_COPY,
+    SETUP_MOVE_STEP_END, /* The store stays, but an interrupted move still refuses pushes. */
+};
+
 struct setup_options {
     struct setup_answers answers;
     const char *join_source; /* A join file, "-" for a token on standard input, or NULL. */
@@ -32,6 +39,8 @@ struct setup_options {
     char store_directory[SETTINGS_STORE_DIRECTORY_BYTES];
     const char *garage_program;
     bool recovers_store;
+    bool moves_images;
+    enum setup_move_step move_step; /* What this run does for `moves_images`. */
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
     char public_name[256];                     /* The DNS name that clients use, or "". */

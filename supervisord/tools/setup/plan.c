@@ -38,6 +38,7 @@ static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *fil
         return 0;
     plan->garage = (struct setup_garage_server){.settings = plan->settings,
                                                 .requested_program = plan->options->garage_program,
+                                                .is_for_move = plan->options->moves_images,
                                                 .may_be_empty = plan->machine->join ||
                                                                 !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&plan->garage, files, err);
@@ -158,6 +159,9 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
         return plan->options->answers.directory;
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
         return NULL;
+    /* A node that joins for a move to Garage may lack the directory. Its probe then keeps it from serving. */
+    if (machine->join && admin_garage_files_get_directory(settings))
+        return access(configured, F_OK) == 0 ? configured : NULL;
     return is_new_node || has_drop_ins ? configured : NULL;
 }
 
@@ -249,7 +253,8 @@ bool setup_plan_has_changes(const struct setup_plan *plan)
     return plan->garage.starts || plan->changes_layout || plan->creates_bucket ||
            plan->creates_directory || plan->updates_drop_ins || plan->changes_files ||
            plan->lowers_port_limit || plan->opens_firewall || plan->creates_shared_config ||
-           plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit;
+           plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit ||
+           plan->options->move_step != SETUP_MOVE_STEP_NONE;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -285,9 +290,10 @@ static void print_abandoned_images(const struct setup_plan *plan, FILE *out)
     const struct setup_machine *machine = plan->machine;
 
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 &&
+        !plan->options->moves_images &&
         (plan->tests_bucket || (plan->changes_layout && !machine->join)))
         fputs(
-            "  stop using the registry's local image directory; any images in it are not copied\n",
+            "  stop using the registry's local image directory; any images in it are not copied without --move\n",
             out);
 }
 
@@ -306,8 +312,11 @@ static void print_directory(const struct setup_plan *plan, FILE *out)
     if (plan->creates_directory)
         fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
                 plan->directory.path, plan->directory.user);
-    if (plan->changes_directory && setup_machine_is_configured(plan->machine))
-        fputs("  stop serving the images in the current storage; they are not copied\n", out);
+    if (plan->changes_directory && setup_machine_is_configured(plan->machine) &&
+        !plan->options->moves_images)
+        fputs(
+            "  stop serving the images in the current storage; they are not copied without --move\n",
+            out);
     if (plan->updates_drop_ins)
         fprintf(out,
                 "  %s " SETUP_DROP_INS_NAME
@@ -335,6 +344,10 @@ static void print_side_effects(const struct setup_plan *plan, FILE *out)
     if (plan->tests_bucket && answers->skips_storage_verification)
         fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
                 answers->minio_url);
+    if (plan->options->move_step == SETUP_MOVE_STEP_COPY)
+        fputs("  copy the images, and refuse pushes during the last copy and the switch\n", out);
+    if (plan->options->move_step == SETUP_MOVE_STEP_END)
+        fputs("  end the interrupted move, and accept pushes in the current storage\n", out);
     if (plan->options->enables[SETUP_FEATURE_ROLES])
         print_roles(plan, out);
     if (plan->lowers_port_limit)
@@ -479,7 +492,7 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
     return r;
 }
 
-int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
+int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err)
 {
     const struct setup_answers *answers = &plan->options->answers;
     int r = plan->creates_bucket ? setup_http_create_bucket(answers, err) : 0;
@@ -488,9 +501,23 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
         r = setup_http_check_bucket_writable(answers, err);
     if (r == 0 && plan->creates_directory)
         r = setup_directory_create(&plan->directory, err);
-    if (r == 0 && plan->updates_drop_ins)
-        r = setup_drop_ins_update(plan->settings->registries[0].params.name, get_directory(plan),
-                                  err);
+    return r;
+}
+
+int setup_plan_update_drop_ins(const struct setup_plan *plan, struct err *err)
+{
+    if (!plan->updates_drop_ins)
+        return 0;
+    return setup_drop_ins_update(plan->settings->registries[0].params.name, get_directory(plan),
+                                 err);
+}
+
+int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
+{
+    int r = setup_plan_prepare_storage(plan, err);
+
+    if (r == 0)
+        r = setup_plan_update_drop_ins(plan, err);
     if (r == 0 && plan->lowers_port_limit)
         r = lower_port_limit(plan->registry.port, err);
     if (r == 0 && plan->opens_firewall)

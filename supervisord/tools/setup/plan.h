@@ -51,4 +51,8 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out);
 /* Stops at the first failure. */
 int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);
 
+/* The first two steps of setup_plan_apply(). */
+int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err);
+int setup_plan_update_drop_ins(const struct setup_plan *plan, struct err *err);
+
 #endif

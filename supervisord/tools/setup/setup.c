@@ -11,6 +11,7 @@
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
+#include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
 #include "supervisord/tools/setup/rebuild.h"
@@ -84,6 +85,8 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
     call->is_changed = true;
     if (options->dry_run)
         return 0;
+    if (options->moves_images)
+        return setup_move_apply(plan, call, err);
     r = setup_draft_begin(plan->machine, options, err);
     return r < 0 ? r : setup_plan_apply(plan, call, err);
 }
@@ -95,7 +98,7 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
     if (!options->dry_run)
         setup_password_recover(plan->registry.htpasswd_path, &plan->password);
     int r = confirm_and_apply(plan, call, err);
-    if (r == 0 && !options->dry_run)
+    if (r == 0 && !options->dry_run && !options->moves_images)
         r = setup_summary_report(plan, call, err);
     /* The user exists even if a later step failed. */
     setup_password_report(&plan->password, call);
@@ -104,7 +107,7 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);
-    if (r == 0 && !options->dry_run && !call->json)
+    if (r == 0 && !options->dry_run && !call->json && !options->moves_images)
         setup_summary_print_next_step(plan);
     return r;
 }
@@ -117,6 +120,7 @@ static int set_up_machine(const struct setup_machine *machine, struct setup_opti
         !options->assume_yes && !machine->join && setup_prompt_has_terminal();
     int r = setup_questions_complete(machine, options, is_interactive, err);
 
+    setup_move_choose_step(machine, options);
     if (r >= 0)
         r = setup_plan_build(&plan, r == 1, err);
     if (r == 0)
@@ -139,6 +143,8 @@ static int check_option_combination(const struct setup_options *options, struct 
                        "--create-store cannot be combined with --join, --folder or options for S3");
     if (options->restore_source && options->join_source)
         return err_set(err, EINVAL, "--restore cannot be combined with --join");
+    if (options->moves_images && (options->restore_source || options->join_source))
+        return err_set(err, EINVAL, "--move cannot be combined with --restore or --join");
     if (options->restore_snapshot && !options->restore_source)
         return err_set(err, EINVAL, "--snapshot needs --restore");
     if (!options->certificate_path != !options->private_key_path)
@@ -205,7 +211,9 @@ static int set_up_cluster(struct setup_options *options, struct admin_call *call
     struct setup_machine machine;
     int r = setup_machine_inspect(&machine, NULL, err);
 
-    if (r == 0 && draft)
+    if (r == 0)
+        r = setup_move_check_options(&machine, options, err);
+    if (r == 0 && draft && !options->moves_images)
         r = setup_draft_resume(&machine, &draft, options, err);
     if (r == SETUP_DRAFT_RESET)
         r = set_up_after_reset(options, call, err);

@@ -92,39 +92,22 @@ def start_both_stores(lab, node):
     new.start(node)
     garage.initialize([lambda *words: node.run(new.program, *words, check=False)])
     wait_for("MinIO", lambda: getattr(node.http("GET", 9000, "/minio/health/cluster"), "status", 0) == 200, 60, 0.2)
-    remotes = (("old", 9000, "us-east-1", minio.USER, minio.PASSWORD),
-               ("new", garage.S3_PORT, garage.REGION, garage.ACCESS_KEY, garage.SECRET_KEY))
-    node.write("/etc/rclone.conf", "".join(
-        f"[{name}]\ntype = s3\nprovider = Other\nendpoint = http://127.0.0.1:{port}\nregion = {region}\n"
-        f"access_key_id = {key}\nsecret_access_key = {secret}\n" for name, port, region, key, secret in remotes))
 
 
 @pytest.mark.parametrize("from_directory", [False, True], ids=["minio", "directory"])
 def test_move(from_directory):
-    rclone = garage.from_conda_forge("rclone", "rclone")
-    require(rclone and minio.find() and garage.find(), "needs rclone, MinIO and Garage")
+    require(minio.find() and garage.find(), "needs MinIO and Garage")
     with Lab(("n1",)) as lab:
         node, = power_on(lab)
         start_both_stores(lab, node)
         storage = "--folder /srv/images" if from_directory else f"--access-key {minio.USER} --secret-file -"
         shell(node, f"echo {minio.PASSWORD} | reghactl setup --yes --nodes {ADDRESSES['n1']} --address {VIP} {storage}")
-        source = "/srv/images" if from_directory else "old:registry"
         node.start()
         wait_ready([node])
         first, second, third = (images.make(lab.shared / name, "app", [1 << 20, 12 << 20]) for name in ("1", "2", "3"))
-        copy, readonly, copy_rest, switch, readwrite = (
-            lambda script=script: shell(node, script.replace("rclone ", f"{rclone} ").replace("old:registry", source),
-                                        RCLONE_CONFIG="/etc/rclone.conf", ACCESS_KEY=garage.ACCESS_KEY, SECRET_KEY=garage.SECRET_KEY)
-            for script in guide.blocks("MOVE TO ANOTHER STORE"))
         images.push(lab.client, first, REGISTRY)
-        copy()
         images.push(lab.client, second, REGISTRY)  # moves the tag
-        readonly()
-        wait_ready([node])
-        require(lab.client.run(*images.push_words(third, REGISTRY), check=False).returncode != 0, "a push works in read-only mode")
-        copy_rest()
-        switch()
-        readwrite()
+        shell(node, guide.blocks("MOVE TO ANOTHER STORE")[0], ACCESS_KEY=garage.ACCESS_KEY, SECRET_KEY=garage.SECRET_KEY)
         node.run("rm", "-rf", "/srv/images")
         for pid in node.pids("minio"):
             os.kill(pid, signal.SIGKILL)
@@ -132,10 +115,10 @@ def test_move(from_directory):
         for image in (first, second):
             images.pull(lab.client, image, REGISTRY, lab.shared / "pulled")
         tagged = lab.client.run("skopeo", "inspect", "--tls-verify=false", f"docker://{REGISTRY}/lab/app:latest").stdout
-        require(second.digest in tagged, "the tag that moved during the copy is stale")
+        require(second.digest in tagged, "the moved tag is stale")
         images.push(lab.client, third, REGISTRY)
         require('kind = "garage"' in node.run("reghactl", "show", "config").stdout, "reghad ignores the store group")
-    return f"from {'a directory' if from_directory else 'MinIO'} to Garage, with a tag that moved between the two copies"
+    return f"from {'a directory' if from_directory else 'MinIO'} to Garage"
 
 
 def test_harbor():

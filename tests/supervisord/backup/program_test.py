@@ -50,6 +50,13 @@ def push(store, tag, repository="a/b", size=32):
     return store.image(store.layer("{}", repository), layer, tag=tag, repository=repository), layer
 
 
+def delete(store, tag):
+    store.remove(pretended.revision(store.get(tag_key(tag)).decode()[7:]))
+    for key in store.keys():
+        if f"/tags/{tag}/" in key:
+            store.remove(key)
+
+
 def content(store):
     return {key: hashlib.sha256(store.get(key)).hexdigest() for key in store.objects() if "/_uploads/" not in key}
 
@@ -526,6 +533,82 @@ class Rebuild(Case):
         self.refuses("run reghactl backup init", "backup", status=6)
 
 
+def move(*words, **options):
+    return one_node.run(BIN / "regha-setup", "--yes", "--move", *words, **options)
+
+
+def is_frozen():
+    return "readonly" in CONFIG_YML.read_text()
+
+
+class Moves(Case):
+    def setUp(self):
+        super().setUp()
+        self.images = {tag: push(self.store, tag) for tag in ("kept", "moved", "deleted")}
+        self.give_to_registry()
+        self.target = self.new_directory()
+
+    def check_refused(self, cause, *words, **options):
+        self.assertIn(cause, move("--folder", *words, status=1, **options)["error"])
+        self.assertIn(str(self.store.root), CONFIG_YML.read_text())
+        self.assertFalse(is_frozen())
+
+    def push_in_each_pass(self, on_frozen):
+        """Each pass then has a tag to write."""
+
+        def hook(_, key):
+            if key.endswith("/moved/current/link"):
+                if is_frozen():
+                    on_frozen()
+                else:
+                    push(self.store, "moved")
+            if key.endswith("/deleted/current/link") and tag_key("deleted") in self.store.keys():
+                delete(self.store, "deleted")
+
+        return self.intercept(hook)
+
+    def test_changes_during_the_copy_arrive(self):
+        def check_frozen():
+            frozen.append(CONFIG_YML.read_text())
+            for store in (self.store, self.target):
+                with open(store.tree / "regha/gc-lock", "w") as lock, contextlib.suppress(BlockingIOError):
+                    fcntl.lockf(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    frozen.append("unlocked")
+
+        frozen = []
+        move("--folder", self.target.root, "--dry-run")
+        self.assertEqual(os.listdir(self.target.root), [])
+        move("--folder", self.target.root, environment=self.push_in_each_pass(check_frozen))
+        self.assertEqual({str(self.store.root) in text for text in frozen}, {True})
+        self.assertEqual(pullable_tags(self.target), pullable_tags(self.store))
+        self.assertNotRegex("".join(self.target.keys()), f"/deleted/|revisions/sha256/{self.images['deleted'][0]}")
+        self.assertIn(str(self.target.root), CONFIG_YML.read_text())
+        self.assertFalse(is_frozen() or (self.target.tree / "regha/mirror").exists())
+        self.assertFalse(move("--folder", self.target.root)["changed"])
+
+    def test_failure_of_the_last_copy_allows_pushes_again(self):
+        environment = self.push_in_each_pass(lambda: (self.store.tree / "regha/gc-lock").unlink(missing_ok=True))
+        self.check_refused("gc lock", self.target.root, environment=environment)
+
+    def test_refusals(self):
+        self.check_refused("only with the options for the storage", self.target.root, "--port", "5001")
+        shell(f"chown -R docker-registry {self.location}")
+        self.check_refused("must be empty", self.location)
+        (self.target.root / "same").symlink_to(self.store.root)
+        self.check_refused("must be empty", self.target.root / "same")
+        push(self.store, "large", size=3 * MIB)
+        self.check_refused("below its reserve", self.new_directory("4m").root)
+        self.store.put(pretended.data(self.images["kept"][1]), "cut")
+        self.check_refused("are damaged", self.target.root)
+        shutil.rmtree(self.store.root / "docker")
+        self.check_refused("is its file system mounted?", self.target.root)
+
+    def test_read_only_registry_stays_so(self):
+        one_node.use_storage(self.store.yaml + "  maintenance: {readonly: {enabled: true}}\n")
+        move("--folder", self.target.root)
+        self.assertTrue(is_frozen())
+
+
 class InBuckets(Case):
     """The store and the backup are on different servers."""
 
@@ -577,6 +660,15 @@ class Buckets(InBuckets):
         self.assertNotIn(pretended.data(layer), self.archive.keys())
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
+    def test_move_to_another_server(self):
+        push(self.store, "v1")
+        target = self.servers[1]("/a/prefix")
+        server = target.minio
+        words = ("--s3", f"http://127.0.0.1:{server.port}", "--region", server.region, "--bucket", target.name)
+        move(*words, "--access-key", server.access_key, "--secret-file", "-", stdin=server.secret_key)
+        self.assertEqual(content(target), content(self.store))
+        self.assertIn(f":{server.port}", CONFIG_YML.read_text())
+
     def test_wrong_settings(self):
         push(self.store, "v1")
         one_node.use_storage(self.store.yaml.replace("/a/prefix", "/wrong"))
@@ -599,12 +691,12 @@ class Kills:
 
     layer_bytes = 32
 
-    def kill_at_each_step(self, prepare, *words):
+    def kill_at_each_step(self, prepare, *words, program="regha-admin"):
         """Yields after each kill, with the result of `prepare`."""
         state = {}
 
         def kill_when_due(_, key):
-            if not key.startswith("/") and next(state["steps"]) == 0:
+            if (not key.startswith("/") or key.startswith("/etc/")) and next(state["steps"]) == 0:
                 real.wait_for("the process", lambda: state["process"], 30).kill()
                 state["process"].wait()
                 return intercept.DROP
@@ -615,7 +707,7 @@ class Kills:
             state.update(steps=itertools.count(-step), process=None)
             with self.intercepted(kill_when_due) as environment:
                 state["process"] = subprocess.Popen(
-                    [BIN / "regha-admin", *words], env=environment, stdout=subprocess.DEVNULL
+                    [BIN / program, *words], env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
                 )
                 status = state["process"].wait()
             if status == 0:
@@ -661,6 +753,24 @@ class KillsInDirectories(Kills, Case):
 
 class KillsWithLargeLayers(Kills, Case):
     layer_bytes = 11 * MIB
+
+    def test_move(self):
+        def start_over():
+            one_node.configure(self.store.yaml)
+            shutil.rmtree(target.root / "docker", ignore_errors=True)
+
+        target, states = self.new_directory(), set()
+        push(self.store, "v1", size=self.layer_bytes)
+        self.give_to_registry()
+        saved, words = content(self.store), ("--folder", target.root)
+        for _ in self.kill_at_each_step(start_over, "--yes", "--move", *words, program="regha-setup"):
+            is_switched = str(target.root) in CONFIG_YML.read_text()
+            states.add((is_switched, is_frozen()))
+            self.assertEqual(content(target if is_switched else self.store), saved)
+            move(*words)
+            self.assertEqual((content(self.store), content(target)), (saved, saved))
+            self.assertTrue(str(target.root) in CONFIG_YML.read_text() and not is_frozen())
+        self.assertLessEqual({(False, False), (False, True), (True, True)}, states)
 
 
 class KillsInBuckets(Kills, InBuckets):

@@ -572,6 +572,9 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};
         return true;
+    case HEALTH_CODE_MOVE_UNFINISHED:
+        registry->settings.is_readonly_for_move = true;
+        return true;
     case HEALTH_CODE_BACKUP_OVERDUE:
         registry->backup.is_overdue = true;
         return true;

@@ -144,7 +144,7 @@ int admin_backup_space_check_store(const struct admin_backup_store *store, uint6
                            path);
     }
     /* Only reghad knows the other nodes' disks. */
-    if (settings->is_on_nodes &&
+    if (settings->is_on_nodes && !store->is_unwatched &&
         admin_daemon_command(store->settings, &health, &ignored_err, "-j show health") == 0 &&
         (strstr(health, "\"storage-full\"") || strstr(health, "\"storage-loses-writes\"")))
         return err_set(err, ENOSPC,

@@ -14,6 +14,7 @@ struct admin_backup_store {
     const struct settings *settings; /* With the values from config.yml. */
     const struct settings_registry *registry;
     struct backup_location location;
+    bool is_unwatched; /* During a move, reghad reports the health of the old store. */
 };
 
 /* Fails if `backup` would take the store's space, and be lost with it. */

@@ -183,12 +183,15 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_MOVED] = {"kept", "would keep", ": it points to another image than "},
         [BACKUP_OUTCOME_PRUNED] = {"pruned", "would prune", ""},
         [BACKUP_OUTCOME_SKIPPED] = {"skipped", "would skip", ": "},
+        [BACKUP_OUTCOME_DELETED] = {"deleted", "would delete", ""},
     };
     struct admin_backup_task *task = owner;
     const char *name = kinds[outcome].name;
     struct json_object *list;
     char text[GC_KEY_BYTES];
 
+    if (task->lists_only_damage && outcome != BACKUP_OUTCOME_DAMAGED)
+        return;
     strbuf_format_message(text, sizeof(text), "%s", subject);
     make_printable(text);
     admin_backup_task_print(task, "%s %s%s%s",
@@ -263,16 +266,22 @@ static int run_once(struct admin_backup_task *task, const char *purpose,
     return r;
 }
 
-int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
-                          int (*step)(struct admin_backup_task *task))
+struct monotime admin_backup_task_get_deadline(void)
 {
     const char *timeout = getenv(PROCESS_TIMEOUT_VARIABLE);
     int64_t timeout_ns;
 
     if (!timeout || duration_parse(timeout, &timeout_ns) < 0)
         timeout_ns = DEFAULT_LOCK_TIMEOUT_NS;
-    const struct monotime deadline = monotime_add(monotime_now(), timeout_ns);
+    return monotime_add(monotime_now(), timeout_ns);
+}
+
+int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
+                          int (*step)(struct admin_backup_task *task))
+{
+    const struct monotime deadline = admin_backup_task_get_deadline();
     int r = run_once(task, purpose, step);
+
     if (r == -EBUSY)
         fprintf(stderr, "Waiting, because %s\n", task->err->text);
     while (r == -EBUSY && !monotime_is_deadline_reached(deadline, monotime_now())) {

@@ -19,6 +19,7 @@ struct admin_backup_task {
     /* The operator's arguments; NULL if absent. */
     const char *registry_name, *from, *snapshot, *image;
     bool is_confirmed, is_scheduled;
+    bool lists_only_damage;
 
     struct admin_call reading_call;
     struct admin_change
@@ -54,6 +55,9 @@ const char *admin_backup_task_format_path(const struct admin_backup_task *task, 
  */
 int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
                           int (*step)(struct admin_backup_task *task));
+
+/* Returns the end of a wait that begins now, which `reghactl -t` sets. */
+struct monotime admin_backup_task_get_deadline(void);
 
 /* Prints one line in place of the progress. */
 __attribute__((format(printf, 2, 3))) void admin_backup_task_print(struct admin_backup_task *task,

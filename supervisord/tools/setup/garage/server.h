@@ -20,6 +20,7 @@ struct setup_garage_server {
     const struct settings *settings;
     const char *requested_program; /* NULL selects the program in use, or an installed one. */
     bool may_be_empty;             /* This node founds or joins the cluster. */
+    bool is_for_move; /* The registry uses another store, and the move creates the bucket. */
 
     struct admin_garage_files files;
     char program[PATH_MAX], unit_script[PATH_MAX];

@@ -7,6 +7,9 @@
 
 #include <sodium.h>
 
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/net/url.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/keys/key.h"
@@ -90,15 +93,40 @@ static int offer_storage(const struct setup_machine *machine, struct setup_optio
 }
 
 /* Garage accepts only keys of this form. */
+struct s3_key {
+    uint8_t id[12], secret[32];
+};
+
+static void set_s3_key(struct setup_answers *answers, const struct s3_key *key)
+{
+    memcpy(answers->access_key, "GK", 2);
+    sodium_bin2hex(answers->access_key + 2, sizeof(answers->access_key) - 2, key->id,
+                   sizeof(key->id));
+    sodium_bin2hex(answers->secret_key, sizeof(answers->secret_key), key->secret,
+                   sizeof(key->secret));
+}
+
 static void generate_s3_key(struct setup_answers *answers)
 {
-    uint8_t id[12], secret[32];
+    struct s3_key key;
 
-    randombytes_buf(id, sizeof(id));
-    randombytes_buf(secret, sizeof(secret));
-    memcpy(answers->access_key, "GK", 2);
-    sodium_bin2hex(answers->access_key + 2, sizeof(answers->access_key) - 2, id, sizeof(id));
-    sodium_bin2hex(answers->secret_key, sizeof(answers->secret_key), secret, sizeof(secret));
+    randombytes_buf(&key, sizeof(key));
+    set_s3_key(answers, &key);
+}
+
+/* config.yml gets the key only with the switch, and a repeated move must not leave more keys behind. */
+static int derive_s3_key(struct setup_answers *answers, struct err *err)
+{
+    CLEANUP(file_free) struct file token = {.bytes = NULL};
+    struct s3_key key;
+    const int r = file_read(MANAGED_STORE_ADMIN_TOKEN, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &token, err);
+
+    if (r < 0)
+        return err_set(err, -r, MANAGED_STORE_ADMIN_TOKEN " %s", err->text);
+    crypto_generichash((uint8_t *)&key, sizeof(key), (const uint8_t *)token.bytes,
+                       token.length_bytes, NULL, 0);
+    set_s3_key(answers, &key);
+    return 0;
 }
 
 int setup_garage_store_check_options(const struct setup_options *options, struct err *err)
@@ -133,6 +161,34 @@ static int create(const struct setup_machine *machine, struct setup_options *opt
     return 0;
 }
 
+static bool uses_created_garage(const struct setup_machine *machine)
+{
+    struct url url;
+
+    return admin_garage_files_get_directory(machine->settings) &&
+           url_parse(machine->configured_values.minio_url, &url) == URL_OK &&
+           url.port == MANAGED_STORE_S3_PORT && registry_endpoint_is_loopback(url.host);
+}
+
+/* The registry keeps its storage until Garage has a layout. */
+static int choose_for_move(const struct setup_machine *machine, struct setup_options *options,
+                           struct err *err)
+{
+    const char *configured = admin_garage_files_get_directory(machine->settings);
+
+    if (configured && strcmp(configured, options->store_directory) != 0)
+        return err_set(err, EEXIST, "the new storage is already in %s", configured);
+    if (!configured || access(MANAGED_STORE_PENDING, F_OK) == 0) {
+        options->move_step = SETUP_MOVE_STEP_CREATE_STORE;
+        options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+        return SETUP_GARAGE_STORE_MANAGED;
+    }
+    int r = derive_s3_key(&options->answers, err);
+    if (r == 0)
+        r = create(machine, options, err);
+    return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
+}
+
 int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
                               bool is_interactive, struct err *err)
 {
@@ -149,11 +205,14 @@ int setup_garage_store_choose(const struct setup_machine *machine, struct setup_
         return options->garage_program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
                    : SETUP_GARAGE_STORE_UNMANAGED;
+    if (directory[0] != '\0' && options->moves_images && !uses_created_garage(machine))
+        return choose_for_move(machine, options, err);
     if (directory[0] != '\0' && setup_machine_is_configured(machine) &&
         strcmp(directory, configured ? configured : "") != 0)
         return err_set(
             err, EEXIST,
-            "the registry already has a storage, and --create-store does not move images");
+            "the registry already has a storage, and --create-store does not move images%s",
+            configured ? "" : " without --move");
     /* With this, a repeated setup also prints the join command again. */
     if (!machine->join && (directory[0] != '\0' || !admin_shared_is_enabled()))
         options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
@@ -181,6 +240,15 @@ bool setup_garage_store_needs_layout(const struct setup_garage_server *server)
     return true;
 }
 
+static int save_record(struct admin_change *change, const struct admin_layout_record *record,
+                       struct err *err)
+{
+    if (!change->is_shared)
+        return admin_garage_files_write_record(change, record, err);
+    const int r = admin_garage_files_put_record(change, record, err);
+    return r < 0 ? r : admin_change_commit(change, err);
+}
+
 /*
  * Reads the files again, because a preview has other secrets. With a `status`, this node is about to
  * found the cluster, whose files may come from a backup of servers that no longer exist.
@@ -198,11 +266,12 @@ static int load_files(struct setup_garage_server *server, const struct admin_lay
     admin_garage_files_load(change);
     r = admin_garage_files_read(&change->files, &server->files, err);
     if (r == 0 && status && status->version == 0) {
-        *record = (struct admin_layout_record){.needs_bucket = true, .role_count = 1};
+        *record =
+            (struct admin_layout_record){.needs_bucket = !server->is_for_move, .role_count = 1};
         snprintf(record->roles[0].node, sizeof(record->roles[0].node), "%s",
                  settings_get_local_node_name(server->settings));
         memcpy(record->roles[0].id, status->own_id, sizeof(status->own_id));
-        r = admin_garage_files_write_record(change, record, err);
+        r = save_record(change, record, err);
     }
     admin_change_free(change);
     return r;
@@ -215,7 +284,8 @@ int setup_garage_store_start(struct setup_garage_server *server, struct err *err
 
     if (r == 0)
         r = setup_garage_server_install(server, &status, err);
-    if (r == 0 && !admin_shared_is_enabled())
+    if (r == 0 && (!admin_shared_is_enabled() ||
+                   (server->is_for_move && server->files.record.role_count == 0)))
         r = load_files(server, &status, err);
     return r < 0 ? r : setup_garage_server_save_peers(server, err);
 }
