@@ -249,7 +249,7 @@ groups:
           runbook: "man regha-troubleshoot, entry ReghaLoginLost"
           runbook_url: "man/regha-troubleshoot.7.md#reghaloginlost"
       - alert: ReghaBackupFailed
-        expr: regha_health_issues{code=~"backup-failed|backup-overdue"} > 0
+        expr: regha_health_issues{code=~"backup-failed|backup-overdue|second-site-behind"} > 0
         for: 15m
         labels: {severity: warning}
         annotations:

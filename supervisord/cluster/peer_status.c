@@ -230,7 +230,8 @@ enum tag {
     TLV_GC_TIMES = 49,
     TLV_BACKUP_TIMES = 50, /* Like TLV_GC_TIMES. */
     TLV_FROZEN_REGISTRIES =
-        51, /* 1 or 0 (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
+        51,                  /* 1 or 0 (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
+    TLV_FOLLOWED_TIMES = 52, /* Like TLV_BACKUP_TIMES. */
 };
 
 #define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
@@ -408,6 +409,17 @@ static void encode_frozen_registries(struct writer *writer, const struct peer_st
     append_tlv_if(writer, TLV_FROZEN_REGISTRIES, is_any_frozen);
 }
 
+static void encode_followed_times(struct writer *writer, const struct peer_status *status)
+{
+    bool is_any_known = false;
+
+    for (size_t i = 0; i < status->registry_count; i++) {
+        tlv_put_number(writer, status->registries[i].followed_s, 4);
+        is_any_known |= status->registries[i].followed_s != 0;
+    }
+    append_tlv_if(writer, TLV_FOLLOWED_TIMES, is_any_known);
+}
+
 static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
 {
     static const struct peer_status_replica none;
@@ -583,6 +595,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_advert_sources(&writer, status);
     encode_backup_times(&writer, status);
     encode_gc_times(&writer, status);
+    encode_followed_times(&writer, status);
     encode_frozen_registries(&writer, status);
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
@@ -691,6 +704,12 @@ static void parse_frozen_registries(struct tlv *tlv, struct peer_status *status)
 {
     for (size_t i = 0; i < status->registry_count; i++)
         status->registries[i].is_frozen = tlv_get_number(tlv, 1) != 0;
+}
+
+static void parse_followed_times(struct tlv *tlv, struct peer_status *status)
+{
+    for (size_t i = 0; i < status->registry_count; i++)
+        status->registries[i].followed_s = tlv_get_number(tlv, 4);
 }
 
 static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
@@ -883,6 +902,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_backup_times(tlv, status);
     else if (tag == TLV_FROZEN_REGISTRIES)
         parse_frozen_registries(tlv, status);
+    else if (tag == TLV_FOLLOWED_TIMES)
+        parse_followed_times(tlv, status);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)

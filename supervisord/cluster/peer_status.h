@@ -75,6 +75,7 @@ struct peer_status_registry {
     int64_t last_failure_age_ns;
     struct nfs_policy_report mount;
     uint32_t gc_success_s;     /* End of the cluster's last successful collection; 0 if unknown. */
+    uint32_t followed_s;       /* Time of the snapshot that a second site serves; 0 if unknown. */
     uint32_t backup_success_s; /* Start of the cluster's last successful backup; 0 if unknown. */
 };
 

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "base/os/process.h"
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/world/readiness.h"
@@ -12,17 +13,22 @@ static void collect_results(const struct world *world, struct world_registry *re
                             struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const struct backup_report report = backup_report_load(name);
+    const struct backup_report report =
+        backup_report_load(name, registry->settings.backup.is_followed);
+    int64_t followed_ns = MAX(registry->followed_wall_ns, report.followed_wall_ns);
 
     backup_schedule_record_success(&registry->backup, report.success_wall_ns, world->wall_ns);
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_registry *status = peer_status_registry(&node->status, name);
 
-        if (!node->is_local && status && world_node_has_recent_status(node, now))
-            backup_schedule_record_success(&registry->backup, status->backup_success_s * NS_PER_S,
-                                           world->wall_ns);
+        if (node->is_local || !status || !world_node_has_recent_status(node, now))
+            continue;
+        backup_schedule_record_success(&registry->backup, status->backup_success_s * NS_PER_S,
+                                       world->wall_ns);
+        followed_ns = MAX(followed_ns, status->followed_s * NS_PER_S);
     }
+    registry->followed_wall_ns = registry->settings.backup.is_followed ? followed_ns : 0;
     /* The nodes exchange whole seconds, so a peer's success in the same second counts as later. */
     const bool is_superseded = registry->backup.success_wall_ns > report.success_wall_ns &&
                                registry->backup.success_wall_ns + NS_PER_S > report.failure_wall_ns;
@@ -46,6 +52,7 @@ void core_backup_poll(struct world *world, struct monotime now)
         registry->backup_failure.text[0] = '\0';
         if (settings->location[0] == '\0' && settings->interval_ns == 0) {
             registry->backup = (struct backup_schedule){.success_wall_ns = 0};
+            registry->followed_wall_ns = 0;
             continue;
         }
         collect_results(world, registry, now);

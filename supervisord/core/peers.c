@@ -133,6 +133,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
         registry->is_frozen = freeze_is_registry_frozen(core, world->registries[i]);
+        registry->followed_s = (uint32_t)(world->registries[i]->followed_wall_ns / NS_PER_S);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);
         registry->last_failure_age_ns = compute_age_ns(core->world.registries[i]->failed_at, now);
         if (world->registries[i]->settings.readiness_probe[0] != '\0'

@@ -13,6 +13,8 @@ static const struct wire_field fields[] = {
     WIRE_INT_FIELD(backup_report, success_wall_ns),
     WIRE_INT_FIELD(backup_report, failure_wall_ns),
     WIRE_TEXT_FIELD(backup_report, failure.text),
+    WIRE_BOOL_FIELD(backup_report, is_of_second_site),
+    WIRE_INT_FIELD(backup_report, followed_wall_ns),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -27,13 +29,14 @@ int backup_report_save(const char *registry, const struct backup_report *report)
     return server_process_save(path, &layout, report);
 }
 
-struct backup_report backup_report_load(const char *registry)
+struct backup_report backup_report_load(const char *registry, bool is_second_site)
 {
     struct backup_report report;
     char path[PATH_MAX];
 
     snprintf(path, sizeof(path), PATH_FORMAT, registry);
-    if (server_process_load(path, &layout, &report) < 0)
+    if (server_process_load(path, &layout, &report) < 0 ||
+        report.is_of_second_site != is_second_site)
         return (struct backup_report){.success_wall_ns = 0};
     return report;
 }

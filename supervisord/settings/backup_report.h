@@ -7,6 +7,7 @@
 #ifndef SUPERVISORD_SETTINGS_BACKUP_REPORT_H
 #define SUPERVISORD_SETTINGS_BACKUP_REPORT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -15,12 +16,14 @@ struct backup_report {
     int64_t success_wall_ns; /* Start of the last backup that succeeded; 0 if unknown. */
     int64_t failure_wall_ns; /* End of the last backup, if that failed; otherwise 0. */
     struct err failure;
+    bool is_of_second_site;   /* The times are those of a copy from the backup. */
+    int64_t followed_wall_ns; /* Time of the snapshot that a second site has copied, or 0. */
 };
 
 /* Returns 0 or a negative errno. */
 int backup_report_save(const char *registry, const struct backup_report *report);
 
-/* The result is all zero if there is no valid file. */
-struct backup_report backup_report_load(const char *registry);
+/* The result is all zero if there is no valid file, or if the site has changed its role since. */
+struct backup_report backup_report_load(const char *registry, bool is_second_site);
 
 #endif

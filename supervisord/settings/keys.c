@@ -270,6 +270,13 @@ static const struct config_key backup_config_keys[] = {
     {"keep", CONFIG_KEY_INT(settings_backup, keep_count), CONFIG_KEY_RANGE(1, 10000),
      CONFIG_KEY_DEFAULT_DESCRIPTION("14"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the number of complete snapshots to keep")},
+    {"follow", CONFIG_KEY_BOOL(settings_backup, is_followed),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("false"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP(
+         "whether this is a second site, which reads snapshots instead of writing them")},
+    {"max_lag", CONFIG_KEY_DURATION(settings_backup, max_lag_ns),
+     CONFIG_KEY_RANGE(NS_PER_S, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("48h"),
+     CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the lag at which a second site is degraded")},
     {.name = NULL},
 };
 

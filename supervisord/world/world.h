@@ -171,6 +171,7 @@ struct world_registry {
     struct world_space space;
     struct world_gc gc;
     struct backup_schedule backup;
+    int64_t followed_wall_ns;  /* Time of the snapshot that a second site serves; 0 if unknown. */
     struct err backup_failure; /* On this node; empty if any node has succeeded since. */
     /* The current process or a draining one may have an in-memory blob descriptor cache. */
     bool may_use_cache, is_cache_use_known;

@@ -241,6 +241,9 @@ static const struct field registry_fields[] = {
     {FIELD_FROM_MEMBER(WALL_TIME, world_registry, backup.success_wall_ns),
      FIELD_GAUGE_METRIC("regha_backup_last_success_timestamp_seconds"),
      .help = "When the cluster's last successful backup began."},
+    {FIELD_FROM_MEMBER(WALL_TIME, world_registry, followed_wall_ns),
+     FIELD_GAUGE_METRIC("regha_backup_followed_timestamp_seconds"),
+     .help = "The time of the snapshot that a second site serves."},
     {.help = NULL},
 };
 

@@ -1,21 +1,46 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/backup.h"
 
+#include "base/macro.h"
+
+static void report_lag(const struct health_report *report, const struct world_registry *registry)
+{
+    const int64_t configured_ns = registry->settings.backup.max_lag_ns;
+    const int64_t max_lag_ns =
+        configured_ns > 0 ? configured_ns : SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS * NS_PER_HOUR;
+    const int64_t lag_ns = MAX(report->world->wall_ns - registry->followed_wall_ns, 0);
+    char lag[DISPLAY_DURATION_TEXT_BYTES];
+
+    display_format_duration(lag_ns, lag);
+    if (registry->followed_wall_ns == 0)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_SECOND_SITE,
+                                "this second site refuses pushes; its lag is not known yet");
+    else if (lag_ns <= max_lag_ns)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_SECOND_SITE,
+                                "this second site refuses pushes; its lag is %s", lag);
+    else
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_SECOND_SITE_BEHIND,
+                                "this second site's lag is %s, which exceeds backup.max_lag", lag);
+}
+
 void health_backup_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
         const struct world_registry *registry = report->world->registries[i];
         const struct world_router *router = registry->tracked_router;
+        const char *job = registry->settings.backup.is_followed ? "copy from the backup" : "backup";
 
         health_report_set_current_object(report, "registry", registry->settings.params.name);
         if (registry->settings.is_readonly_for_move)
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MOVE_UNFINISHED,
                                     "pushes are refused until the move to another store ends");
+        if (registry->settings.backup.is_followed)
+            report_lag(report, registry);
         if (registry->backup_failure.text[0] != '\0')
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_FAILED,
-                                    "the last backup failed: %s", registry->backup_failure.text);
+                                    "the last %s failed: %s", job, registry->backup_failure.text);
         else if (registry->backup.is_overdue && (!router || router->status.state == VRRP_ACTIVE))
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_OVERDUE,
-                                    "the scheduled backup is more than one interval late");
+                                    "the scheduled %s is more than one interval late", job);
     }
 }

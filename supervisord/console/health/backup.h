@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* health/backup - reports a failed or overdue backup, and an unfinished move. */
+/* health/backup - reports a failed or overdue backup, an unfinished move, and a second site's lag. */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_BACKUP_H
 #define SUPERVISORD_CONSOLE_HEALTH_BACKUP_H
 

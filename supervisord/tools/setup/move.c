@@ -31,6 +31,10 @@ int setup_move_check_options(const struct setup_machine *machine,
         return err_set(
             err, EINVAL,
             "--move needs a registry that regha runs; import other images with `reghactl restore --from`");
+    if (machine->settings->registries[0].backup.is_followed)
+        return err_set(
+            err, EPERM,
+            "a second site needs no move: omit --move, and repeat `reghactl backup follow`");
     if (settings_is_local_node_witness(machine->settings))
         return err_set(err, EPERM, "a witness has no storage; run this on another node");
     if (machine->settings->node_count > 1 && !admin_shared_is_enabled())

@@ -609,6 +609,81 @@ class Moves(Case):
         self.assertTrue(is_frozen())
 
 
+class SecondSite(Case):
+    """This node is the second site, with the storage `mirror`, except during back_up()."""
+
+    def setUp(self):
+        super().setUp()
+        self.images = {tag: push(self.store, tag) for tag in ("kept", "moved", "deleted")}
+        admin("backup")
+        self.main_files, self.mirror = self.read_files(), self.new_store()
+        one_node.configure(self.mirror.yaml)
+        admin("backup", "follow", self.location)
+
+    @staticmethod
+    def read_files():
+        return {path: path.read_bytes() for path in (CONFIG_YML, *REGHA_CONF.parent.rglob("*")) if path.is_file()}
+
+    @staticmethod
+    def install(files):
+        one_node.erase()
+        for path, data in files.items():
+            path.parent.mkdir(exist_ok=True)
+            path.write_bytes(data)
+
+    def back_up(self, **options):
+        own_files = self.read_files()
+        self.install(self.main_files)
+        admin("backup", **options)
+        self.install(own_files)
+
+    def test_one_run_catches_up(self):
+        self.assertTrue(is_frozen())
+        self.assertEqual(content(self.mirror), content(self.store))
+        push(self.store, "moved")
+        self.back_up()
+        push(self.store, "new")
+        delete(self.store, "deleted")
+        self.back_up()
+        before = content(self.mirror)
+        self.assertIn("a/b:deleted", admin("backup", "--dry-run")["deleted"])
+        self.assertEqual(content(self.mirror), before)
+        admin("backup", "--if-due")
+        self.assertEqual(content(self.mirror), content(self.store))
+        self.assertFalse(admin("backup")["changed"])
+        self.assertEqual(admin("backup", "--if-due")["output"], "")
+
+    def test_damage_deletes_nothing(self):
+        before = pullable_tags(self.mirror)
+        delete(self.store, "moved")
+        layer = push(self.store, "moved")[1]
+        self.back_up()
+        self.archive.put(pretended.data(layer), "cut")
+        self.refuses("is damaged", "backup", "--if-due")
+        self.assertEqual(pullable_tags(self.mirror), before)
+        self.back_up()
+        admin("backup", "--if-due")
+        self.assertEqual(pullable_tags(self.mirror), pullable_tags(self.store))
+
+    def test_promotion_ends_the_following(self):
+        following = self.read_files()
+        for words in (("prune",), ("check",), ("init", "--force", self.location)):
+            self.refuses("only reads the backup", "backup", *words, status=6)
+        one_node.use_storage(self.mirror.yaml)
+        self.refuses("allows pushes", "backup", status=6)
+        self.install(following)
+        admin("backup", "promote")
+        self.assertFalse(is_frozen() or admin("backup", "promote")["changed"])
+        push(self.mirror, "own")
+        self.refuses("must be empty", "backup", "follow", self.location, status=6)
+        self.assertFalse(is_frozen())
+        admin("backup", "init", "--force", self.location)
+        self.back_up(status=6)
+        self.install(following)  # as on a node that has missed the promotion
+        self.refuses("does not follow", "backup", "--if-due", status=6)
+        self.assertIn("own", pullable_tags(self.mirror))
+
+
 class InBuckets(Case):
     """The store and the backup are on different servers."""
 
@@ -684,6 +759,10 @@ class Buckets(InBuckets):
 
 class BackupOnGarage(Copies, InBuckets):
     kinds = ("minio", "garage")
+
+
+class SecondSiteInBuckets(InBuckets, SecondSite):
+    pass
 
 
 class Kills:

@@ -575,6 +575,12 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_MOVE_UNFINISHED:
         registry->settings.is_readonly_for_move = true;
         return true;
+    case HEALTH_CODE_SECOND_SITE:
+    case HEALTH_CODE_SECOND_SITE_BEHIND:
+        registry->settings.backup.is_followed = true;
+        registry->followed_wall_ns =
+            fixture.world.wall_ns - (code == HEALTH_CODE_SECOND_SITE ? 48 : 49) * NS_PER_HOUR;
+        return true;
     case HEALTH_CODE_BACKUP_OVERDUE:
         registry->backup.is_overdue = true;
         return true;

@@ -12,6 +12,7 @@
 #include "supervisord/policy/backup_schedule.h"
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/tools/admin/backup/init.h"
+#include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/backup/create.h"
 #include "supervisord/tools/backup/upkeep.h"
@@ -153,19 +154,24 @@ static int back_up(struct admin_backup_task *task)
 static int back_up_and_report(struct admin_backup_task *task)
 {
     const struct settings_registry *registry = task->store.registry;
-    const int r = admin_backup_task_run(task, "backup", back_up);
-    struct backup_report report = backup_report_load(registry->params.name);
+    const bool is_second_site = registry->backup.is_followed || task->from;
+    const int r =
+        is_second_site ? admin_site_update(task) : admin_backup_task_run(task, "backup", back_up);
+    struct backup_report report = backup_report_load(registry->params.name, is_second_site);
 
     /* After a timeout, the command that has the lock reports its own result. */
     if (task->call->is_dry_run || r == -ETIMEDOUT ||
-        (registry->backup.location[0] == '\0' && !task->is_scheduled))
+        (registry->backup.location[0] == '\0' && !task->is_scheduled && !is_second_site))
         return r;
     if (r == 0) {
-        report = (struct backup_report){.success_wall_ns = task->snapshot_time_ns};
+        report =
+            (struct backup_report){.success_wall_ns = task->snapshot_time_ns,
+                                   .followed_wall_ns = is_second_site ? task->followed_time_ns : 0};
     } else {
         report.failure_wall_ns = wall_clock_ns();
         report.failure = *task->err;
     }
+    report.is_of_second_site = is_second_site;
     (void)backup_report_save(registry->params.name, &report); /* Else the backup becomes overdue. */
     return r;
 }
@@ -253,6 +259,19 @@ static int list_snapshots(struct admin_backup_task *task)
     return 0;
 }
 
+static int follow(struct admin_backup_task *task)
+{
+    const int r = admin_site_follow(task);
+
+    task->lists_only_damage = true;
+    return r < 0 ? r : back_up_and_report(task);
+}
+
+static bool changes_backup(const char *verb)
+{
+    return strcmp(verb, "init") == 0 || strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0;
+}
+
 static int run_verb(struct admin_backup_task *task, const char *verb)
 {
     const bool is_list = strcmp(verb, "list") == 0;
@@ -261,6 +280,14 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
 
     if (r < 0)
         return r;
+    if (changes_backup(verb) && task->store.registry->backup.is_followed)
+        return err_set(
+            task->err, EPERM,
+            "a second site only reads the backup; run this at the main site, or run reghactl backup promote first");
+    if (strcmp(verb, "follow") == 0)
+        return follow(task);
+    if (strcmp(verb, "promote") == 0)
+        return admin_site_promote(task);
     if (strcmp(verb, "init") == 0)
         return admin_backup_init_run(task);
     task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
@@ -280,13 +307,14 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
 
     task.registry_name = admin_target_take_option(&argc, argv);
     const char *verb = argc > 0 ? argv[0] : "";
-    if (strcmp(verb, "init") == 0) {
+    if (strcmp(verb, "init") == 0 || strcmp(verb, "follow") == 0) {
         is_valid = argc == 2 && argv[1][0] != '-';
         task.from = argv[1];
     } else if (strcmp(verb, "list") == 0) {
         task.from = admin_target_take_value(&argc, argv, "--from");
         is_valid = argc == 1;
-    } else if (strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0) {
+    } else if (strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0 ||
+               strcmp(verb, "promote") == 0) {
         is_valid = argc == 1;
     } else {
         task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");

@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
-#include "supervisord/settings/syntax/edit.h"
-#include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/admin/backup/config.h"
 
 #define DEFAULT_INTERVAL "24h"
 
@@ -44,54 +42,15 @@ static void return_to_former_owner(struct admin_backup_task *task)
     *task->err = cause;
 }
 
-/* All nodes need the description of a bucket, but the registry's user must not read its keys. */
-static int put_bucket_file(const struct admin_target *target, const char *source, const char *path,
-                           struct err *err)
-{
-    CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const int r = file_read(source, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, err);
-
-    if (r < 0)
-        return err_set(err, -r, "%s %s", source, err->text);
-    if (strlen(file.bytes) != file.length_bytes)
-        return err_set(err, EINVAL, "%s must be encoded in UTF-8", source);
-    return admin_change_put(target->change, path, file.bytes, ADMIN_ACCESS_ROOT, err);
-}
-
-static int set_key(const struct admin_target *target, const char *name, const char *value,
-                   struct err *err)
-{
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    char path[64];
-    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
-
-    snprintf(path, sizeof(path), "registries[%td].backup.%s",
-             target->registry - target->settings->registries, name);
-    if (r == 0)
-        r = settings_edit_set_string(&text, path, value, err);
-    return r < 0
-               ? r
-               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
-}
-
 static int commit_settings(struct admin_target *target, const void *argument, struct err *err)
 {
     const struct admin_backup_task *task = argument;
-    const struct settings_backup *former = &target->registry->backup;
-    const bool is_directory = backup_location_is_directory(&task->backup);
     char path[PATH_MAX];
     int r = admin_change_put(target->change, admin_backup_task_format_path(task, ".key", path),
                              task->key.text, ADMIN_ACCESS_ROOT, err);
 
-    admin_backup_task_format_path(task, ".yml", path);
-    if (is_directory)
-        admin_change_remove(target->change, path);
-    else if (r == 0)
-        r = put_bucket_file(target, task->from, path, err);
     if (r == 0)
-        r = set_key(target, "to", is_directory ? task->backup.storage.directory : path, err);
-    if (r == 0 && former->location[0] == '\0' && former->interval_ns == 0)
-        r = set_key(target, "every", DEFAULT_INTERVAL, err);
+        r = admin_backup_config_set_location(target, task, DEFAULT_INTERVAL);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 

@@ -31,7 +31,8 @@ struct admin_backup_task {
     char former_owner[DIGEST_TEXT_BYTES]; /* Of a backup that `init` has taken over, or "". */
     struct backup_job job;
     char lock_holder[SETTINGS_NAME_BYTES + 32];
-    int64_t snapshot_time_ns; /* Of the snapshot with which a backup has succeeded. */
+    int64_t snapshot_time_ns; /* When a successful backup, or copy to a second site, began. */
+    int64_t followed_time_ns; /* Of the snapshot that a second site has copied. */
     unsigned progress_count;
     bool has_progress_line;
 };

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/config.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "supervisord/settings/syntax/edit.h"
+
+typedef int edit_function(char **text, const char *path, const char *value, struct err *err);
+
+static int edit_key(const struct admin_target *target, edit_function *edit, const char *name,
+                    const char *value, struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    char path[64];
+    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
+
+    snprintf(path, sizeof(path), "registries[%td].%s",
+             target->registry - target->settings->registries, name);
+    if (r == 0)
+        r = edit(&text, path, value, err);
+    return r < 0
+               ? r
+               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+/* All nodes need the description of a bucket, but the registry's user must not read its keys. */
+static int put_bucket_file(const struct admin_target *target, const char *source, const char *path,
+                           struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    const int r = file_read(source, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, err);
+
+    if (r < 0)
+        return err_set(err, -r, "%s %s", source, err->text);
+    if (strlen(file.bytes) != file.length_bytes)
+        return err_set(err, EINVAL, "%s must be encoded in UTF-8", source);
+    return admin_change_put(target->change, path, file.bytes, ADMIN_ACCESS_ROOT, err);
+}
+
+int admin_backup_config_set_location(const struct admin_target *target,
+                                     const struct admin_backup_task *task,
+                                     const char *default_interval)
+{
+    const struct settings_backup *former = &target->registry->backup;
+    const bool is_directory = backup_location_is_directory(&task->backup);
+    char path[PATH_MAX];
+    int r = 0;
+
+    admin_backup_task_format_path(task, ".yml", path);
+    if (is_directory)
+        admin_change_remove(target->change, path);
+    else
+        r = put_bucket_file(target, task->from, path, task->err);
+    if (r == 0)
+        r = edit_key(target, settings_edit_set_string, "backup.to",
+                     is_directory ? task->backup.storage.directory : path, task->err);
+    if (r == 0 && former->location[0] == '\0' && former->interval_ns == 0)
+        r = edit_key(target, settings_edit_set_string, "backup.every", default_interval, task->err);
+    return r;
+}
+
+int admin_backup_config_set_followed(const struct admin_target *target, struct err *err)
+{
+    return edit_key(target, settings_edit_set, "backup.follow", "true", err);
+}
+
+static int remove_key(char **text, const char *path, const char *value, struct err *err)
+{
+    (void)value;
+    return settings_edit_remove(text, path, err);
+}
+
+int admin_backup_config_remove(const struct admin_target *target, struct err *err)
+{
+    return edit_key(target, remove_key, "backup", NULL, err);
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* config - edits a registry's group `backup` in regha.conf. The caller commits the change. */
+#ifndef SUPERVISORD_ADMIN_BACKUP_CONFIG_H
+#define SUPERVISORD_ADMIN_BACKUP_CONFIG_H
+
+#include "supervisord/tools/admin/backup/task.h"
+#include "supervisord/tools/admin/change/target.h"
+
+/* Sets backup.to to the task's backup. A registry that had none also gets a schedule. */
+int admin_backup_config_set_location(const struct admin_target *target,
+                                     const struct admin_backup_task *task,
+                                     const char *default_interval);
+
+int admin_backup_config_set_followed(const struct admin_target *target, struct err *err);
+
+/* Removes the group. The file of a bucket stays, so that `backup init` can name it. */
+int admin_backup_config_remove(const struct admin_target *target, struct err *err);
+
+#endif

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/site.h"
+
+#include <errno.h>
+
+#include "base/wall_clock.h"
+#include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/backup/freeze.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/config/trial.h"
+#include "supervisord/tools/backup/follow.h"
+#include "supervisord/world/gc.h"
+
+#define DEFAULT_INTERVAL "5m"
+
+static int run_with_stores(struct admin_backup_task *task,
+                           int (*step)(struct admin_backup_task *task))
+{
+    int r = admin_backup_task_locate_store(task);
+
+    if (r == 0)
+        r = admin_backup_task_locate_backup(task);
+    /* Later, a missing tree means a missing mount. */
+    task->store.location.create_mode = task->from ? 0755 : 0;
+    return r < 0 ? r : admin_backup_task_run(task, "restore", step);
+}
+
+static int commit_following(struct admin_target *target, const void *argument, struct err *err)
+{
+    int r = admin_backup_config_set_location(target, argument, DEFAULT_INTERVAL);
+
+    if (r == 0)
+        r = admin_backup_config_set_followed(target, err);
+    if (r == 0)
+        r = admin_freeze_set(target, true, err);
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+/* The storage is claimed only afterwards, because a client may push until it is frozen. */
+static int begin_following(struct admin_backup_task *task)
+{
+    const struct backup_follow follow = {.source = &task->backup, .target = &task->store.location};
+
+    task->job.longest_pause_ns = admin_trial_get_timeout_ns(task->settings);
+    int r = backup_follow_check(&task->job, &follow);
+    if (r == 0)
+        r = admin_target_run(task->call, task->registry_name, commit_following, task, task->err);
+    return r < 0 || task->call->is_dry_run ? r : admin_freeze_wait(task);
+}
+
+int admin_site_follow(struct admin_backup_task *task)
+{
+    const struct settings_backup *settings = &task->store.registry->backup;
+
+    if (settings->location[0] != '\0' && !settings->is_followed)
+        return err_set(
+            task->err, EPERM,
+            "this cluster writes a backup; remove the group `backup` from regha.conf first");
+    const int r = admin_freeze_check_nodes(task);
+    return r < 0 ? r : run_with_stores(task, begin_following);
+}
+
+static int copy_newest_snapshot(struct admin_backup_task *task)
+{
+    struct backup_job *job = &task->job;
+    struct backup_follow follow = {.source = &task->backup,
+                                   .target = &task->store.location,
+                                   .may_claim = task->from != NULL,
+                                   .trusts_marker = task->is_scheduled};
+    char size[WORLD_GC_SIZE_BYTES];
+
+    task->snapshot_time_ns = wall_clock_ns();
+    const int r = backup_follow_run(job, &follow);
+    task->call->is_changed |= job->copied_bytes > 0 || job->written_link_count > 0 ||
+                              job->outcome_counts[BACKUP_OUTCOME_DELETED] > 0;
+    if (r < 0)
+        return r;
+    if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return err_set(task->err, EIO, "%s is damaged; run reghactl backup check at the main site",
+                       task->backup.name);
+    task->followed_time_ns = follow.snapshot.time_ns;
+    admin_backup_task_add_string(task, "snapshot", follow.snapshot.name);
+    if (!follow.was_current)
+        admin_backup_task_print(task, "%s snapshot %s, with %s of new data",
+                                job->is_dry_run ? "Would copy" : "Copied", follow.snapshot.name,
+                                world_gc_format_size(job->copied_bytes, size));
+    if (job->inventory.damaged_count > 0)
+        admin_backup_task_print(task,
+                                "Warning: this snapshot is incomplete, so nothing was deleted");
+    return 0;
+}
+
+static int check_read_only(const struct admin_backup_task *task)
+{
+    struct registry_config_info info;
+    const int r = admin_stage_parse_registry(&task->change->files, &task->store.registry->params,
+                                             &info, task->err);
+
+    if (r < 0 || info.readonly)
+        return r;
+    return err_set(
+        task->err, EPERM,
+        "config.yml allows pushes, which a second site would delete; run reghactl backup follow or reghactl backup promote");
+}
+
+int admin_site_update(struct admin_backup_task *task)
+{
+    /* After admin_site_follow(), the task has the files from before its change. */
+    const int r = task->from ? 0 : check_read_only(task);
+
+    return r < 0 ? r : run_with_stores(task, copy_newest_snapshot);
+}
+
+static int commit_promotion(struct admin_target *target, const void *argument, struct err *err)
+{
+    int r = admin_backup_config_remove(target, err);
+
+    (void)argument;
+    if (r == 0)
+        r = admin_freeze_set(target, false, err);
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+static int release_store(struct admin_backup_task *task)
+{
+    int r = backup_job_open(&task->job, BACKUP_TARGET, &task->store.location);
+
+    task->job.may_be_full[BACKUP_TARGET] = true;
+    if (r == 0)
+        r = backup_job_lock(&task->job, BACKUP_TARGET);
+    return r < 0 ? r : backup_mirror_delete_marker(&task->job);
+}
+
+/* This does not access the backup, which may be lost with the main site. */
+int admin_site_promote(struct admin_backup_task *task)
+{
+    if (!task->store.registry->backup.is_followed) {
+        admin_backup_task_print(task, "Nothing to do: this cluster is not a second site.");
+        return 0;
+    }
+    int r = admin_backup_task_locate_store(task);
+    if (r == 0)
+        r = admin_backup_task_run(task, "restore", release_store);
+    if (r == 0)
+        r = admin_target_run(task->call, task->registry_name, commit_promotion, NULL, task->err);
+    if (r == 0 && !task->call->is_dry_run)
+        admin_backup_task_print(
+            task,
+            "This site accepts pushes, and has no backup. To take over the former one, run:\n  reghactl backup init --force %s",
+            task->store.registry->backup.location);
+    return r;
+}

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/follow.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/pin.h"
+
+static int open_stores(struct backup_archive *archive, const struct backup_follow *follow)
+{
+    size_t index;
+    int r = backup_archive_open(archive, follow->source);
+
+    if (r == 0)
+        r = backup_archive_find(archive, NULL, &index);
+    return r < 0 ? r : backup_job_open(archive->job, BACKUP_TARGET, follow->target);
+}
+
+/* A promotion deletes the marker under the same lock, so no run can undo a later push. */
+static int lock_target(struct backup_job *job)
+{
+    const int r = backup_job_exclude_gc(job, BACKUP_TARGET);
+
+    if (r == 0 && !job->is_dry_run && !job->is_locked[BACKUP_TARGET])
+        return err_set(job->err, ENOTSUP, "a second site needs the gc lock: %s", job->err->text);
+    return r;
+}
+
+int backup_follow_check(struct backup_job *job, const struct backup_follow *follow)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
+    struct backup_mirror mirror = {.job = job, .origin = follow->source->name};
+    int r = open_stores(&archive, follow);
+
+    if (r == 0)
+        r = lock_target(job);
+    return r < 0 ? r : backup_mirror_check_target(&mirror);
+}
+
+static int claim_target(struct backup_mirror *mirror, const struct backup_follow *follow)
+{
+    const int r =
+        follow->may_claim ? backup_mirror_check_target(mirror) : backup_mirror_read_marker(mirror);
+
+    if (r < 0 || mirror->is_claimed)
+        return r;
+    if (follow->may_claim)
+        return backup_mirror_write_marker(mirror);
+    return err_set(mirror->job->err, EPERM,
+                   "%s does not follow %s; run reghactl backup follow or reghactl backup promote",
+                   follow->target->name, follow->source->name);
+}
+
+static int copy_snapshot(struct backup_archive *archive, const char *name)
+{
+    struct backup_job *job = archive->job;
+
+    backup_pin_snapshot(job, name);
+    int r = backup_archive_load(archive, 0, &job->inventory);
+    if (r == 0)
+        r = backup_copy_images(job);
+    if ((r == -EBADMSG || (r == 0 && backup_copy_has_damage(job))) &&
+        backup_archive_check_not_pruned(archive, name) == -ESTALE)
+        return -ESTALE;
+    if (r < 0)
+        return r;
+    backup_copy_report_damage(job);
+    return backup_mirror_write_names(job);
+}
+
+int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
+    struct backup_mirror mirror = {.job = job, .origin = follow->source->name};
+    int r = open_stores(&archive, follow);
+
+    if (r == 0)
+        r = backup_mirror_read_marker(&mirror);
+    if (r != 0)
+        return r;
+    follow->snapshot = archive.snapshots[0];
+    follow->was_current =
+        follow->trusts_marker && strcmp(mirror.snapshot, follow->snapshot.name) == 0;
+    if (follow->was_current)
+        return 0;
+    r = lock_target(job);
+    if (r == 0)
+        r = claim_target(&mirror, follow);
+    if (r == 0)
+        r = copy_snapshot(&archive, follow->snapshot.name);
+    if (r < 0 || job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return r;
+    memcpy(mirror.snapshot, follow->snapshot.name, sizeof(mirror.snapshot));
+    return backup_mirror_write_marker(&mirror);
+}
