@@ -12,21 +12,22 @@ from run import ROOT, expect
 from traffic import Traffic
 
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
+OPERATE = ROOT / "man/regha-operate.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
 LOCAL_FILE = re.compile(r"^etc/regha/shared/|\.(unpublished|before-setup)")  # root's own state, and saved copies
 
 
-def section(heading):
-    text = (ROOT / "man/regha-operate.7.md").read_text()
+def section(heading, page=OPERATE):
+    text = page.read_text()
     match = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
     expect(match, f"the guide has no heading {heading}")
     return match[1]
 
 
-def blocks(heading, language):
+def blocks(heading, language, page=OPERATE):
     """The code blocks in that language below a heading of the guide."""
-    found = re.findall(r"```(\w*)\n(.*?) *```", section(heading), re.S)
+    found = re.findall(r"```(\w*)\n(.*?) *```", section(heading, page), re.S)
     found = [textwrap.dedent(block) for kind, block in found if kind == language]
     expect(found, f"the guide has no {language} block below {heading}")
     return found

@@ -5,11 +5,14 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
 
-#define MARKER_FORMAT_NAME "regha-mirror 1 "
-#define MARKER_BYTES       (sizeof(MARKER_FORMAT_NAME) + DIGEST_TEXT_BYTES + BACKUP_ARCHIVE_NAME_BYTES)
+/* Setup pushes the image of the health probe to each new cluster. */
+#define PROBE_REPOSITORY_PREFIX GC_KEY_REPOSITORIES_DIR "regha/any/_"
+#define MARKER_FORMAT_NAME      "regha-mirror 1 "
+#define MARKER_BYTES            (sizeof(MARKER_FORMAT_NAME) + DIGEST_TEXT_BYTES + BACKUP_ARCHIVE_NAME_BYTES)
 
 static size_t format_marker(const char *origin, const char *snapshot, char ret_text[MARKER_BYTES])
 {
@@ -67,14 +70,23 @@ int backup_mirror_delete_marker(struct backup_job *job)
     return r < 0 ? r : run_changes(job);
 }
 
+static bool is_content(const char *key)
+{
+    const enum gc_key_kind kind = gc_key_parse(key).kind;
+
+    if (kind == GC_KEY_REVISION_LINK || kind == GC_KEY_TAG_CURRENT_LINK)
+        return !string_has_prefix(key, PROBE_REPOSITORY_PREFIX);
+    return strcmp(key, BACKUP_LAYOUT_BACKUP_MARKER) == 0 ||
+           string_has_prefix(key, BACKUP_ARCHIVE_SNAPSHOTS_DIR);
+}
+
 static int refuse_content(void *owner, const struct gc_store_request *request,
                           const struct gc_store_listing_entry *entry)
 {
     const struct backup_job *job = owner;
 
     (void)request;
-    if (gc_key_parse(entry->key).kind == GC_KEY_OTHER &&
-        strcmp(entry->key, BACKUP_LAYOUT_BACKUP_MARKER) != 0)
+    if (!is_content(entry->key))
         return 0;
     return err_set(job->err, EPERM, "%s must be empty, but has images or a backup",
                    job->locations[BACKUP_TARGET]->name);
@@ -151,7 +163,8 @@ static int collect_if_surplus(void *owner, const struct gc_store_request *reques
     char repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
 
     (void)request;
-    if (!is_tag && parsed.kind != GC_KEY_REVISION_LINK)
+    if ((!is_tag && parsed.kind != GC_KEY_REVISION_LINK) ||
+        string_has_prefix(entry->key, PROBE_REPOSITORY_PREFIX))
         return 0;
     backup_layout_split_link(entry->key, &parsed, repository, tag);
     const struct backup_name found = {

@@ -653,6 +653,14 @@ class SecondSite(Case):
         self.assertFalse(admin("backup")["changed"])
         self.assertEqual(admin("backup", "--if-due")["output"], "")
 
+    def test_probe_image_is_no_content(self):
+        one_node.use_storage((store := self.new_store()).yaml)
+        push(store, "latest", "regha/any")
+        if isinstance(store, real.Directory):
+            shell(f"chown -R docker-registry {store.root}")
+        admin("backup", "follow", self.location)
+        self.assertLess({tag_key("kept"), tag_key("latest", "regha/any")}, store.keys())
+
     def test_damage_deletes_nothing(self):
         before = pullable_tags(self.mirror)
         delete(self.store, "moved")

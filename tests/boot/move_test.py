@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The manual's move to a new Garage, from one machine and from three, and its second site."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import json
+import os
+import ssl
+import tempfile
+import threading
+import time
+
+import pytest
+
+from machine import wait_for
+from operate import REGHA_CONF, blocks
+from recommended import ADDRESSES, FIRST_NODES, VIP
+from registry_client import REQUEST_ERRORS, Command, ContentError, RegistryClient, StatusError, make_image
+from run import ROOT, say
+
+pytestmark = pytest.mark.long
+
+MOVE = blocks("Move to a new Garage", "sh", ROOT / "man/regha-install.7.md")[0]
+SHARED, SECOND_VIP = "/srv/backup", "10.0.0.101"
+
+
+@pytest.fixture
+def cluster(open_cluster):
+    with (
+        tempfile.TemporaryDirectory(prefix="regha-move-", dir="/dev/shm") as shared,
+        open_cluster(nspawn_options=[f"--bind={shared}:{SHARED}"]) as cluster,
+    ):
+        os.chmod(shared, 0o755)
+        yield cluster
+
+
+def set_up(cluster, names, directory="/srv/registry", vip=VIP):
+    """Returns a client of the new cluster."""
+    first, *others = (cluster.nodes[name] for name in names)
+    nodes = ",".join(f"{name}={ADDRESSES[name]}" for name in names)
+    options = f"--nodes {nodes} --address {vip} --vrid {vip.rpartition('.')[2]} --folder {directory}"
+    result = json.loads(first.run(*f"reghactl setup --recommended --yes --json {options}".split(), seconds=300))
+    for node in others:
+        node.shell(f"reghactl setup --join - <<<{result['token']}")
+    first.shell("reghactl wait 60s ready registry")
+    tls = ssl.create_default_context(cadata=first.read("/etc/regha/ca.crt"))
+    return RegistryClient(cluster.lan.name, f"{vip}:5000", tls, ("admin", result["password"]), reuses_connection=False)
+
+
+def health(node):
+    return node.output("reghactl", "-j", "show", "health")[1]
+
+
+class Load:
+    """Pushes new tags, and pulls the last acknowledged one, without retries."""
+
+    def __init__(self, client):
+        self.client, self.pushed, self.refusal_times, self.failures = client, [], [], []
+        self._is_stopped, self._thread = threading.Event(), threading.Thread(target=self._work)
+        self._push("first")
+        self._thread.start()
+
+    def _push(self, tag):
+        image = make_image(tag)
+        self.client.push("load", tag, image)
+        self.pushed.append((tag, image.digest))
+
+    def _work(self):
+        for number in itertools.count():
+            if self._is_stopped.wait(0.5):
+                return
+            try:
+                self._push(f"v{number}")
+            except REQUEST_ERRORS:
+                self.refusal_times.append(time.monotonic())
+            try:
+                self.client.pull("load", self.pushed[-1][0])
+            except (*REQUEST_ERRORS, ContentError) as error:
+                self.failures.append(f"{time.strftime('%T')} {error!r}")
+
+    def close(self):
+        self._is_stopped.set()
+        self._thread.join()
+
+    def check(self):
+        count = len(self.pushed)
+        wait_for("pushes to the new store", lambda: len(self.pushed) > count + 2, 60)
+        self.close()
+        assert [(tag, self.client.pull("load", tag)) for tag, _ in self.pushed] == self.pushed
+        assert self.failures == []
+        seconds = self.refusal_times[-1] - self.refusal_times[0]
+        return f"{len(self.pushed)} acknowledged pushes, no failed pull, pushes refused for {seconds:.0f} s"
+
+
+def test_one_machine_grows_to_three(cluster):
+    cluster.boot(*FIRST_NODES)
+    (first,) = cluster.members = [cluster.nodes["n1"]]
+    with contextlib.closing(Load(set_up(cluster, ["n1"]))) as load:
+        assert "reghactl node add" in first.shell(MOVE)
+        for name in FIRST_NODES[1:]:
+            cluster.paste_join_line(first.shell(f"reghactl node add {name} {ADDRESSES[name]}"), name)
+        status, output = cluster.nodes["n2"].try_shell(MOVE)
+        assert status == 1 and "has no images on this node" in output
+        say(first.shell(MOVE))
+        first.shell("rm -r /srv/registry/docker; reghactl verify --deep")
+        cluster.wait_healthy(90)
+        figure = load.check()
+    assert "Nothing to change" in first.shell(MOVE)
+    return figure
+
+
+def test_killed_move_of_three_nodes_keeps_a_slow_push(cluster):
+    def slow_manifest():
+        yield late.manifest
+        has_begun.set()
+        while not may_finish.wait(1):
+            yield b" "
+
+    cluster.boot(*FIRST_NODES)
+    first, second, _ = cluster.members = [cluster.nodes[name] for name in FIRST_NODES]
+    client, late = set_up(cluster, FIRST_NODES, f"{SHARED}/registry"), make_image("late")
+    has_begun, may_finish = threading.Event(), threading.Event()
+    with contextlib.closing(Load(client)) as load, contextlib.ExitStack() as stack:
+        for node in cluster.members:
+            assert "No image has moved yet" in node.shell(MOVE)
+        command = stack.enter_context(contextlib.closing(Command(client, "late")))
+        command.push("early", late, None)
+        pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
+        stack.callback(may_finish.set)
+        put = pool.submit(command.request, "PUT", "manifests/v1", 201, body=slow_manifest(), media_type=late.media_type)
+        assert has_begun.wait(30)
+        first.shell(f"systemd-run --unit=move --property=StandardOutput=file:/root/move.log {MOVE}")
+        wait_for("the wait for the push", lambda: "may still accept" in first.try_shell("cat move.log")[1], 90, 0.5)
+        first.shell("systemctl kill --kill-who=main --signal=KILL move")
+        assert "move-unfinished" in health(second)
+        may_finish.set()
+        digest = put.result().headers["Docker-Content-Digest"]
+        say(first.shell(MOVE))
+        first.shell(f"rm -r {SHARED}/registry/docker")
+        assert client.pull("late", "v1") == digest
+        cluster.wait_healthy(90)
+        return load.check()
+
+
+def test_second_site(cluster):
+    def tags(client):
+        with contextlib.suppress(*REQUEST_ERRORS):
+            return {tag: client.pull("app", tag) for tag in client.tags("app")}
+
+    follow, promote = blocks("Run a second site", "sh")
+    cluster.boot("n1", "n2")
+    main, second = cluster.nodes.values()
+    writer, reader = set_up(cluster, ["n1"]), set_up(cluster, ["n2"], vip=SECOND_VIP)
+    for tag in ("kept", "moved", "deleted"):
+        writer.push("app", tag, make_image(tag))
+    main.shell(f"reghactl backup init {SHARED}")
+    wait_for("a scheduled backup", lambda: "complete" in main.shell("reghactl backup list"), 60, 0.5)
+    second.shell(follow + f"""sed -i 's/every = "5m"/every = "5s"/' {REGHA_CONF}; reghactl apply""")
+    assert tags(reader) == tags(writer)
+    with pytest.raises(StatusError, match="405"):
+        reader.push("app", "own", make_image("own"))
+
+    second.cut_power()
+    for tag in ("moved", "new"):
+        writer.push("app", tag, make_image(f"second {tag}"))
+    writer.delete("app", make_image("deleted").digest)
+    main.shell("reghactl backup")
+    expected = tags(writer)
+    assert set(expected) == {"kept", "moved", "new"}
+    main.cut_power()
+    second.power_on()
+    wait_for("the same tags", lambda: tags(reader) == expected, 60, 0.5)
+    wait_for("the lag", lambda: "its lag is" in (text := health(second)) and "not known" not in text, 30, 0.5)
+
+    say(second.shell(f"reghactl show health || true; umount {SHARED}; {promote}"))
+    second.shell("reghactl gc; reghactl undelete app:deleted")
+    reader.push("app", "own", make_image("own"))
+    assert tags(reader) == expected | {tag: make_image(tag).digest for tag in ("own", "deleted")}
+    assert "second-site" not in health(second)
