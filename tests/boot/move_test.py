@@ -35,7 +35,7 @@ def cluster(open_cluster):
         yield cluster
 
 
-def set_up(cluster, names, directory="/srv/registry", vip=VIP):
+def set_up(cluster, names, directory="/var/lib/docker-registry", vip=VIP):
     """Returns a client of the new cluster."""
     first, *others = (cluster.nodes[name] for name in names)
     nodes = ",".join(f"{name}={ADDRESSES[name]}" for name in names)
@@ -103,7 +103,7 @@ def test_one_machine_grows_to_three(cluster):
         status, output = cluster.nodes["n2"].try_shell(MOVE)
         assert status == 1 and "has no images on this node" in output
         say(first.shell(MOVE))
-        first.shell("rm -r /srv/registry/docker; reghactl verify --deep")
+        first.shell("rm -r /var/lib/docker-registry/docker; reghactl verify --deep")
         cluster.wait_healthy(90)
         figure = load.check()
     assert "Nothing to change" in first.shell(MOVE)

@@ -159,9 +159,6 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
         return plan->options->answers.directory;
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
         return NULL;
-    /* A node that joins for a move to Garage may lack the directory. Its probe then keeps it from serving. */
-    if (machine->join && admin_garage_files_get_directory(settings))
-        return access(configured, F_OK) == 0 ? configured : NULL;
     return is_new_node || has_drop_ins ? configured : NULL;
 }
 
@@ -187,12 +184,26 @@ static int check_mount_options(const struct setup_plan *plan, struct err *err)
     return 0;
 }
 
+/* A node that joins for a move to Garage need not have the images. */
+static bool joins_without_images(const struct setup_plan *plan)
+{
+    const char *directory = plan->machine->configured_values.directory;
+    char tree[PATH_MAX];
+
+    snprintf(tree, sizeof(tree), "%s/docker/registry/v2", directory);
+    return plan->machine->join && plan->garage.settings && directory[0] != '\0' &&
+           access(tree, F_OK) < 0 && errno == ENOENT;
+}
+
 static int plan_directory(struct setup_plan *plan, struct err *err)
 {
     const struct settings_registry *registry = &plan->settings->registries[0];
     const bool has_drop_ins = !setup_drop_ins_are_current(registry->params.name, NULL);
     struct setup_directory *directory = &plan->directory;
 
+    plan->removes_directory = joins_without_images(plan);
+    if (plan->removes_directory)
+        return 0;
     directory->path = choose_directory(plan, has_drop_ins);
     directory->user = registry->user;
     int r = directory->path ? setup_directory_inspect(directory, err) : 0;
@@ -309,6 +320,9 @@ static void print_port_limit(const struct setup_plan *plan, FILE *out)
 
 static void print_directory(const struct setup_plan *plan, FILE *out)
 {
+    if (plan->removes_directory)
+        fprintf(out, "  remove %s if it is empty, so that this node serves only after the move\n",
+                plan->machine->configured_values.directory);
     if (plan->creates_directory)
         fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
                 plan->directory.path, plan->directory.user);
@@ -492,6 +506,14 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
     return r;
 }
 
+/* Without the directory, the node's storage probe fails, and its registry cannot store a push. */
+static int remove_empty_directory(const char *path, struct err *err)
+{
+    if (rmdir(path) < 0 && errno != ENOENT)
+        return err_set_from_errno(err, "%s lacks the images, so move it away", path);
+    return 0;
+}
+
 int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err)
 {
     const struct setup_answers *answers = &plan->options->answers;
@@ -499,6 +521,8 @@ int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err)
 
     if (r == 0 && plan->tests_bucket)
         r = setup_http_check_bucket_writable(answers, err);
+    if (r == 0 && plan->removes_directory)
+        r = remove_empty_directory(plan->machine->configured_values.directory, err);
     if (r == 0 && plan->creates_directory)
         r = setup_directory_create(&plan->directory, err);
     return r;

@@ -22,7 +22,7 @@ struct setup_plan {
     bool is_new_node; /* This machine has no regha.conf yet. */
     bool creates_bucket, tests_bucket;
     struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
-    bool creates_directory, changes_directory, updates_drop_ins;
+    bool creates_directory, removes_directory, changes_directory, updates_drop_ins;
     struct setup_garage_server garage; /* `settings` is NULL unless regha runs a Garage here. */
     bool changes_layout;
     bool is_layout_postponed; /* Set by setup_summary_report(). */

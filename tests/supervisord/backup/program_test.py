@@ -52,7 +52,7 @@ def push(store, tag, repository="a/b", size=32):
 
 def delete(store, tag):
     store.remove(pretended.revision(store.get(tag_key(tag)).decode()[7:]))
-    for key in store.keys():
+    for key in store.objects():
         if f"/tags/{tag}/" in key:
             store.remove(key)
 
@@ -562,7 +562,7 @@ class Moves(Case):
                     on_frozen()
                 else:
                     push(self.store, "moved")
-            if key.endswith("/deleted/current/link") and tag_key("deleted") in self.store.keys():
+            if key.endswith("/deleted/current/link") and tag_key("deleted") in self.store.objects():
                 delete(self.store, "deleted")
 
         return self.intercept(hook)
