@@ -603,6 +603,11 @@ class Moves(Case):
         shutil.rmtree(self.store.root / "docker")
         self.check_refused("is its file system mounted?", self.target.root)
 
+    def test_restore_to_the_old_store_is_no_success(self):
+        admin("backup")
+        environment = self.intercept(lambda *_: one_node.use_storage(self.target.yaml))
+        self.refuses("has moved to another store", "restore", environment=environment)
+
     def test_read_only_registry_stays_so(self):
         one_node.use_storage(self.store.yaml + "  maintenance: {readonly: {enabled: true}}\n")
         move("--folder", self.target.root)

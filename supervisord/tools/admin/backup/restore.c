@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/task.h"
 #include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/backup/restore.h"
 #include "supervisord/world/gc.h"
 
@@ -29,6 +30,25 @@ static void print_summary(struct admin_backup_task *task, const char *snapshot)
             task, "Warning: this snapshot lacks images that were damaged when it was written");
 }
 
+/* The lock that the restore has waited for may have been that of a move. */
+static int check_store_is_in_use(struct admin_backup_task *task)
+{
+    struct admin_change *change = NULL;
+    struct registry_config_info info;
+    struct registry_storage storage;
+    int r = admin_change_begin(&task->reading_call, &change, task->err);
+
+    if (r == 0)
+        r = admin_stage_parse_storage(&change->files, &task->store.registry->params, &info,
+                                      &storage, task->err);
+    admin_change_free(change);
+    if (r == 0 &&
+        registry_storage_hash(&storage) != registry_storage_hash(&task->store.location.storage))
+        return err_set(task->err, ESTALE,
+                       "the registry has moved to another store meanwhile; repeat the command");
+    return r;
+}
+
 static int restore_images(struct admin_backup_task *task)
 {
     struct backup_job *job = &task->job;
@@ -39,9 +59,11 @@ static int restore_images(struct admin_backup_task *task)
         .snapshot = task->snapshot,
         .image = task->image,
     };
-    const int r = backup_restore_run(job, &restore);
+    int r = backup_restore_run(job, &restore);
 
     task->call->is_changed |= job->copied_bytes > 0 || job->written_link_count > 0;
+    if (r == 0)
+        r = check_store_is_in_use(task);
     if (r < 0)
         return r;
     print_summary(task, restore.used_snapshot);
