@@ -441,6 +441,15 @@ static struct monotime get_peer_status_deadline(const struct world *world,
                             world->settings->cluster.heartbeat_interval_ns);
 }
 
+/* A node that has joined for a move to Garage would answer 404 for every image. */
+static bool awaits_move(const struct world *world, const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_storage_mount_find_probe(world, registry);
+
+    return registry->settings.store.managed_directory[0] != '\0' && probe &&
+           probe->read_access == PROBE_STORAGE_ACCESS_FAILS;
+}
+
 static struct run_policy_inputs collect_run_policy_inputs(const struct core *core,
                                                           const struct world_registry *registry,
                                                           struct monotime now)
@@ -457,7 +466,8 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         /* A yielding node keeps its registry for established connections and as a last resort. */
         .may_become_active = router->eligibility_verdict.may_become_active ||
                              router->eligibility_cause == FAILOVER_REASON_CLIENTS_BLOCKED,
-        .is_stopped_for_storage = router->eligibility_verdict.is_stopped_for_storage,
+        .is_stopped_for_storage = router->eligibility_verdict.is_stopped_for_storage ||
+                                  awaits_move(&core->world, registry),
         .was_recently_active =
             router->handover.phase == HANDOVER_VERIFYING ||
             (router->left_active_at.ns != 0 &&

@@ -88,7 +88,7 @@ class Load:
         wait_for("pushes to the new store", lambda: len(self.pushed) > count + 2, 60)
         self.close()
         assert [(tag, self.client.pull("load", tag)) for tag, _ in self.pushed] == self.pushed
-        assert self.failures == []
+        assert not self.failures, "\n".join(self.failures)
         seconds = self.refusal_times[-1] - self.refusal_times[0]
         return f"{len(self.pushed)} acknowledged pushes, no failed pull, pushes refused for {seconds:.0f} s"
 

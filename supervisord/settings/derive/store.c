@@ -41,6 +41,15 @@ static void check_keys_match_kind(struct defaults_context *defaults,
                             store_kind_names[store->kind]);
 }
 
+/* The created Garage already runs, so its directory stays. */
+static void postpone_group(struct settings_store *store)
+{
+    struct settings_store current = {.kind = STORE_KIND_AUTO};
+
+    memcpy(current.managed_directory, store->managed_directory, sizeof(current.managed_directory));
+    *store = current;
+}
+
 static void check_kind_matches_driver(struct defaults_context *defaults,
                                       struct settings_registry *registry,
                                       const struct registry_config_info *info)
@@ -52,7 +61,7 @@ static void check_kind_matches_driver(struct defaults_context *defaults,
         return;
     /* During a move to other storage, the group applies once the registry runs with that storage. */
     if (defaults->host->is_registry_info_cached)
-        registry->store = (struct settings_store){.kind = STORE_KIND_AUTO};
+        postpone_group(&registry->store);
     else
         report_config_error(defaults, &registry->store.kind,
                             "does not match the storage driver \"%s\" of %s", info->storage_driver,

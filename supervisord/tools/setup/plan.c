@@ -506,7 +506,7 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
     return r;
 }
 
-/* Without the directory, the node's storage probe fails, and its registry cannot store a push. */
+/* Without the directory, a Backup node does not start its registry, and no registry can store a push. */
 static int remove_empty_directory(const char *path, struct err *err)
 {
     if (rmdir(path) < 0 && errno != ENOENT)
