@@ -67,7 +67,7 @@ const struct command_help command_help_entries[] = {
     {"backup list", "[--from LOCATION]", "list the snapshots", NULL},
     {"backup check", "", "read the whole backup, and list its damaged images", NULL},
     {"backup prune", "", "delete old snapshots and the data that only they use", NULL},
-    {"backup follow", "LOCATION", "make this empty cluster a second site of a backup",
+    {"backup follow", "LOCATION [--confirm]", "make this empty cluster a second site of a backup",
      "backup follow /srv/backup"},
     {"backup promote", "", "make this second site the main site", NULL},
     {"restore", "[IMAGE] [--snapshot NAME] [--from LOCATION] [--confirm]",

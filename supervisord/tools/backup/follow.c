@@ -28,30 +28,52 @@ static int lock_target(struct backup_job *job)
     return r;
 }
 
+/* The origin is the backup's owner, because a reinstalled main site would delete all images here. */
+static int check_claim(struct backup_mirror *mirror, const struct backup_follow *follow)
+{
+    struct backup_job *job = mirror->job;
+    int r = backup_mirror_read_marker(mirror);
+
+    if (r < 0 || (mirror->is_claimed && !follow->took_pushes))
+        return r;
+    if (!follow->may_claim)
+        return err_set(
+            job->err, EPERM,
+            "%s does not follow the cluster or key that writes %s; run reghactl backup follow or reghactl backup promote",
+            follow->target->name, follow->source->name);
+    r = job->is_confirmed ? 0 : backup_mirror_check_empty(job);
+    if (r == -EPERM)
+        return err_set(
+            job->err, EPERM,
+            "%s; --confirm deletes the images that the snapshot lacks, and with --dry-run lists them",
+            job->err->text);
+    return r;
+}
+
 int backup_follow_check(struct backup_job *job, const struct backup_follow *follow)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
-    struct backup_mirror mirror = {.job = job, .origin = follow->source->name};
+    struct backup_mirror mirror = {.job = job, .origin = archive.owner};
     int r = open_stores(&archive, follow);
 
     if (r == 0)
         r = lock_target(job);
-    return r < 0 ? r : backup_mirror_check_target(&mirror);
+    return r < 0 ? r : check_claim(&mirror, follow);
 }
 
 static int claim_target(struct backup_mirror *mirror, const struct backup_follow *follow)
 {
-    const int r =
-        follow->may_claim ? backup_mirror_check_target(mirror) : backup_mirror_read_marker(mirror);
+    const int r = check_claim(mirror, follow);
 
-    if (r < 0 || mirror->is_claimed)
+    if (r < 0)
         return r;
-    if (follow->may_claim)
-        return backup_mirror_write_marker(mirror);
-    return err_set(mirror->job->err, EPERM,
-                   "%s does not follow %s; run reghactl backup follow or reghactl backup promote",
-                   follow->target->name, follow->source->name);
+    if (strcmp(follow->snapshot.name, mirror->snapshot) < 0 && !mirror->job->is_confirmed)
+        return err_set(
+            mirror->job->err, EPERM,
+            "%s has lost snapshot %s; reghactl backup --confirm goes back to an older one",
+            follow->source->name, mirror->snapshot);
+    return mirror->is_claimed ? 0 : backup_mirror_write_marker(mirror);
 }
 
 static int copy_snapshot(struct backup_archive *archive, const char *name)
@@ -75,7 +97,7 @@ int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
-    struct backup_mirror mirror = {.job = job, .origin = follow->source->name};
+    struct backup_mirror mirror = {.job = job, .origin = archive.owner};
     int r = open_stores(&archive, follow);
 
     if (r == 0)

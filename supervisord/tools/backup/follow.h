@@ -8,6 +8,7 @@
 struct backup_follow {
     const struct backup_location *source, *target;
     bool may_claim;     /* An empty target may become the backup's mirror. */
+    bool took_pushes;   /* An old marker then proves nothing. */
     bool trusts_marker; /* A snapshot that was copied whole is not compared again. */
     /* Results. */
     struct backup_archive_snapshot snapshot;
@@ -17,7 +18,10 @@ struct backup_follow {
 /* Fails unless the target could follow the backup. Changes nothing, and leaves the target locked. */
 int backup_follow_check(struct backup_job *job, const struct backup_follow *follow);
 
-/* Damaged images are reported, and are no error. */
+/*
+ * Damaged images are reported, and are no error. Only a confirmed job claims a target that has images, or
+ * goes back to an older snapshot.
+ */
 int backup_follow_run(struct backup_job *job, struct backup_follow *follow);
 
 #endif

@@ -116,8 +116,9 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
     const int r = store->driver->acquire_lock(store, job->lock_holder,
                                               LOCK_LIFETIME_NS + job->longest_pause_ns);
     if (r == -EBUSY || r == -EAGAIN)
-        return err_set(job->err, EBUSY, "%s has the lock on %s",
-                       store->is_backup ? "another backup command" : "gc or another restore", name);
+        return err_set(
+            job->err, EBUSY, "%s has the lock on %s",
+            store->is_backup ? "another backup command" : "gc, a move or another restore", name);
     if (r < 0 && !is_tolerated(job, side, r))
         return err_set(job->err, -r, "%s: %s", name, job->err->text);
     job->is_locked[side] = true;

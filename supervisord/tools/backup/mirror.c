@@ -92,15 +92,18 @@ static int refuse_content(void *owner, const struct gc_store_request *request,
                    job->locations[BACKUP_TARGET]->name);
 }
 
+int backup_mirror_check_empty(struct backup_job *job)
+{
+    const struct gc_store_handlers handlers = {.owner = job, .on_entry = refuse_content};
+
+    return gc_store_run_request(job->stores[BACKUP_TARGET], GC_STORE_LIST_RECURSIVE, "", &handlers);
+}
+
 int backup_mirror_check_target(struct backup_mirror *mirror)
 {
-    const struct gc_store_handlers handlers = {.owner = mirror->job, .on_entry = refuse_content};
     const int r = backup_mirror_read_marker(mirror);
 
-    if (r < 0 || mirror->is_claimed)
-        return r;
-    return gc_store_run_request(mirror->job->stores[BACKUP_TARGET], GC_STORE_LIST_RECURSIVE, "",
-                                &handlers);
+    return r < 0 || mirror->is_claimed ? r : backup_mirror_check_empty(mirror->job);
 }
 
 struct revision_keeper {

@@ -22,6 +22,8 @@ int backup_mirror_read_marker(struct backup_mirror *mirror);
 int backup_mirror_write_marker(const struct backup_mirror *mirror);
 int backup_mirror_delete_marker(struct backup_job *job);
 
+int backup_mirror_check_empty(struct backup_job *job);
+
 /* Reads the marker. Fails unless the target is claimed already, or empty. */
 int backup_mirror_check_target(struct backup_mirror *mirror);
 

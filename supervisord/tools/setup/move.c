@@ -3,6 +3,8 @@
 
 #include <errno.h>
 
+#include <json.h>
+
 #include "base/net/tcp_probe.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/backup/move.h"
@@ -86,6 +88,8 @@ static int create_store(struct setup_plan *plan, struct admin_call *call, struct
         r = setup_garage_store_join_layout(&plan->garage, call, err);
     if (r < 0)
         return r;
+    if (call->json)
+        json_object_object_add(call->json, "move_pending", json_object_new_boolean(true));
     puts("No image has moved yet. When all nodes have their storage server, repeat this command.");
     return 0;
 }

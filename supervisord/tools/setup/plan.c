@@ -184,13 +184,13 @@ static int check_mount_options(const struct setup_plan *plan, struct err *err)
     return 0;
 }
 
-/* A node that joins for a move to Garage need not have the images. */
+/* A node that joins for a move to Garage need not have the images. The probe's image identifies them. */
 static bool joins_without_images(const struct setup_plan *plan)
 {
     const char *directory = plan->machine->configured_values.directory;
     char tree[PATH_MAX];
 
-    snprintf(tree, sizeof(tree), "%s/docker/registry/v2", directory);
+    snprintf(tree, sizeof(tree), "%s/docker/registry/v2/repositories/regha/any", directory);
     return plan->machine->join && plan->garage.settings && directory[0] != '\0' &&
            access(tree, F_OK) < 0 && errno == ENOENT;
 }
@@ -510,7 +510,8 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
 static int remove_empty_directory(const char *path, struct err *err)
 {
     if (rmdir(path) < 0 && errno != ENOENT)
-        return err_set_from_errno(err, "%s lacks the images, so move it away", path);
+        return err_set_from_errno(err, "%s lacks the cluster's image regha/any, so move it away",
+                                  path);
     return 0;
 }
 

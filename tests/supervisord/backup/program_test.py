@@ -600,6 +600,8 @@ class Moves(Case):
         self.check_refused("below its reserve", self.new_directory("4m").root)
         self.store.put(pretended.data(self.images["kept"][1]), "cut")
         self.check_refused("are damaged", self.target.root)
+        shutil.rmtree(self.store.tree / "repositories")
+        self.check_refused("has no images;", self.target.root)
         shutil.rmtree(self.store.root / "docker")
         self.check_refused("is its file system mounted?", self.target.root)
 
@@ -666,6 +668,18 @@ class SecondSite(Case):
         admin("backup", "follow", self.location)
         self.assertLess({tag_key("kept"), tag_key("latest", "regha/any")}, store.keys())
 
+    def test_older_or_foreign_backup_needs_confirmation(self):
+        push(self.store, "new")
+        self.back_up()
+        self.archive.remove(f"regha/snapshots/{admin('backup')['snapshot']}")
+        self.refuses("has lost snapshot", "backup", "--if-due", status=6)
+        self.archive.put("regha/backup", f"regha-backup 1\n{'ab' * 32}\n")
+        self.refuses("does not follow", "backup", "--if-due", status=6)
+        self.refuses("--confirm", "backup", "follow", self.location, status=6)
+        self.assertIn("a/b:new", admin("backup", "follow", self.location, "--confirm")["deleted"])
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("config =", 'gc = { untagged = "24h"; }; config ='))
+        self.refuses("would delete images", "backup", status=6)
+
     def test_damage_deletes_nothing(self):
         before = pullable_tags(self.mirror)
         delete(self.store, "moved")
@@ -684,6 +698,8 @@ class SecondSite(Case):
             self.refuses("only reads the backup", "backup", *words, status=6)
         one_node.use_storage(self.mirror.yaml)
         self.refuses("allows pushes", "backup", status=6)
+        self.refuses("must be empty", "backup", "follow", self.location, status=6)
+        self.refuses("promote first", "restore", status=6)
         self.install(following)
         admin("backup", "promote")
         self.assertFalse(is_frozen() or admin("backup", "promote")["changed"])

@@ -154,7 +154,7 @@ static int back_up(struct admin_backup_task *task)
 static int back_up_and_report(struct admin_backup_task *task)
 {
     const struct settings_registry *registry = task->store.registry;
-    const bool is_second_site = registry->backup.is_followed || task->from;
+    const bool is_second_site = registry->backup.is_followed || task->begins_following;
     const int r =
         is_second_site ? admin_site_update(task) : admin_backup_task_run(task, "backup", back_up);
     struct backup_report report = backup_report_load(registry->params.name, is_second_site);
@@ -263,7 +263,6 @@ static int follow(struct admin_backup_task *task)
 {
     const int r = admin_site_follow(task);
 
-    task->lists_only_damage = true;
     return r < 0 ? r : back_up_and_report(task);
 }
 
@@ -284,7 +283,7 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
         return err_set(
             task->err, EPERM,
             "a second site only reads the backup; run this at the main site, or run reghactl backup promote first");
-    if (strcmp(verb, "follow") == 0)
+    if (task->begins_following)
         return follow(task);
     if (strcmp(verb, "promote") == 0)
         return admin_site_promote(task);
@@ -307,7 +306,10 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
 
     task.registry_name = admin_target_take_option(&argc, argv);
     const char *verb = argc > 0 ? argv[0] : "";
-    if (strcmp(verb, "init") == 0 || strcmp(verb, "follow") == 0) {
+    task.begins_following = strcmp(verb, "follow") == 0;
+    if (strcmp(verb, "init") == 0 || task.begins_following) {
+        task.is_confirmed =
+            task.begins_following && admin_target_take_flag(&argc, argv, "--confirm");
         is_valid = argc == 2 && argv[1][0] != '-';
         task.from = argv[1];
     } else if (strcmp(verb, "list") == 0) {

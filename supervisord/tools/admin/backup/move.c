@@ -22,6 +22,7 @@ struct mover {
     struct admin_backup_task task;
     const struct admin_move *move;
     struct settings *new_settings;
+    uint64_t tag_count; /* Of the last pass. */
 };
 
 static int commit(struct admin_backup_task *task, admin_target_handler *handler)
@@ -126,13 +127,34 @@ static int open_stores(struct admin_backup_task *task)
     return r < 0 ? r : backup_mirror_write_marker(&mirror);
 }
 
+/* The new store may have the only copy of what an emptied one has lost. */
+static int check_for_loss(const struct mover *mover)
+{
+    const struct admin_backup_task *task = &mover->task;
+    const struct backup_inventory *inventory = &task->job.inventory;
+    const uint64_t count = backup_inventory_count_tags(&inventory->names, BACKUP_NAME_PENDING);
+
+    if (!inventory->names.first)
+        return err_set(task->err, EPERM, "%s has no images; check its mount and rootdirectory",
+                       task->backup.name);
+    if (2 * count < mover->tag_count)
+        return err_set(
+            task->err, EPERM,
+            "%s has lost more than half of its tags during the move; if that is intended, repeat the command",
+            task->backup.name);
+    return 0;
+}
+
 static int copy_changes(struct admin_backup_task *task)
 {
+    struct mover *mover = (struct mover *)task;
     struct backup_job *job = &task->job;
     char size[WORLD_GC_SIZE_BYTES];
 
     backup_inventory_begin_update(&job->inventory);
     int r = backup_scan_read_names(job);
+    if (r == 0)
+        r = check_for_loss(mover);
     if (r == 0)
         r = backup_copy_live_images(job);
     if (r < 0)
@@ -142,12 +164,11 @@ static int copy_changes(struct admin_backup_task *task)
         return err_set(
             task->err, EIO,
             "the listed images are damaged; repair or delete them first (see reghactl verify --deep)");
-    const uint64_t tag_count =
-        backup_inventory_count_tags(&job->inventory.names, BACKUP_NAME_COMPLETE);
+    mover->tag_count = backup_inventory_count_tags(&job->inventory.names, BACKUP_NAME_COMPLETE);
     r = backup_mirror_write_names(job);
     if (r == 0)
         admin_backup_task_print(task, "The new store has %" PRIu64 " tags; copied %s so far",
-                                tag_count, world_gc_format_size(job->copied_bytes, size));
+                                mover->tag_count, world_gc_format_size(job->copied_bytes, size));
     return r;
 }
 
@@ -164,8 +185,10 @@ static int freeze_and_copy(struct admin_backup_task *task)
 
 static int fail_frozen(const struct admin_backup_task *task, int error)
 {
-    return err_set(task->err, -error, "pushes may be refused until you repeat this command: %s",
-                   task->err->text);
+    return err_set(
+        task->err, -error,
+        "pushes may be refused until you repeat this command, or run `reghactl setup --move` alone: %s",
+        task->err->text);
 }
 
 static int give_up(struct admin_backup_task *task, int error)
@@ -235,6 +258,9 @@ int admin_move_run(struct admin_call *call, const struct admin_move *move, struc
     if (r == 0)
         admin_backup_task_print(task, "The images have moved. The old store, %s, is kept.",
                                 task->backup.name);
+    if (r == 0 && task->store.registry->backup.location[0] != '\0')
+        admin_backup_task_print(
+            task, "Run `reghactl backup`, because the saved configuration names the old store.");
     settings_free(mover.new_settings);
     admin_backup_task_fini(task);
     return r;

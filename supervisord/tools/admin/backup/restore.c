@@ -89,6 +89,10 @@ int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err
     task.image = argc == 1 ? argv[0] : NULL;
     call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
     int r = admin_backup_task_load(&task);
+    if (r == 0 && task.store.registry->backup.is_followed)
+        return err_set(
+            err, EPERM,
+            "a second site would delete these images again; run reghactl backup promote first");
     if (r == 0)
         r = admin_backup_task_locate_store(&task);
     if (r == 0)

@@ -13,15 +13,29 @@
 
 #define DEFAULT_INTERVAL "5m"
 
+static bool takes_pushes(const struct admin_backup_task *task)
+{
+    struct registry_config_info info;
+
+    return admin_stage_parse_registry(&task->change->files, &task->store.registry->params, &info,
+                                      task->err) < 0 ||
+           !info.readonly;
+}
+
 static int run_with_stores(struct admin_backup_task *task,
                            int (*step)(struct admin_backup_task *task))
 {
-    int r = admin_backup_task_locate_store(task);
+    const struct settings_gc *gc = &task->store.registry->gc;
 
+    if (gc->retention_rule_count > 0 || gc->untagged_retention_ns > 0)
+        return err_set(
+            task->err, EPERM,
+            "gc.retention or gc.untagged would delete images of the main site; remove them from regha.conf");
+    int r = admin_backup_task_locate_store(task);
     if (r == 0)
         r = admin_backup_task_locate_backup(task);
     /* Later, a missing tree means a missing mount. */
-    task->store.location.create_mode = task->from ? 0755 : 0;
+    task->store.location.create_mode = task->begins_following ? 0755 : 0;
     return r < 0 ? r : admin_backup_task_run(task, "restore", step);
 }
 
@@ -39,7 +53,10 @@ static int commit_following(struct admin_target *target, const void *argument, s
 /* The storage is claimed only afterwards, because a client may push until it is frozen. */
 static int begin_following(struct admin_backup_task *task)
 {
-    const struct backup_follow follow = {.source = &task->backup, .target = &task->store.location};
+    const struct backup_follow follow = {.source = &task->backup,
+                                         .target = &task->store.location,
+                                         .may_claim = true,
+                                         .took_pushes = takes_pushes(task)};
 
     task->job.longest_pause_ns = admin_trial_get_timeout_ns(task->settings);
     int r = backup_follow_check(&task->job, &follow);
@@ -65,7 +82,7 @@ static int copy_newest_snapshot(struct admin_backup_task *task)
     struct backup_job *job = &task->job;
     struct backup_follow follow = {.source = &task->backup,
                                    .target = &task->store.location,
-                                   .may_claim = task->from != NULL,
+                                   .may_claim = task->begins_following,
                                    .trusts_marker = task->is_scheduled};
     char size[WORLD_GC_SIZE_BYTES];
 
@@ -90,25 +107,14 @@ static int copy_newest_snapshot(struct admin_backup_task *task)
     return 0;
 }
 
-static int check_read_only(const struct admin_backup_task *task)
-{
-    struct registry_config_info info;
-    const int r = admin_stage_parse_registry(&task->change->files, &task->store.registry->params,
-                                             &info, task->err);
-
-    if (r < 0 || info.readonly)
-        return r;
-    return err_set(
-        task->err, EPERM,
-        "config.yml allows pushes, which a second site would delete; run reghactl backup follow or reghactl backup promote");
-}
-
 int admin_site_update(struct admin_backup_task *task)
 {
     /* After admin_site_follow(), the task has the files from before its change. */
-    const int r = task->from ? 0 : check_read_only(task);
-
-    return r < 0 ? r : run_with_stores(task, copy_newest_snapshot);
+    if (!task->begins_following && takes_pushes(task))
+        return err_set(
+            task->err, EPERM,
+            "config.yml allows pushes, which a second site would delete; run reghactl backup promote");
+    return run_with_stores(task, copy_newest_snapshot);
 }
 
 static int commit_promotion(struct admin_target *target, const void *argument, struct err *err)
@@ -146,7 +152,7 @@ int admin_site_promote(struct admin_backup_task *task)
     if (r == 0 && !task->call->is_dry_run)
         admin_backup_task_print(
             task,
-            "This site accepts pushes, and has no backup. To take over the former one, run:\n  reghactl backup init --force %s",
-            task->store.registry->backup.location);
+            "This site accepts pushes, and has no backup. If the former one has survived, add its\nlatest images and take it over:\n  reghactl restore --from %s\n  reghactl backup init --force %s",
+            task->store.registry->backup.location, task->store.registry->backup.location);
     return r;
 }

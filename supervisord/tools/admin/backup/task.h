@@ -18,7 +18,7 @@ struct admin_backup_task {
     struct err *err;
     /* The operator's arguments; NULL if absent. */
     const char *registry_name, *from, *snapshot, *image;
-    bool is_confirmed, is_scheduled;
+    bool is_confirmed, is_scheduled, begins_following;
     bool lists_only_damage;
 
     struct admin_call reading_call;

@@ -112,6 +112,7 @@ static void generate_s3_key(struct setup_answers *answers)
 
     randombytes_buf(&key, sizeof(key));
     set_s3_key(answers, &key);
+    explicit_bzero(&key, sizeof(key));
 }
 
 /* config.yml gets the key only with the switch, and a repeated move must not leave more keys behind. */
@@ -126,6 +127,7 @@ static int derive_s3_key(struct setup_answers *answers, struct err *err)
     crypto_generichash((uint8_t *)&key, sizeof(key), (const uint8_t *)token.bytes,
                        token.length_bytes, NULL, 0);
     set_s3_key(answers, &key);
+    explicit_bzero(&key, sizeof(key));
     return 0;
 }
 
