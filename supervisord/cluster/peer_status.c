@@ -228,13 +228,13 @@ enum tag {
     TLV_SUPPORTS_PROXY = 48, /* No value. */
     /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_GC_TIMES = 49,
-    TLV_BACKUP_TIMES = 50, /* Like TLV_GC_TIMES. */
-    TLV_FROZEN_REGISTRIES =
-        51,                  /* 1 or 0 (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
-    TLV_FOLLOWED_TIMES = 52, /* Like TLV_BACKUP_TIMES. */
+    TLV_BACKUP_TIMES = 50,      /* Like TLV_GC_TIMES. */
+    TLV_FROZEN_REGISTRIES = 51, /* Like TLV_GC_POSTPONEMENTS. */
+    TLV_FOLLOWED_TIMES = 52,    /* Like TLV_GC_TIMES. */
 };
 
-#define DIGEST_BINARY_BYTES (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
+#define REGISTRY_OFFSET(member) offsetof(struct peer_status_registry, member)
+#define DIGEST_BINARY_BYTES     (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
 
 /* Digests are sent in binary. */
 static void tlv_put_digest(struct writer *writer, const char *digest)
@@ -365,59 +365,35 @@ static void encode_space_levels(struct writer *writer, const struct peer_status 
     append_tlv_if(writer, TLV_SPACE_LEVELS, nonzero_bits != 0);
 }
 
-static void encode_gc_postponements(struct writer *writer, const struct peer_status *status)
+/* `offset` selects a bool of each registry. */
+static void encode_flags(struct writer *writer, const struct peer_status *status, enum tag tag,
+                         size_t offset)
 {
-    bool is_any_postponed = false;
+    bool is_any_set = false;
 
     for (size_t i = 0; i < status->registry_count; i++) {
-        tlv_put_number(writer, status->registries[i].is_gc_postponed, 1);
-        is_any_postponed |= status->registries[i].is_gc_postponed;
+        const bool is_set = *(const bool *)((const char *)&status->registries[i] + offset);
+
+        tlv_put_number(writer, is_set, 1);
+        is_any_set |= is_set;
     }
-    append_tlv_if(writer, TLV_GC_POSTPONEMENTS, is_any_postponed);
+    append_tlv_if(writer, tag, is_any_set);
 }
 
-static void encode_gc_times(struct writer *writer, const struct peer_status *status)
+/* `offset` selects a uint32_t of each registry. */
+static void encode_times(struct writer *writer, const struct peer_status *status, enum tag tag,
+                         size_t offset)
 {
     bool is_any_known = false;
 
     for (size_t i = 0; i < status->registry_count; i++) {
-        tlv_put_number(writer, status->registries[i].gc_success_s, 4);
-        is_any_known |= status->registries[i].gc_success_s != 0;
+        uint32_t time_s;
+
+        memcpy(&time_s, (const char *)&status->registries[i] + offset, sizeof(time_s));
+        tlv_put_number(writer, time_s, 4);
+        is_any_known |= time_s != 0;
     }
-    append_tlv_if(writer, TLV_GC_TIMES, is_any_known);
-}
-
-static void encode_backup_times(struct writer *writer, const struct peer_status *status)
-{
-    bool is_any_known = false;
-
-    for (size_t i = 0; i < status->registry_count; i++) {
-        tlv_put_number(writer, status->registries[i].backup_success_s, 4);
-        is_any_known |= status->registries[i].backup_success_s != 0;
-    }
-    append_tlv_if(writer, TLV_BACKUP_TIMES, is_any_known);
-}
-
-static void encode_frozen_registries(struct writer *writer, const struct peer_status *status)
-{
-    bool is_any_frozen = false;
-
-    for (size_t i = 0; i < status->registry_count; i++) {
-        tlv_put_number(writer, status->registries[i].is_frozen, 1);
-        is_any_frozen |= status->registries[i].is_frozen;
-    }
-    append_tlv_if(writer, TLV_FROZEN_REGISTRIES, is_any_frozen);
-}
-
-static void encode_followed_times(struct writer *writer, const struct peer_status *status)
-{
-    bool is_any_known = false;
-
-    for (size_t i = 0; i < status->registry_count; i++) {
-        tlv_put_number(writer, status->registries[i].followed_s, 4);
-        is_any_known |= status->registries[i].followed_s != 0;
-    }
-    append_tlv_if(writer, TLV_FOLLOWED_TIMES, is_any_known);
+    append_tlv_if(writer, tag, is_any_known);
 }
 
 static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
@@ -578,7 +554,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     for (size_t i = 0; i < status->registry_count; i++)
         encode_registry_status(&writer, &status->registries[i]);
     encode_space_levels(&writer, status);
-    encode_gc_postponements(&writer, status);
+    encode_flags(&writer, status, TLV_GC_POSTPONEMENTS, REGISTRY_OFFSET(is_gc_postponed));
     encode_replica(&writer, &status->replica);
     if (status->lb_ports_not_ready)
         append_tlv(&writer, TLV_LB_PORTS_NOT_READY);
@@ -593,10 +569,10 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     append_tlv(&writer, TLV_SETTINGS_HASH);
     append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
     encode_advert_sources(&writer, status);
-    encode_backup_times(&writer, status);
-    encode_gc_times(&writer, status);
-    encode_followed_times(&writer, status);
-    encode_frozen_registries(&writer, status);
+    encode_times(&writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
+    encode_times(&writer, status, TLV_GC_TIMES, REGISTRY_OFFSET(gc_success_s));
+    encode_times(&writer, status, TLV_FOLLOWED_TIMES, REGISTRY_OFFSET(followed_s));
+    encode_flags(&writer, status, TLV_FROZEN_REGISTRIES, REGISTRY_OFFSET(is_frozen));
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
     tlv_put_number(&writer, status->gc_removal_name_hash, 4);
@@ -682,34 +658,19 @@ static void parse_space_levels(struct tlv *tlv, struct peer_status *status)
         status->registries[i].space_level = parse_enum(tlv, FREE_SPACE_LEVEL_COUNT);
 }
 
-static void parse_gc_postponements(struct tlv *tlv, struct peer_status *status)
+static void parse_flags(struct tlv *tlv, struct peer_status *status, size_t offset)
 {
     for (size_t i = 0; i < status->registry_count; i++)
-        status->registries[i].is_gc_postponed = tlv_get_number(tlv, 1) != 0;
+        *(bool *)((char *)&status->registries[i] + offset) = tlv_get_number(tlv, 1) != 0;
 }
 
-static void parse_gc_times(struct tlv *tlv, struct peer_status *status)
+static void parse_times(struct tlv *tlv, struct peer_status *status, size_t offset)
 {
-    for (size_t i = 0; i < status->registry_count; i++)
-        status->registries[i].gc_success_s = tlv_get_number(tlv, 4);
-}
+    for (size_t i = 0; i < status->registry_count; i++) {
+        const uint32_t time_s = tlv_get_number(tlv, 4);
 
-static void parse_backup_times(struct tlv *tlv, struct peer_status *status)
-{
-    for (size_t i = 0; i < status->registry_count; i++)
-        status->registries[i].backup_success_s = tlv_get_number(tlv, 4);
-}
-
-static void parse_frozen_registries(struct tlv *tlv, struct peer_status *status)
-{
-    for (size_t i = 0; i < status->registry_count; i++)
-        status->registries[i].is_frozen = tlv_get_number(tlv, 1) != 0;
-}
-
-static void parse_followed_times(struct tlv *tlv, struct peer_status *status)
-{
-    for (size_t i = 0; i < status->registry_count; i++)
-        status->registries[i].followed_s = tlv_get_number(tlv, 4);
+        memcpy((char *)&status->registries[i] + offset, &time_s, sizeof(time_s));
+    }
 }
 
 static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
@@ -874,6 +835,22 @@ static void parse_store_disk(struct tlv *tlv, struct peer_status_disk *disk)
     disk->free_bytes = tlv_get_u64(tlv) & INT64_MAX;
 }
 
+static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct peer_status *status)
+{
+    if (tag == TLV_SPACE_LEVELS)
+        parse_space_levels(tlv, status);
+    else if (tag == TLV_GC_POSTPONEMENTS)
+        parse_flags(tlv, status, REGISTRY_OFFSET(is_gc_postponed));
+    else if (tag == TLV_GC_TIMES)
+        parse_times(tlv, status, REGISTRY_OFFSET(gc_success_s));
+    else if (tag == TLV_BACKUP_TIMES)
+        parse_times(tlv, status, REGISTRY_OFFSET(backup_success_s));
+    else if (tag == TLV_FROZEN_REGISTRIES)
+        parse_flags(tlv, status, REGISTRY_OFFSET(is_frozen));
+    else if (tag == TLV_FOLLOWED_TIMES)
+        parse_times(tlv, status, REGISTRY_OFFSET(followed_s));
+}
+
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
     if (tag == TLV_NODE_STATUS)
@@ -892,18 +869,6 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_registry_status(tlv, status);
     else if (tag == TLV_STORAGE_MOUNT)
         parse_storage_mount(tlv, status);
-    else if (tag == TLV_SPACE_LEVELS)
-        parse_space_levels(tlv, status);
-    else if (tag == TLV_GC_POSTPONEMENTS)
-        parse_gc_postponements(tlv, status);
-    else if (tag == TLV_GC_TIMES)
-        parse_gc_times(tlv, status);
-    else if (tag == TLV_BACKUP_TIMES)
-        parse_backup_times(tlv, status);
-    else if (tag == TLV_FROZEN_REGISTRIES)
-        parse_frozen_registries(tlv, status);
-    else if (tag == TLV_FOLLOWED_TIMES)
-        parse_followed_times(tlv, status);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)
@@ -936,6 +901,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_store_disk(tlv, &status->disk);
     else if (tag == TLV_WALL_CLOCK)
         status->wall_clock_s = tlv_get_number(tlv, 4);
+    else
+        parse_tlv_of_all_registries(tag, tlv, status);
 }
 
 bool peer_status_decode(const uint8_t *bytes, size_t length_bytes, struct peer_status *ret_status)
