@@ -607,7 +607,7 @@ class Moves(Case):
 
     def test_restore_to_the_old_store_is_no_success(self):
         admin("backup")
-        environment = self.intercept(lambda *_: one_node.use_storage(self.target.yaml))
+        environment = self.intercept(lambda _, key: "restoring" in key and one_node.use_storage(self.target.yaml))
         self.refuses("has moved to another store", "restore", environment=environment)
 
     def test_read_only_registry_stays_so(self):
