@@ -52,6 +52,12 @@ class CheckerTest(unittest.TestCase):
         assert rules(*writes, read(60, "ci/a:1", None)) == ["lost"]
         assert rules(*writes, write(9, "ci/a:2", None), read(60, "ci/a:0", None)) == ["lost"]
 
+    def test_a_restored_tag_keeps_the_time_of_its_push(self):
+        writes = [write(2 * number, f"ci/a:{number}", "x") for number in range(4)]
+        for key, expected in ("ci/a:0", []), ("ci/a:1", ["lost"]):
+            undone = write(10, key, None), Event("write", "undelete", key, "x", 20, 21)
+            assert rules(*writes, *undone, read(60, key, None)) == expected
+
     def test_a_racing_push_must_be_back_after_the_removal(self):
         events = write(11, "a:1", "x"), Event("removal", start=10, end=20), Event("removal", start=30, end=40)
         assert rules(*events, read(15, "a:1", None)) == []

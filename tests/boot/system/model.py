@@ -41,7 +41,7 @@ class Model:
         if not key.startswith(RETAINED_PREFIX):
             return False
         pushes = [write for write in self._acknowledged(key, read.start) if write.name != "undelete"]
-        pushed_at = max((write.start for write in pushes), default=-math.inf)
+        pushed_at = max((write.start for write in pushes if write.value), default=-math.inf)
         if read.end < pushed_at + GRACE_S:
             return False
         repository, _, own_tag = key.partition(":")
