@@ -84,7 +84,8 @@ def test_finds_a_planted_bug(bug, tmp_path, monkeypatch):
             shutil.copy(program, node.path(path))
             node.shell("systemctl restart reghad")
             cluster.wait_healthy()
-        rounds = [Round("none", "Backup", command, seconds=25) for command in ("user", "gc", "user")]
+        # Children are deleted only by a second run, once they have been without a tag for gc.untagged.
+        rounds = [Round("none", "Backup", command, seconds=35) for command in ("user", "gc") * 3]
         found = [violation for violation in play(Runner(cluster, seed=1), rounds) if violation.rule == rule]
     assert found, f"no violation of the rule {rule}"
     return f"{rule}: {found[0].text[:120]}"
