@@ -15,6 +15,7 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
 #include "supervisord/tools/setup/rebuild.h"
+#include "supervisord/tools/setup/reset/reset.h"
 #include "supervisord/tools/setup/summary.h"
 
 static bool joins_with_token(const struct setup_options *options)
@@ -207,6 +208,11 @@ static int set_up_after_reset(struct setup_options *options, struct admin_call *
 
 static int set_up_cluster(struct setup_options *options, struct admin_call *call, struct err *err)
 {
+    if (setup_reset_has_orphaned_registry())
+        return err_set(
+            err, EEXIST,
+            "the registry's config.yml is from a former cluster; to start over, run `reghactl reset`");
+
     CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
     struct setup_machine machine;
     int r = setup_machine_inspect(&machine, NULL, err);

@@ -118,6 +118,14 @@ def a_garage_that_was_taken_over_stays(node):
     node.shell("rm /etc/garage.toml")
 
 
+def a_reset_moves_what_a_purge_has_kept(node):
+    node.ctl(SETUP)
+    node.shell("find /etc/regha /var/lib/regha -mindepth 1 -delete")
+    node.refuses(SETUP, "run `reghactl reset`")
+    node.ctl("reset --yes")
+    assert "shown only now" in node.ctl(SETUP)
+
+
 def a_bucket_is_checked_for_images(node):
     node.shell("echo 127.0.0.1 localhost >/etc/hosts")
     node.start_minio(minio.find())
@@ -182,6 +190,7 @@ LONG_CASES = (
     only_a_proven_draft_starts_over,
     a_bucket_is_checked_for_images,
     a_garage_that_was_taken_over_stays,
+    a_reset_moves_what_a_purge_has_kept,
 )
 
 

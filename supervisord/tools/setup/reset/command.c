@@ -176,8 +176,9 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
 
     if (r < 0)
         return r;
-    if (!reset.has_config && reset.garage_directory[0] == '\0' &&
-        access(PROCESS_DRAFT_PATH, F_OK) < 0 && access(SETUP_CONFIG_CLUSTER_KEY_PATH, F_OK) < 0) {
+    if (!reset.has_config && !setup_reset_has_orphaned_registry() &&
+        reset.garage_directory[0] == '\0' && access(PROCESS_DRAFT_PATH, F_OK) < 0 &&
+        access(SETUP_CONFIG_CLUSTER_KEY_PATH, F_OK) < 0) {
         puts("Nothing to reset: this machine is not set up.");
         return 0;
     }

@@ -15,6 +15,7 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
@@ -71,6 +72,18 @@ static void find_garage(struct setup_reset *reset)
     if (directory && access(GARAGE_TOML_PATH, F_OK) < 0 &&
         setup_garage_server_has_id_file(directory))
         snprintf(reset->garage_directory, sizeof(reset->garage_directory), "%s", directory);
+}
+
+bool setup_reset_has_orphaned_registry(void)
+{
+    const struct registry_params params = {.config_path = SETUP_CONFIG_REGISTRY_PATH};
+    const struct admin_snapshot no_files = {.count = 0};
+    struct registry_config_info info;
+    struct err ignored_err;
+
+    return access(ADMIN_REGHA_CONF, F_OK) < 0 && !admin_shared_is_enabled() &&
+           admin_stage_parse_registry(&no_files, &params, &info, &ignored_err) == 0 &&
+           info.has_roles;
 }
 
 int setup_reset_inspect(struct setup_reset *reset, struct err *err)
@@ -230,7 +243,7 @@ static int move_registry_files(const struct setup_reset *reset, struct err *err)
     static const char *const names[] = {"tls.crt",   "tls.key",  "token.crt",
                                         "token.key", "htpasswd", "config.yml"};
     const struct settings *settings = reset->settings;
-    bool is_used = reset->has_config && !settings;
+    bool is_used = (reset->has_config && !settings) || setup_reset_has_orphaned_registry();
     char path[PATH_MAX];
     int r = 0;
 

@@ -23,6 +23,9 @@ struct setup_reset {
     char garage_directory[PATH_MAX], garage_target[PATH_MAX];
 };
 
+/* Whether a purge has kept a config.yml with roles, which cannot work without its cluster. */
+bool setup_reset_has_orphaned_registry(void);
+
 /* Changes nothing. Call setup_reset_fini() even after a failure. */
 int setup_reset_inspect(struct setup_reset *ret_reset, struct err *err);
 void setup_reset_fini(struct setup_reset *reset);
