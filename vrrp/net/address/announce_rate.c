@@ -39,8 +39,12 @@ void net_announce_rate_set_refresh_interval(struct net_announce_schedule *schedu
     if (!schedule->is_running || schedule->refresh_interval_ns == interval_ns)
         return;
     schedule->refresh_interval_ns = interval_ns;
-    if (schedule->sent_count / schedule->frames_per_burst >= ARRAY_SIZE(burst_offsets_ns))
-        schedule->due_at = interval_ns > 0 ? (struct monotime){0} : MONOTIME_NEVER;
+    if (schedule->sent_count / schedule->frames_per_burst < ARRAY_SIZE(burst_offsets_ns))
+        return;
+    if (interval_ns > 0)
+        net_announce_rate_make_due_now(schedule);
+    else
+        schedule->due_at = MONOTIME_NEVER;
 }
 
 void net_announce_rate_make_due_now(struct net_announce_schedule *schedule)
