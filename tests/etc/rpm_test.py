@@ -33,7 +33,7 @@ def make(top):
     name = "regha-" + re.search(r"^Version: +(\S+)", spec.read_text(), re.MULTILINE)[1]
     for folder in ("SOURCES", name):
         (top / folder).mkdir()
-    for file in ("LICENSE", "README.md", "ARCHITECTURE.md"):
+    for file in " ".join(re.findall(r"^%(?:license|doc) (.*)", spec.read_text(), re.MULTILINE)).split():
         shutil.copy(pathlib.Path(TREE, file), top / name)
     run("tar", "-C", top, "-czf", top / f"SOURCES/{name}.tar.gz", name)
     defines = [word for macro in {"_topdir": top, **MACROS}.items() for word in ("--define", "%s %s" % macro)]
