@@ -15,7 +15,8 @@ REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.y
 OPERATE = ROOT / "man/regha-operate.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
-LOCAL_FILE = re.compile(r"^etc/regha/shared/|\.(unpublished|before-setup)")  # root's own state, and saved copies
+# Root's own state, the files of one node, and saved copies
+LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup)")
 
 
 def section(heading, page=OPERATE):
