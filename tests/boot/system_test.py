@@ -6,9 +6,8 @@ import shutil
 
 import pytest
 
-from recommended import RecommendedCluster
 from run import BUILD, ROOT, say
-from system import checker, report
+from system import backups, checker, report
 from system.model import RETAINED_PREFIX
 from system.rounds import Round
 from system.runner import SERVICE_TIMEOUT_S, Runner
@@ -39,6 +38,12 @@ BUGS = {
 }
 
 
+@pytest.fixture
+def cluster(open_cluster):
+    with backups.shared_mount() as mount, open_cluster(nspawn_options=mount) as cluster:
+        yield cluster.create()
+
+
 def play(runner, rounds):
     """The limit for an outage holds on any machine."""
     runner.run(rounds)
@@ -52,11 +57,12 @@ def pushed_count(history):
     return sum(not write.error for write in writes if write.key.startswith(RETAINED_PREFIX))
 
 
-def test_power_off_of_the_active_node(recommended):
-    runner = Runner(recommended, seed=1)
+def test_power_off_of_the_active_node(cluster):
+    runner = Runner(cluster, seed=1)
 
     def rounds():
         yield Round("power_off", "Active", "user", seconds=5, command_lead_s=1)
+        yield Round("none", "Backup", "backup")
         for _ in range(30):
             yield Round("none", "Backup", "user", seconds=10)
             if pushed_count(runner.history) >= 18:
@@ -65,7 +71,8 @@ def test_power_off_of_the_active_node(recommended):
     # A stall of the test machine is a fault too, so a command may need a second attempt.
     assert not [violation for violation in play(runner, rounds()) if violation.rule != "command"]
     succeeded = {command.name for command in runner.history.select("command") if not command.error}
-    assert succeeded >= {"user-add", "user-remove", "gc"}
+    assert succeeded >= {"user-add", "user-remove", "gc", "backup"}
+    assert any(read.value for read in runner.history.select("read", "snapshot"))
     expired = report.expired_tags(runner.history)
     assert expired, "retention has removed nothing"
     return f"{pushed_count(runner.history)} images pushed, {len(expired)} expired"
@@ -73,19 +80,18 @@ def test_power_off_of_the_active_node(recommended):
 
 @pytest.mark.long
 @pytest.mark.parametrize("bug", BUGS)
-def test_finds_a_planted_bug(bug, tmp_path, monkeypatch):
+def test_finds_a_planted_bug(cluster, bug, tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(ROOT / "tests")
     planting = importlib.import_module("planting")
     path, *edit, rule = BUGS[bug]
     program = planting.build_mutant(BUILD, path.rpartition("/")[2], planting.mutate([edit]), tmp_path)
-    with RecommendedCluster() as cluster:
-        for node in cluster.create().members:
-            node.path(path).unlink()
-            shutil.copy(program, node.path(path))
-            node.shell("systemctl restart reghad")
-            cluster.wait_healthy()
-        # Children are deleted only by a second run, once they have been without a tag for gc.untagged.
-        rounds = [Round("none", "Backup", command, seconds=35) for command in ("user", "gc") * 3]
-        found = [violation for violation in play(Runner(cluster, seed=1), rounds) if violation.rule == rule]
+    for node in cluster.members:
+        node.path(path).unlink()
+        shutil.copy(program, node.path(path))
+        node.shell("systemctl restart reghad")
+        cluster.wait_healthy()
+    # Children are deleted only by a second run, once they have been without a tag for gc.untagged.
+    rounds = [Round("none", "Backup", command, seconds=35) for command in ("user", "gc") * 3]
+    found = [violation for violation in play(Runner(cluster, seed=1), rounds) if violation.rule == rule]
     assert found, f"no violation of the rule {rule}"
     return f"{rule}: {found[0].text[:120]}"

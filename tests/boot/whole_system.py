@@ -13,7 +13,7 @@ import sys
 import time
 
 from recommended import RecommendedCluster
-from system import checker, report, rounds
+from system import backups, checker, report, rounds
 from system.history import History
 from system.runner import WRITER_PAUSE_S, Runner
 
@@ -41,7 +41,7 @@ def select_rounds(options):
 
 
 def record(options):
-    with RecommendedCluster() as cluster:
+    with backups.shared_mount() as mount, RecommendedCluster(nspawn_options=mount) as cluster:
         runner = Runner(cluster.create(), options.seed, options.pause)
         try:
             runner.run(select_rounds(options))

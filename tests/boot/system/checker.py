@@ -6,6 +6,7 @@
     wrong-value    A tag has an older image, or a blob has the wrong content.
     denied         The administrator's valid login was refused.
     damaged        `verify --deep` fails, or finds damage to a tag that must exist.
+    not-restored   A snapshot that reported success cannot be restored and pulled.
     command        An operator's command failed without a fault, or again after the recovery.
     not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
     leak           A daemon's descriptors or memory grew.
@@ -82,6 +83,8 @@ def check_errors(history, periods):
             yield Violation("denied", event, event.error)
         elif event.error and event.kind == "recovery":
             yield Violation("not-recovered", event, event.error)
+        elif event.error and event.kind == "restore":
+            yield Violation("not-restored", event, f"{event.key}: {event.error}")
         elif event.error and event.kind == "command" and not is_disturbed(periods, event):
             yield Violation("command", event, f"{event.name}: {event.error}")
 

@@ -75,6 +75,7 @@ class CheckerTest(unittest.TestCase):
         assert rules(read(5, "a:1", None, error="refused", status=401)) == ["denied"]
         assert rules(read(5, "a:1", None, "final", error="reset")) == ["lost"]
         assert rules(Event("recovery", error="timeout")) == ["not-recovered"]
+        assert rules(Event("restore", error="a layer is missing")) == ["not-restored"]
         assert rules(write(0, "a:1", "x"), Event("verify", value=["a:1"], start=5, end=6)) == ["damaged"]
 
     def test_an_outage_must_show_in_health(self):

@@ -4,6 +4,7 @@
 import contextlib
 import functools
 import json
+import re
 
 from machine import MachineError, wait_for
 from system.clients import PASSWORD
@@ -78,6 +79,13 @@ def collect(clients, node):
     return not event.error
 
 
+def back_up(clients, node):
+    with clients.history.record("command", "backup", node.node_name) as event:
+        if execute(event, node, "reghactl -j backup"):
+            event.value = re.search(r'"snapshot": *"(\w+)"', event.detail)[1]
+    return not event.error
+
+
 def verify(clients, node):
     with clients.history.record("verify") as event:
         if not execute(event, node, "reghactl -j verify --deep") and event.detail.startswith("{"):
@@ -88,5 +96,5 @@ def verify(clients, node):
                 event.error = ""
 
 
-COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect}
+COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect, "backup": back_up}
 COMMANDS |= {name: functools.partial(run_script, name=name, script=script) for name, script in SCRIPTS.items()}

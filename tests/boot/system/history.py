@@ -7,8 +7,10 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     write     push, delete, user-add...  register     the new value
     refusal   delete, undelete           register     a write that certainly had no effect
     read      pull, probe, login, final  register     the value that the client saw
+    read      snapshot                   register     the value in a snapshot, with the times of its command
     list      list                       repository   its tags
-    command   gc, apply...               node
+    command   gc, apply...               node         for a backup, the snapshot
+    restore   restore                    snapshot
     fault     the fault                  node         "Active" or "Backup"
     recovery  the fault                               the wait until all nodes are healthy again
     round     the fault                               the fault, the command and the recovery

@@ -10,7 +10,7 @@ import time
 from machine import MachineError, run, wait_for
 from registry_client import make_image
 from run import say
-from system import commands, monitors
+from system import backups, commands, monitors
 from system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
 from system.history import History
 from system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
@@ -115,11 +115,13 @@ class Runner:
         wait_for("a complete collection", lambda: commands.collect(self.clients, node), RECOVERY_TIMEOUT_S, 5)
         self.clients.read_everything()
         commands.verify(self.clients, node)
+        backups.read_snapshots(self.cluster, self.history, self.clients.images)
 
     def run(self, rounds):
         run("ip", "-n", self.cluster.lan.name, "address", "add", f"{LOGIN_ADDRESS}/24", "dev", "lan")
         self.cluster.configure_gc(GC_SETTINGS)
         wait_for("the first image", lambda: self.clients.push("push", PROBE_KEY, make_image("probe")).value, 120, 1)
+        backups.set_up(self.cluster)
         with self._in_background((monitors.watch_removals(self.cluster, self.history), 0.2)):
             with self._load():
                 has_recovered = all(self._play(step) for step in rounds)
