@@ -24,7 +24,7 @@ from machine import LabError, wait_for
 ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
-MISSING = "Garage is not in PATH, and etc/garage-package could not download it"
+MISSING = "Garage is not in PATH, and etc/garage-package could not fetch it with micromamba"
 PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
