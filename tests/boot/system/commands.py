@@ -27,6 +27,17 @@ def execute(event, node, script):
     return event.status == 0
 
 
+def execute_between_collections(event, node, script):
+    """Waits while the command cannot start, as during a scheduled run."""
+
+    def has_started():
+        execute(event, node, script)
+        return event.status != CANNOT_START and "already running" not in event.error
+
+    with contextlib.suppress(MachineError):
+        wait_for(f"the start of {script}", has_started, 180, 2)
+
+
 def run_script(clients, node, name, script):
     with clients.history.record("command", name, node.node_name) as event:
         return execute(event, node, script)
@@ -56,11 +67,11 @@ def replace_user(clients, node):
 
 
 def undelete(clients, node):
-    """May fail, because the undo period is short and a scheduled run can hold the lock."""
+    """May fail, because the undo period is short."""
     absent = [read.key for read in clients.history.select("read", "pull") if not read.value and not read.error]
     for key in [key for key in absent if key.startswith(RETAINED_PREFIX)][-1:]:
         with clients.history.record("write", "undelete", key, clients.images[key].digest) as event:
-            execute(event, node, f"reghactl undelete {key}")
+            execute_between_collections(event, node, f"reghactl undelete {key}")
         if event.status == CANNOT_START:
             event.kind = "refusal"
         clients.pull(key)
@@ -68,14 +79,8 @@ def undelete(clients, node):
 
 
 def collect(clients, node):
-    """Waits while the command cannot start, as during a scheduled run."""
-
-    def has_started():
-        execute(event, node, "reghactl gc")
-        return event.status != CANNOT_START and "already running" not in event.error
-
-    with clients.history.record("command", "gc", node.node_name) as event, contextlib.suppress(MachineError):
-        wait_for("the start of gc", has_started, 180, 2)
+    with clients.history.record("command", "gc", node.node_name) as event:
+        execute_between_collections(event, node, "reghactl gc")
     return not event.error
 
 
