@@ -33,9 +33,16 @@ def run_in_clone(root, command):
     rule.unlink()
 
 
+def add_security_updates(root, release):
+    """As Debian's installer does. Debian 12 has a Rust for Garage only there."""
+    mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian-Security").split()[0]
+    (root / "etc/apt/sources.list.d/security.list").write_text(f"deb {mirror} {release}-security main\n")
+
+
 def built_root(release):
     def fill(root):
         run("cp", "-a", fresh_root(say, release), root, seconds=600)
+        add_security_updates(root, release)
         add_user(root)
         run("git", "clone", "--quiet", "--no-local", ROOT, root / CLONE, seconds=600)
         in_root(root, "chown", "-R", f"{USER}:", CLONE)
