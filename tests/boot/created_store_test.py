@@ -52,6 +52,10 @@ def check_images(cluster, images):
     cluster.nodes["n1"].shell("reghactl verify --deep")
 
 
+def garage_version(node):
+    return node.run("dpkg-query", "--show", "--showformat=${Version}", "garage")
+
+
 def test_settings_are_those_for_an_existing_garage(cluster):
     """The scenarios in tests/lab/storage run with the guide's settings."""
     (settings,) = from_lab("guide.blocks('An existing Garage', 'text')")
@@ -123,23 +127,10 @@ def test_full_disk_loses_no_acknowledged_push(cluster):
     return f"{len(images)} images acknowledged before pushes were refused, 0 lost"
 
 
-def test_upgrade_garage(cluster, tmp_path):
-    """Only one release of Garage is at hand, so the newer package has the same program."""
-    package, images = newer(garage_package(), tmp_path), push_images(cluster, "upgrade")
-    with under_load(cluster):
-        for node in cluster.members:
-            server = node.pid("garage")
-            shutil.copy(package, node.root / "root/garage_NEW.deb")
-            follow("Upgrade the storage", node)
-            assert node.pid("garage") != server
-            assert node.run("dpkg-query", "--show", "--showformat=${Version}", "garage").startswith("1:")
-    check_images(cluster, images)
-
-
 def test_untested_version_is_named(cluster):
     node = cluster.nodes["n3"]
     program = node.path("/usr/bin/garage").read_bytes()
-    node.path("/opt/garage").write_bytes(program.replace(b"v2.2", b"v2.9"))
+    node.path("/opt/garage").write_bytes(re.sub(rb"v2\.\d(?=\.\d)", b"v2.9", program))
     assert "is Garage 2.9" in node.shell("chmod 755 /opt/garage; reghactl setup --yes --garage /opt/garage")
     wait_for("the notice", lambda: "is Garage 2.9" in node.output("reghactl", "show", "health")[1], 120, 1)
     node.shell("reghactl setup --yes --garage /usr/bin/garage")
@@ -198,6 +189,22 @@ def test_change_the_secrets(cluster):
     cluster.nodes["n2"].shell(check)
     assert all(len(secrets(node) - old) == 2 for node in cluster.members)
     check_images(cluster, images + push_images(cluster, "new-secrets"))
+
+
+def test_upgrade_garage(cluster, tmp_path):
+    """To the newest release. If the cluster already runs that, only the package's version changes."""
+    package = newer(garage_package(from_lab("garage.find_compiled()")), tmp_path)
+    images, before = push_images(cluster, "upgrade"), garage_version(cluster.members[0])
+    with under_load(cluster):
+        for node in cluster.members:
+            server = node.pid("garage")
+            shutil.copy(package, node.root / "root/garage_NEW.deb")
+            follow("Upgrade the storage", node)
+            assert node.pid("garage") != server
+            assert garage_version(node).startswith("1:")
+    check_images(cluster, images)
+    assert "garage-version-untested" not in cluster.members[0].shell("reghactl show health")
+    return f"from {before} to {garage_version(cluster.members[0]).removeprefix('1:')} without a failed transfer"
 
 
 def test_take_over(cluster):

@@ -29,8 +29,8 @@ DIRECTORY = "/var/lib/garage"
 COMMAND_TIMEOUT_S = 600
 
 
-def garage_package():
-    program, script = from_lab("garage.find()"), ROOT / "etc/garage-package"
+def garage_package(program=None):
+    program, script = program or from_lab("garage.find()"), ROOT / "etc/garage-package"
 
     def fill(directory):
         directory.mkdir()

@@ -53,41 +53,53 @@ def from_conda_forge(package, program):
     return shutil.which(program, path=prefix / "bin")
 
 
-def pinned_directory():
-    """The cache of the prebuilt Garage. Another pin gets another directory."""
-    sha256 = re.search(r"^PREBUILT_PROGRAM_SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
+def cache_directory(source):
+    """For a source of etc/garage-package, "prebuilt" or "crate". Another pin gets another directory."""
+    sha256 = re.search(rf"^{source.upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
     return golang.FOLDER / f"garage-{sha256[:12]}"
 
 
 def find_installed():
     """Path of the program REGHA_GARAGE, or of Garage in PATH or in the lab's cache, or None."""
-    if selected := os.environ.get("REGHA_GARAGE"):
+    selected = os.environ.get("REGHA_GARAGE")
+    if selected == "crate":
+        return find_compiled()
+    if selected:
         if not (os.path.isabs(selected) and selected.endswith("/garage") and shutil.which(selected)):
             raise LabError(f"REGHA_GARAGE={selected} is not the absolute path of a program named garage")
         return selected
-    return shutil.which("garage") or shutil.which("garage", path=pinned_directory() / "bin")
+    return shutil.which("garage") or shutil.which("garage", path=cache_directory("prebuilt") / "bin")
 
 
-def download():
-    """Fills the lab's cache from the package that users get."""
+def find_compiled():
+    """Path of the newest supported Garage, which is compiled once."""
+    fill_cache("crate")
+    path = shutil.which("garage", path=cache_directory("crate") / "bin")
+    if not path:
+        raise LabError("etc/garage-package could not compile Garage")
+    return path
+
+
+def fill_cache(source):
+    """Takes the program from the package that users get."""
     golang.FOLDER.mkdir(parents=True, exist_ok=True)
     with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if find_installed():
+        if cache_directory(source).exists():
             return
-        say("downloading Garage, once")
-        done = subprocess.run([PACKAGE_SCRIPT, "--prebuilt"], cwd=work, capture_output=True, text=True)
+        say(f"packaging Garage with --{source}, once")
+        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, capture_output=True, text=True)
         if done.returncode != 0:
             say(done.stderr.strip()[-400:])
             return
         subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=work, check=True)
-        pathlib.Path(work, "root/usr").rename(pinned_directory())
+        pathlib.Path(work, "root/usr").rename(cache_directory(source))
 
 
 def find():
     """Path of Garage, or None if it is not available. With CI=true that is an error."""
     if not find_installed() and os.geteuid() == 0:
-        download()
+        fill_cache("prebuilt")
     path = find_installed()
     if not path and os.environ.get("CI") == "true":
         raise LabError(MISSING)
