@@ -74,14 +74,23 @@ static int run_init(struct admin_call *call, const char *location, struct err *e
     return r < 0 ? r : admin_backup_init_run(&task);
 }
 
-void setup_backup_init(const char *location)
+/* A draft writes its first snapshot as soon as it serves, with a key that the correction replaces. */
+static bool is_backup_of_replaced_draft(const struct setup_options *options)
 {
-    struct admin_call quiet_call = {.out = fopen("/dev/null", "we"),
+    CLEANUP(cleanup_free_string) char *location = realpath(options->backup_location, NULL);
+
+    return location && strcmp(location, options->former_backup_location) == 0;
+}
+
+void setup_backup_init(const struct setup_options *options)
+{
+    struct admin_call quiet_call = {.is_forced = is_backup_of_replaced_draft(options),
+                                    .out = fopen("/dev/null", "we"),
                                     .json = json_object_new_object()};
     struct json_object *key;
     struct err err;
 
-    if (run_init(&quiet_call, location, &err) < 0)
+    if (run_init(&quiet_call, options->backup_location, &err) < 0)
         fprintf(stderr,
                 "\nWarning: the cluster has no backup: %s\n"
                 "When all nodes have joined, run `reghactl backup init LOCATION`.\n",
@@ -91,6 +100,9 @@ void setup_backup_init(const char *location)
             "\nKeep the backup's recovery key outside the cluster. It is not shown again:\n\n  %s\n\n"
             "If it is lost, `reghactl backup init --force LOCATION` creates a new one.\n",
             json_object_get_string(key));
+    else
+        puts("\nThe backup keeps the recovery key of the interrupted setup.\n"
+             "If you lack it, `reghactl backup init --force LOCATION` creates a new one.");
     json_object_put(quiet_call.json);
     if (quiet_call.out)
         fclose(quiet_call.out);

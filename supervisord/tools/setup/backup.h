@@ -16,6 +16,6 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_options *
  * Prints the recovery key, or a warning, because the cluster also works without a backup. Call it
  * before the configuration is shared: later changes need the other nodes.
  */
-void setup_backup_init(const char *location);
+void setup_backup_init(const struct setup_options *options);
 
 #endif

@@ -61,6 +61,8 @@ struct setup_options {
     bool is_from_draft; /* The answers come from a draft, and are complete. */
     bool is_correction; /* That draft replaces another, which other nodes may still run. */
     bool is_confirmed;  /* The operator has accepted the correction of a draft. */
+    /* The backup directory of a replaced draft, or "". This cluster may take its snapshots over. */
+    char former_backup_location[SETUP_ANSWERS_DIRECTORY_BYTES];
 };
 
 #endif

@@ -552,7 +552,7 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
     if (r == 0 && plan->garage.settings)
         r = setup_garage_store_start(&plan->garage, err);
     if (r == 0 && plan->options->backup_location[0] != '\0')
-        setup_backup_init(plan->options->backup_location);
+        setup_backup_init(plan->options);
     if (r == 0 && plan->creates_shared_config)
         r = admin_shared_create(call, err);
     return r < 0 ? r : apply_units(plan, err);

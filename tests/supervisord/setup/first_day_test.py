@@ -7,12 +7,14 @@ usage: first_day_test.py PROGRAMS [--all]. Most cases need --all, because each s
 import json
 import os
 import pathlib
+import pty
 import re
+import subprocess
 import sys
 import tempfile
 
 from names_test import NAME, Node
-from program_test import ADDRESS, KEY, NODE, minio
+from program_test import ADDRESS, ENVIRONMENT, KEY, NODE, PATH, hear, minio
 
 CONF, RECORD, MARK = "/etc/regha/regha.conf", "/etc/regha/local/draft.json", "/var/lib/regha/draft"
 SECOND, THIRD = "192.0.2.12", "192.0.2.13"
@@ -34,6 +36,23 @@ class FirstNode(Node):
 
     def ctl(self, line, fails=False):
         return self.shell(f"PATH=$PWD/sbin:$PATH reghactl {line} </dev/null", fails)
+
+    def converse(self, line, dialogue, ending):
+        """Answers each question of `dialogue` on a terminal, and returns the output up to `ending`."""
+        master, terminal = pty.openpty()
+        words = self.machine.enter_words(["reghactl", *line.replace(" --yes", "").split()])
+        environment = {**ENVIRONMENT, "PATH": f"{self.folder}/sbin:{PATH}"}
+        process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
+        os.close(terminal)
+        output = ""
+        for question, answer in dialogue.items():
+            output += hear(master, "", question)
+            os.write(master, f"{answer}\n".encode())
+        output += hear(master, "", ending)
+        os.write(master, b"n\n")  # Declines the join over ssh.
+        assert process.wait(120) == 0, output
+        os.close(master)
+        return output
 
     def reset(self):
         super().reset()
@@ -95,6 +114,20 @@ def a_correction_finds_a_moved_certificate(node):
     node.ctl(f"{DRAFT} --certificate /etc/regha/own.crt --certificate-key /etc/regha/own.key")
     node.ctl(CORRECTION)
     assert THIRD in node.read(CONF) and node.read("/etc/docker/registry/tls.crt") == node.read("own.crt")
+
+
+def a_correction_takes_over_only_the_backup_of_its_draft(node):
+    dialogue = {"Daily backup": "/run/backup/", "Make these": "y"}
+    node.shell("mkdir /run/backup")
+    assert "recovery key outside" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    node.ctl("backup --confirm")  # The storage is empty.
+    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
+    output = node.ctl(f"{CORRECTION} --folder /var/lib/images")
+    assert "recovery key outside" in output and '"/run/backup"' in node.read(CONF), output
+    node.ctl("backup --confirm")
+    node.ctl("reset --yes")
+    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    assert "snapshots of another cluster" in node.ctl(CORRECTION)
 
 
 def only_a_proven_draft_starts_over(node):
@@ -187,6 +220,7 @@ LONG_CASES = (
     the_plan_is_short_and_ends_with_the_next_step,
     a_password_is_kept_until_it_is_shown,
     a_correction_keeps_the_other_answers,
+    a_correction_takes_over_only_the_backup_of_its_draft,
     only_a_proven_draft_starts_over,
     a_bucket_is_checked_for_images,
     a_garage_that_was_taken_over_stays,

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/admin/shared/former_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/check.h"
@@ -57,6 +58,20 @@ static int check_still_draft(const struct setup_machine *machine, struct err *er
     return 0;
 }
 
+/* Leaves `directory` as it is if the cluster has no backup, or one in a bucket. */
+static void copy_backup_directory(const struct setup_machine *machine,
+                                  char directory[SETUP_ANSWERS_DIRECTORY_BYTES])
+{
+    const char *location = setup_machine_is_configured(machine)
+                               ? machine->settings->registries[0].backup.location
+                               : "";
+    const size_t length = strlen(location);
+
+    if (length > 0 && length < SETUP_ANSWERS_DIRECTORY_BYTES &&
+        !string_has_prefix(location, ADMIN_BACKUP_DIR "/"))
+        memcpy(directory, location, length + 1);
+}
+
 /* With a majority, other commands can have changed these values since the first setup. */
 static void add_configured_values(const struct setup_machine *machine, struct json_object *record)
 {
@@ -68,6 +83,7 @@ static void add_configured_values(const struct setup_machine *machine, struct js
            sizeof(configured->virtual_address));
     memcpy(values.answers.vrid, configured->vrid, sizeof(configured->vrid));
     memcpy(values.answers.port, configured->port, sizeof(configured->port));
+    copy_backup_directory(machine, values.backup_location);
     setup_record_update(record, &values);
 }
 
@@ -195,6 +211,7 @@ static int replace_files(struct correction *correction, const struct setup_reset
     setup_record_relocate(correction->new_record, reset->target);
     r = setup_record_apply(correction->new_record, &correction->new, err);
     correction->new.is_correction = true;
+    copy_backup_directory(correction->machine, correction->new.former_backup_location);
     return r < 0 ? r : setup_record_save(&correction->new, err);
 }
 
