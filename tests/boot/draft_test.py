@@ -153,6 +153,9 @@ def test_node_that_is_off_then_reset_and_purge(cluster):
     assert "reghactl node remove" in refusal(n3, RESET)
     purge_and_install(cluster, n2)
     wait_for("n1 to be alone", lambda: n1.try_shell("reghactl reset --dry-run")[0] == 0, 60, 1)
+    n1.shell(f"ip route add unreachable {n2.address}")
+    assert "n2 does not answer" in refusal(n1, RESET)
+    n1.shell(f"ip route delete unreachable {n2.address}")
     moved = re.search(f"its data to {DIRECTORY}/(.*)", n1.shell(RESET))[1]
     assert before <= blocks(f"{moved}/data") and not n1.has_vip()
     assert not re.search("regha|registry|garage", n1.shell("cat /proc/[0-9]*/comm 2>/dev/null || true"))

@@ -179,13 +179,11 @@ def images_end_a_draft_and_a_reset_deletes_nothing(node):
     node.shell(f"install -D {CONF} {BLOB}")
     node.refuses(CORRECTION, "the storage has images")
     before, images = node.contents(), node.shell("find /var/lib/images -ls")
-    node.refuses("reset --yes", "n2 does not answer")
     node.refuses("setup reset --yes", "unexpected argument")
-    node.shell(f"ip route add local {SECOND} dev lo")
-    node.refuses("reset", "nothing was changed")
+    output = node.refuses("reset", "nothing was changed")
+    assert "n2 does not answer" in output and "node remove n1" in output, output
     assert "Reset would" in node.ctl("reset --dry-run") and node.contents() == before
     target = json.loads(node.ctl("-j reset --yes 2>/dev/null"))["files"]
-    node.shell(f"ip route delete local {SECOND} dev lo")
     moved = node.folder / "state" / target.removeprefix("/var/lib/")
     assert moved.stat().st_mode & 0o777 == 0o700 and node.shell("find /var/lib/images -ls") == images
     assert node.shell("find /etc/regha /etc/docker/registry /var/lib/regha -type f") == ""

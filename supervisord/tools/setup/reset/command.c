@@ -58,9 +58,26 @@ static int refuse_member(const char *name, const char *peer, struct err *err)
         name, peer);
 }
 
-static int check_peer_stopped(const struct settings *settings, const struct settings_node *node,
+/* The address of a silent node may just be mistyped, so only this node's own copy of the images counts. */
+static int handle_silent_peer(const struct setup_reset *reset, const char *peer, struct err *err)
+{
+    if (reset->garage_directory[0] != '\0')
+        return err_set(
+            err, EPERM,
+            "%s does not answer, so the cluster may still need this node and its images; "
+            "if it does not, use --force",
+            peer);
+    fprintf(
+        stderr,
+        "Warning: %s does not answer. If it still serves clients, run `reghactl node remove %s` there.\n",
+        peer, settings_get_local_node_name(reset->settings));
+    return 0;
+}
+
+static int check_peer_stopped(const struct setup_reset *reset, const struct settings_node *node,
                               enum setup_contents contents, struct err *err)
 {
+    const struct settings *settings = reset->settings;
     const char *self = settings_get_local_node_name(settings);
     struct err ignored_err;
 
@@ -76,11 +93,7 @@ static int check_peer_stopped(const struct settings *settings, const struct sett
     if (result == TCP_PROBE_CONNECTED)
         return refuse_member(self, node->name, err);
     if (result == TCP_PROBE_NO_RESPONSE && contents != SETUP_CONTENTS_EMPTY)
-        return err_set(
-            err, EPERM,
-            "%s does not answer, so the cluster may still need this node and its images; "
-            "if it does not, use --force",
-            node->name);
+        return handle_silent_peer(reset, node->name, err);
     return 0;
 }
 
@@ -136,7 +149,7 @@ static int check_not_needed(const struct setup_reset *reset, struct err *err)
     int r = 0;
     for (size_t i = 0; r == 0 && i < settings->node_count; i++)
         if ((int)i != settings->self_index)
-            r = check_peer_stopped(settings, &settings->nodes[i], contents, err);
+            r = check_peer_stopped(reset, &settings->nodes[i], contents, err);
     return r;
 }
 
