@@ -18,6 +18,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/admin/config/snapshot.h"
 
 #define REGISTRY_TREE   "docker/registry/v2"
 #define CHECK_TIMEOUT_S 120 /* Longer than the grace period of a restarted NFS server. */
@@ -25,6 +26,8 @@
 /* systemd gives the registry its own copy of these, or they are lost at a reboot. */
 static const char *const volatile_directories[] = {"/dev", "/proc", "/run",
                                                    "/sys", "/tmp",  "/var/tmp"};
+
+static const char *const reserved_directories[] = {PROCESS_STATE_DIR, ADMIN_REGHA_DIR};
 
 typedef int child_function(struct setup_directory *directory, struct err *err);
 
@@ -150,11 +153,24 @@ static int check_path_characters(const char *path, struct err *err)
     return 0;
 }
 
+int setup_directory_check_not_reserved(const char *path, struct err *err)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(reserved_directories); i++)
+        if (is_same_or_below(path, reserved_directories[i]))
+            return err_set(
+                err, EINVAL,
+                "a purge of regha deletes %s, so keep the images elsewhere, such as in /srv/registry",
+                reserved_directories[i]);
+    return 0;
+}
+
 int setup_directory_inspect(struct setup_directory *directory, struct err *err)
 {
     if (directory->path[0] != '/')
         return err_set(err, EINVAL, "the directory %s must be an absolute path", directory->path);
-    int r = run_as_user(inspect_as_user, directory, err);
+    int r = setup_directory_check_not_reserved(directory->path, err);
+    if (r == 0)
+        r = run_as_user(inspect_as_user, directory, err);
     if (r == 0)
         r = check_path_characters(directory->real_path, err);
     if (r < 0)

@@ -20,6 +20,9 @@ struct setup_directory {
     bool has_registry_tree;     /* docker/registry/v2 exists in it. */
 };
 
+/* Refuses to keep images in regha's own directories. `path` need not exist. */
+int setup_directory_check_not_reserved(const char *path, struct err *err);
+
 /*
  * Completes `directory`, in which only `path` and `user` are set, and changes nothing. Fails unless
  * the user can write to the directory, or only the last part of the path is missing.

@@ -67,6 +67,12 @@ class Node(Stage):
         return programs.values(done.stdout)
 
 
+def images_stay_out_of_directories_that_a_purge_deletes(node):
+    folder_setup = SETUP.partition("--create-store")[0] + "--folder /var/lib/regha"
+    for command in (SETUP.replace("/var/lib/garage", "/var/lib/regha/garage"), folder_setup):
+        assert "a purge of regha deletes" in node.run(f"PATH={node.folder}/sbin:$PATH {command} --yes", False).stderr
+
+
 def setup_offers_a_backup(node):
     master, terminal = pty.openpty()
     environment = {**ENVIRONMENT, "PATH": f"{node.folder}/sbin:{PATH}"}
@@ -175,6 +181,7 @@ def health_notes_a_schedule_that_is_neither_set_nor_declined(node):
 
 
 CASES = (
+    images_stay_out_of_directories_that_a_purge_deletes,
     setup_offers_a_backup,
     first_collection_is_hours_away,
     own_schedule_can_be_added,

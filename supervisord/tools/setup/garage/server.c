@@ -18,6 +18,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/machine.h"
 
@@ -229,6 +230,8 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
             return refuse_foreign_data(directory, path, err);
         server->creates_directories |= !exists;
     }
+    if (server->creates_directories && setup_directory_check_not_reserved(directory, err) < 0)
+        return -EINVAL;
     if (server->creates_directories && !server->may_be_empty)
         return err_set(err, ENOENT,
                        "%s lacks this node's storage; mount its disk, or for a new disk run "
