@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 
 #define NO_ANSWER "no input was given; nothing was changed"
+#define BLANKS    " \t\r"
 
 bool setup_prompt_has_terminal(void)
 {
@@ -35,6 +36,16 @@ static bool read_line(char *line, size_t size_bytes)
     return true;
 }
 
+/* A pasted answer often has blanks around it. Returns the start of the answer within `line`. */
+static char *trim_blanks(char *line)
+{
+    size_t length = strlen(line);
+
+    while (length > 0 && strchr(BLANKS, line[length - 1]))
+        line[--length] = '\0';
+    return line + strspn(line, BLANKS);
+}
+
 int setup_prompt_text(const char *prompt, char *answer, size_t size_bytes, struct err *err)
 {
     char line[2048];
@@ -44,10 +55,14 @@ int setup_prompt_text(const char *prompt, char *answer, size_t size_bytes, struc
     else
         printf("%s: ", prompt);
     fflush(stdout);
-    if (!read_line(line, sizeof(line)) || strlen(line) >= size_bytes)
+    if (!read_line(line, sizeof(line)))
         return err_set(err, ECANCELED, NO_ANSWER);
-    if (line[0] != '\0')
-        memcpy(answer, line, strlen(line) + 1);
+    const char *text = trim_blanks(line);
+    if (strlen(text) >= size_bytes)
+        return err_set(err, ECANCELED, "the answer is longer than %zu bytes; nothing was changed",
+                       size_bytes - 1);
+    if (text[0] != '\0')
+        memcpy(answer, text, strlen(text) + 1);
     return 0;
 }
 
@@ -89,12 +104,12 @@ bool setup_prompt_confirm(const char *question, bool is_default_yes)
     for (;;) {
         printf("%s [%s] ", question, is_default_yes ? "Y/n" : "y/N");
         fflush(stdout);
-        if (!read_line(line, sizeof(line)) || strcasecmp(line, "n") == 0 ||
-            strcasecmp(line, "no") == 0)
+        const char *text = read_line(line, sizeof(line)) ? trim_blanks(line) : "no";
+        if (strcasecmp(text, "n") == 0 || strcasecmp(text, "no") == 0)
             return false;
-        if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
+        if (strcasecmp(text, "y") == 0 || strcasecmp(text, "yes") == 0)
             return true;
-        if (line[0] == '\0')
+        if (text[0] == '\0')
             return is_default_yes;
     }
 }

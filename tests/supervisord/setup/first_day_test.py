@@ -84,6 +84,12 @@ def the_plan_is_short_and_ends_with_the_next_step(node):
     assert f"add {CONF}" in node.ctl(f"{SETUP} --verbose")
 
 
+def blanks_around_an_answer_are_ignored(node):
+    dialogue = {"all nodes": f"{NODE}\t", "clients use": f" {ADDRESS} ", "Name that": " ", "backup": " ", "Make": "y "}
+    node.converse("setup --recommended --folder /var/lib/images", dialogue, "Next:")
+    assert f'"{ADDRESS}"' in node.read(CONF)
+
+
 def a_password_is_kept_until_it_is_shown(node):
     node.ctl(f"{DRAFT} --json >/dev/full", fails=True)
     assert "shown only now" not in node.ctl("setup --dry-run")
@@ -216,6 +222,7 @@ CASES = (
 LONG_CASES = (
     nodes_are_resolved_and_checked,
     the_plan_is_short_and_ends_with_the_next_step,
+    blanks_around_an_answer_are_ignored,
     a_password_is_kept_until_it_is_shown,
     a_correction_keeps_the_other_answers,
     a_correction_takes_over_only_the_backup_of_its_draft,
