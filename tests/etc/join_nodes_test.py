@@ -82,6 +82,7 @@ class JoinNodes(unittest.TestCase):
         self.assertEqual(self.joined(), {"n4"})
         self.assertIn("E: Failed to fetch", output)
         self.assertIn(f"{SCRIPT} off no-mirror\n", output)
+        self.assertIn("is wrong, run `reghactl setup` again", output)
 
     def test_interruption_skips_the_remaining_hosts(self):
         self.assertIn(f"{SCRIPT} interrupted n3\n", self.join("interrupted", "n3", status=1))
