@@ -248,3 +248,16 @@ def test_one_machine(cluster):
     status, output = converse(n1, "reghactl setup --recommended", {"Addresses of all nodes": n1.name})
     assert status == 0 and "To grow" in output
     check_service(cluster, output)
+
+
+def test_wrong_vip_after_the_last_join(cluster):
+    """One machine is never a draft, and the CA of an interactive setup is valid only for its VIP."""
+    cluster.members = (n1,) = cluster.members[:1]
+    answers = {"Addresses of all nodes": n1.name, "Address that clients use": WRONG_VIP}
+    status, output = converse(n1, "reghactl setup --recommended", answers)
+    assert status == 0
+    correction = f"reghactl setup --yes --address {VIP}"
+    replacement = re.search("with `(.*?)`", refusal(n1, correction))[1]
+    n1.shell(advised_command(n1.shell(replacement)))
+    assert f"answers at https://{VIP}" in n1.shell(correction)
+    check_service(cluster, output)
