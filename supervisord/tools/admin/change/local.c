@@ -41,15 +41,34 @@ int admin_local_check_stays_closed(const struct settings *settings, struct err *
     return 0;
 }
 
+static bool names_other_files(const struct settings *settings, const char *path)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.config_path, path) == 0)
+            return true;
+    return strcmp(path, ADMIN_REGHA_CONF) == 0;
+}
+
+static int write_if_changed(const struct settings *settings, const struct admin_snapshot *old,
+                            const struct admin_file *file, struct err *err)
+{
+    return admin_snapshot_has_file(old, file) || admin_disk_has_file(file)
+               ? 0
+               : admin_disk_write_file(settings, file, err);
+}
+
+/* regha.conf and config.yml come last, so that they name no missing file if this process is killed. */
 static int write_differences(const struct settings *settings, const struct admin_snapshot *old,
                              const struct admin_snapshot *new, struct err *err)
 {
     int r = 0;
 
-    for (const struct admin_file *file = new->files; r == 0 && file < new->files + new->count;
-         file++)
-        if (!admin_snapshot_has_file(old, file) && !admin_disk_has_file(file))
-            r = admin_disk_write_file(settings, file, err);
+    ADMIN_SNAPSHOT_FOR_EACH (file, new)
+        if (r == 0 && !names_other_files(settings, file->path))
+            r = write_if_changed(settings, old, file, err);
+    ADMIN_SNAPSHOT_FOR_EACH (file, new)
+        if (r == 0 && names_other_files(settings, file->path))
+            r = write_if_changed(settings, old, file, err);
     for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
          file++)
         if (!admin_snapshot_find(new, file->path) && unlink(file->path) < 0 && errno != ENOENT)
