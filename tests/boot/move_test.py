@@ -3,20 +3,19 @@
 
 import concurrent.futures
 import contextlib
-import itertools
 import json
 import os
 import ssl
 import tempfile
 import threading
-import time
 
 import pytest
 
 from machine import wait_for
+from move_load import Load
 from operate import REGHA_CONF, blocks
 from recommended import ADDRESSES, FIRST_NODES, VIP
-from registry_client import REQUEST_ERRORS, Command, ContentError, RegistryClient, StatusError, make_image
+from registry_client import REQUEST_ERRORS, Command, RegistryClient, StatusError, make_image
 from run import ROOT, say
 
 pytestmark = pytest.mark.long
@@ -50,47 +49,6 @@ def set_up(cluster, names, directory="/var/lib/docker-registry", vip=VIP):
 
 def health(node):
     return node.output("reghactl", "-j", "show", "health")[1]
-
-
-class Load:
-    """Pushes new tags, and pulls the last acknowledged one, without retries."""
-
-    def __init__(self, client):
-        self.client, self.pushed, self.refusal_times, self.failures = client, [], [], []
-        self._is_stopped, self._thread = threading.Event(), threading.Thread(target=self._work)
-        self._push("first")
-        self._thread.start()
-
-    def _push(self, tag):
-        image = make_image(tag)
-        self.client.push("load", tag, image)
-        self.pushed.append((tag, image.digest))
-
-    def _work(self):
-        for number in itertools.count():
-            if self._is_stopped.wait(0.5):
-                return
-            try:
-                self._push(f"v{number}")
-            except REQUEST_ERRORS:
-                self.refusal_times.append(time.monotonic())
-            try:
-                self.client.pull("load", self.pushed[-1][0])
-            except (*REQUEST_ERRORS, ContentError) as error:
-                self.failures.append(f"{time.strftime('%T')} {error!r}")
-
-    def close(self):
-        self._is_stopped.set()
-        self._thread.join()
-
-    def check(self):
-        count = len(self.pushed)
-        wait_for("pushes to the new store", lambda: len(self.pushed) > count + 2, 60)
-        self.close()
-        assert [(tag, self.client.pull("load", tag)) for tag, _ in self.pushed] == self.pushed
-        assert not self.failures, "\n".join(self.failures)
-        seconds = self.refusal_times[-1] - self.refusal_times[0]
-        return f"{len(self.pushed)} acknowledged pushes, no failed pull, pushes refused for {seconds:.0f} s"
 
 
 def test_one_machine_grows_to_three(cluster):

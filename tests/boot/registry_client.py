@@ -132,6 +132,9 @@ class Command:
         self._connection.close()
 
     def _log_in(self, challenge):
+        if challenge.startswith("Basic "):
+            self._headers |= authorization(self._client.login)
+            return
         fields = dict(re.findall(r'(\w+)="([^"]*)"', challenge))
         realm = urllib.parse.urlsplit(fields["realm"])
         query = urllib.parse.urlencode({"service": fields["service"], "scope": fields["scope"].split()}, doseq=True)

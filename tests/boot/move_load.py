@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A client that keeps pushing and pulling while the images move to another store."""
+
+import itertools
+import threading
+import time
+
+from machine import wait_for
+from registry_client import REQUEST_ERRORS, ContentError, make_image
+
+
+class Load:
+    """Pushes new tags, and pulls the last acknowledged one, without retries."""
+
+    def __init__(self, client, repository="load"):
+        self.repository = repository
+        self.client, self.pushed, self.refusal_times, self.failures = client, [], [], []
+        self._is_stopped, self._thread = threading.Event(), threading.Thread(target=self._work)
+        self._push("first")
+        self._thread.start()
+
+    def _push(self, tag):
+        image = make_image(tag)
+        self.client.push(self.repository, tag, image)
+        self.pushed.append((tag, image.digest))
+
+    def _work(self):
+        for number in itertools.count():
+            if self._is_stopped.wait(0.5):
+                return
+            try:
+                self._push(f"v{number}")
+            except REQUEST_ERRORS:
+                self.refusal_times.append(time.monotonic())
+            try:
+                self.client.pull(self.repository, self.pushed[-1][0])
+            except (*REQUEST_ERRORS, ContentError) as error:
+                self.failures.append(f"{time.strftime('%T')} {error!r}")
+
+    def close(self):
+        self._is_stopped.set()
+        self._thread.join()
+
+    def wait_for_pushes(self):
+        count = len(self.pushed)
+        wait_for("more acknowledged pushes", lambda: len(self.pushed) > count + 2, 60)
+
+    def check_pushes(self):
+        self.wait_for_pushes()
+        self.close()
+        assert [(tag, self.client.pull(self.repository, tag)) for tag, _ in self.pushed] == self.pushed
+
+    def check(self):
+        self.check_pushes()
+        assert not self.failures, "\n".join(self.failures)
+        seconds = self.refusal_times[-1] - self.refusal_times[0]
+        return f"{len(self.pushed)} acknowledged pushes, no failed pull, pushes refused for {seconds:.0f} s"
