@@ -96,6 +96,9 @@ set_tests_properties(lab/setup_tuning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
 add_test(NAME lab/setup_names COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/names_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_names PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
+add_test(NAME lab/setup_adoption COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/adoption_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/setup_adoption PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
 add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)

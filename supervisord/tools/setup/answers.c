@@ -75,6 +75,13 @@ bool setup_answers_has_s3_setting(const struct setup_answers *answers)
            answers->access_key[0] || answers->secret_key[0] || answers->storage_ca_path[0];
 }
 
+void setup_answers_clear_storage(struct setup_answers *answers)
+{
+    answers->minio_url[0] = answers->region[0] = answers->bucket[0] = '\0';
+    answers->access_key[0] = answers->storage_ca_path[0] = answers->directory[0] = '\0';
+    memset(answers->secret_key, 0, sizeof(answers->secret_key));
+}
+
 void setup_answers_remove_trailing_slashes(char *text)
 {
     for (size_t length = strlen(text); length > 1 && text[length - 1] == '/'; length--)

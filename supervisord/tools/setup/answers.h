@@ -58,6 +58,9 @@ const struct setup_answers_node *setup_answers_find_address(const struct setup_a
 /* Returns true if any setting of an S3 storage is given. */
 bool setup_answers_has_s3_setting(const struct setup_answers *answers);
 
+/* Empties the directory and the settings of S3. */
+void setup_answers_clear_storage(struct setup_answers *answers);
+
 void setup_answers_remove_trailing_slashes(char *text);
 /* Removes slashes from the end of the storage's URL and of its directory. */
 void setup_answers_normalize_url(struct setup_answers *answers);

@@ -18,6 +18,7 @@
 #define SETUP_CONFIG_TEXT_BYTES       16384
 
 /* The element of `registries` in regha.conf. */
+#define SETUP_CONFIG_REGISTRY_UNIT "docker-registry.service"
 #define SETUP_CONFIG_REGISTRY_ENTRY                                                                \
     "{\n"                                                                                          \
     "    config = \"" SETUP_CONFIG_REGISTRY_PATH "\";\n"                                           \

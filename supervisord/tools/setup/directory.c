@@ -214,3 +214,12 @@ int setup_directory_create(const struct setup_directory *directory, struct err *
         (void)rmdir(directory->real_path);
     return run_as_user(create_as_user, &copy, err);
 }
+
+bool setup_directory_is_same(const char *a, const char *b)
+{
+    struct stat first, second;
+
+    if (stat(a, &first) < 0 || stat(b, &second) < 0)
+        return a[0] != '\0' && strcmp(a, b) == 0;
+    return first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}

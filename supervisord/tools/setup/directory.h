@@ -32,4 +32,7 @@ int setup_directory_inspect(struct setup_directory *directory, struct err *err);
 /* Creates the directory and docker/registry/v2, and writes and deletes a test file as the user. */
 int setup_directory_create(const struct setup_directory *directory, struct err *err);
 
+/* Whether two paths name one directory. An empty path names none. */
+bool setup_directory_is_same(const char *a, const char *b);
+
 #endif

@@ -20,6 +20,7 @@
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
+#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/store.h"
 
@@ -498,6 +499,8 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_op
         r = admin_garage_files_create(change, err);
     if (r >= 0)
         r = stage_certificate(machine, options, change, err);
+    if (r >= 0 && options->adopts && !change->is_shared)
+        r = setup_adopt_files_stage(change, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN])
         r = admin_user_enable_login(change, options->login_user, ret_password, err);
     if (r >= 0 && options->enables[SETUP_FEATURE_ROLES])

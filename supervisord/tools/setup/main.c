@@ -43,6 +43,7 @@ static const char usage[] =
     "      --keep-join-file    do not remove FILE after the join\n"
     "      --restore BACKUP    rebuild a lost cluster; reads the recovery key from standard input\n"
     "      --snapshot NAME     use this snapshot of BACKUP (the newest)\n"
+    "      --adopt             take over this machine's registry, with its images and users\n"
     "      --open-firewall     add the missing rules to ufw or firewalld\n"
     "Storage:\n"
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"
@@ -149,6 +150,7 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"create-store", OPTIONS_BUFFER(options->store_directory)},
         {"recover-store", .flag = &options->recovers_store},
         {"move", .flag = &options->moves_images},
+        {"adopt", .flag = &options->adopts},
         {"garage", .value = &options->garage_program},
         {"garage-config", .value = &options->garage_config_path},
         {"bucket", 'b', OPTIONS_BUFFER(answers->bucket)},

@@ -7,8 +7,10 @@
 
 #include "base/net/tcp_probe.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/backup/move.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/questions.h"
 
 static bool has_other_change(const struct setup_options *options)
 {
@@ -46,6 +48,17 @@ int setup_move_check_options(const struct setup_machine *machine,
     return 0;
 }
 
+/* A takeover selects the undo period at once, but gc must leave the adopted storage as it is. */
+static bool has_postponed_gc(const struct setup_machine *machine,
+                             const struct setup_options *options)
+{
+    const struct settings_registry *registry = &machine->settings->registries[0];
+
+    return options->adopts && registry->gc.keep_deleted_ns > 0 &&
+           !value_origin_is_set_in_file(machine->settings->origins, &registry->gc.daily_at_ns) &&
+           setup_questions_supports_gc(machine, &options->answers);
+}
+
 void setup_move_choose_step(const struct setup_machine *machine, struct setup_options *options)
 {
     if (!options->moves_images || options->move_step == SETUP_MOVE_STEP_CREATE_STORE)
@@ -54,6 +67,8 @@ void setup_move_choose_step(const struct setup_machine *machine, struct setup_op
         options->move_step = SETUP_MOVE_STEP_COPY;
     else if (machine->registry.is_readonly_for_move)
         options->move_step = SETUP_MOVE_STEP_END;
+    options->enables[SETUP_FEATURE_GC_SCHEDULE] =
+        options->move_step == SETUP_MOVE_STEP_COPY && has_postponed_gc(machine, options);
 }
 
 /* Prints what the operator must do before Garage can have a layout. Returns false if nothing. */

@@ -41,6 +41,9 @@ struct setup_options {
     bool recovers_store;
     bool moves_images;
     enum setup_move_step move_step; /* What this run does for `moves_images`. */
+    bool adopts;                    /* The cluster takes over this machine's docker-registry. */
+    bool is_move_pending; /* That registry keeps its storage in this run, and gets another later. */
+    bool is_move_next;    /* That move follows at once, so this run prints no summary. */
     const char *dns_names[SETUP_OPTIONS_DNS_NAMES_MAX];
     size_t dns_name_count;
     char public_name[256];                     /* The DNS name that clients use, or "". */

@@ -15,14 +15,17 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
+#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/terminal/admins.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 #include "supervisord/tools/setup/terminal/outline.h"
 
-#define REGISTRY_UNIT "docker-registry.service"
+#define REGISTRY_UNIT SETUP_CONFIG_REGISTRY_UNIT
 #define REGHAD_UNIT   "reghad.service"
 #define DRAIN_UNIT    "regha-drain.service"
 
@@ -36,11 +39,11 @@ static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *fil
         settings_is_local_node_witness(plan->settings) ||
         plan->settings->self_index == SETTINGS_NO_NODE)
         return 0;
-    plan->garage = (struct setup_garage_server){.settings = plan->settings,
-                                                .requested_program = plan->options->garage_program,
-                                                .is_for_move = plan->options->moves_images,
-                                                .may_be_empty = plan->machine->join ||
-                                                                !admin_shared_is_enabled()};
+    plan->garage = (struct setup_garage_server){
+        .settings = plan->settings,
+        .requested_program = plan->options->garage_program,
+        .is_for_move = plan->options->moves_images || plan->options->is_move_pending,
+        .may_be_empty = plan->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&plan->garage, files, err);
     plan->changes_layout = r == 0 && setup_garage_store_needs_layout(&plan->garage);
     return r;
@@ -184,15 +187,17 @@ static int check_mount_options(const struct setup_plan *plan, struct err *err)
     return 0;
 }
 
-/* A node that joins for a move to Garage need not have the images. The probe's image identifies them. */
+/* A node that joins before a move need not have the images. The probe's image identifies them. */
 static bool joins_without_images(const struct setup_plan *plan)
 {
+    const struct admin_join *join = plan->machine->join;
     const char *directory = plan->machine->configured_values.directory;
+    const bool awaits_move = join && (plan->garage.settings ||
+                                      admin_snapshot_find(&join->files, SETUP_ADOPT_FILES_MARKER));
     char tree[PATH_MAX];
 
     snprintf(tree, sizeof(tree), "%s/docker/registry/v2/repositories/regha/any", directory);
-    return plan->machine->join && plan->garage.settings && directory[0] != '\0' &&
-           access(tree, F_OK) < 0 && errno == ENOENT;
+    return awaits_move && directory[0] != '\0' && access(tree, F_OK) < 0 && errno == ENOENT;
 }
 
 static int plan_directory(struct setup_plan *plan, struct err *err)
@@ -272,7 +277,10 @@ static bool replaces_registry_config(const struct setup_plan *plan)
 {
     const struct setup_machine *machine = plan->machine;
 
-    return !machine->join && machine->needs_new_registry_config &&
+    /* An adoption keeps its own copies. */
+    return !machine->join && !plan->options->adopts &&
+           (machine->needs_new_registry_config ||
+            (plan->is_new_node && setup_edits_changes_storage(machine, &plan->options->answers))) &&
            access(machine->registry_path, F_OK) == 0;
 }
 
@@ -301,8 +309,7 @@ static void print_abandoned_images(const struct setup_plan *plan, FILE *out)
     const struct setup_machine *machine = plan->machine;
 
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 &&
-        !plan->options->moves_images &&
-        (plan->tests_bucket || (plan->changes_layout && !machine->join)))
+        !plan->options->moves_images && plan->tests_bucket && setup_machine_is_configured(machine))
         fputs(
             "  stop using the registry's local image directory; any images in it are not copied without --move\n",
             out);
@@ -344,10 +351,21 @@ static void print_roles(const struct setup_plan *plan, FILE *out)
 
     fprintf(out, "  turn on roles: clients must also reach TCP port %u of the VIP, on every node\n",
             plan->registry.issuer_port);
-    if (machine->has_login)
-        fputs("    (the existing users keep their passwords and become admins;\n"
-              "    " ADMIN_ROLES_INTERRUPTION_TEXT ")\n",
-              out);
+    if (!machine->has_login)
+        return;
+    fputs("    (the existing users keep their passwords and become admins;\n"
+          "    " ADMIN_ROLES_INTERRUPTION_TEXT ")\n",
+          out);
+    setup_admins_print(machine->registry.htpasswd_path, out);
+}
+
+static void print_takeover(const struct setup_plan *plan, FILE *out)
+{
+    fputs("  adopt this machine's registry, which stops for some seconds\n"
+          "  keep its images, and copy its configuration to " SETUP_ADOPT_FILES_DIR "\n",
+          out);
+    if (plan->options->is_move_pending)
+        fputs("  use its storage until all nodes have joined, and then move the images\n", out);
 }
 
 /* What the operator must see in every plan, because it affects security or other programs. */
@@ -358,6 +376,8 @@ static void print_side_effects(const struct setup_plan *plan, FILE *out)
     if (plan->tests_bucket && answers->skips_storage_verification)
         fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
                 answers->minio_url);
+    if (plan->options->adopts && !setup_machine_is_configured(plan->machine))
+        print_takeover(plan, out);
     if (plan->options->move_step == SETUP_MOVE_STEP_COPY)
         fputs("  copy the images, and refuse pushes during the last copy and the switch\n", out);
     if (plan->options->move_step == SETUP_MOVE_STEP_END)
@@ -441,7 +461,6 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
         return;
     }
     print_remarks(plan, out);
-    print_abandoned_images(plan, out);
     print_side_effects(plan, out);
     if (plan->starts_reghad)
         fprintf(out, "  start regha%s\n",

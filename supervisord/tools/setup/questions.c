@@ -178,8 +178,8 @@ static int complete_storage(const struct setup_machine *machine, struct setup_op
     return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
 }
 
-/* On any other store, each run would fail until the operator sets gc.consistent_listing. */
-static bool supports_gc(const struct setup_machine *machine, const struct setup_answers *answers)
+bool setup_questions_supports_gc(const struct setup_machine *machine,
+                                 const struct setup_answers *answers)
 {
     const enum store_listing listing = store_kind_get(answers->store.kind)->listing;
 
@@ -193,6 +193,11 @@ static bool supports_gc(const struct setup_machine *machine, const struct setup_
 static bool lacks_feature(const struct setup_machine *machine, const struct setup_options *options,
                           enum setup_feature feature)
 {
+    /* These would lock out the clients of an adopted registry. */
+    if (options->adopts && !machine->needs_new_registry_config &&
+        (feature == SETUP_FEATURE_TLS || feature == SETUP_FEATURE_LOGIN ||
+         feature == SETUP_FEATURE_ROLES))
+        return false;
     switch (feature) {
     case SETUP_FEATURE_SHARED_CONFIG:
         return !admin_shared_is_enabled();
@@ -210,7 +215,8 @@ static bool lacks_feature(const struct setup_machine *machine, const struct setu
                !value_origin_is_set_in_file(machine->settings->origins,
                                             &machine->settings->registries[0].gc.keep_deleted_ns);
     case SETUP_FEATURE_GC_SCHEDULE: /* A repeated setup must not begin to delete data. */
-        return !setup_machine_is_configured(machine) && supports_gc(machine, &options->answers);
+        return !setup_machine_is_configured(machine) && !options->is_move_pending &&
+               setup_questions_supports_gc(machine, &options->answers);
     case SETUP_FEATURE_COUNT:
         break;
     }

@@ -18,4 +18,8 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
 int setup_questions_revise(const struct setup_machine *machine, struct setup_options *options,
                            struct err *err);
 
+/* On any other store, each run of gc would fail until the operator sets gc.consistent_listing. */
+bool setup_questions_supports_gc(const struct setup_machine *machine,
+                                 const struct setup_answers *answers);
+
 #endif

@@ -8,6 +8,8 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/setup/adopt/adopt.h"
+#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
@@ -61,6 +63,7 @@ static void warn_about_new_node(const struct setup_plan *plan)
     if (plan->garage.settings)
         setup_check_warn_memory();
     setup_check_warn_clock(plan->machine);
+    setup_adopt_report_abandoned_images(plan);
 }
 
 static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
@@ -72,7 +75,8 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
     if (r < 0)
         return r;
     if (!setup_plan_has_changes(plan)) {
-        puts("Nothing to change.");
+        if (!options->is_move_next)
+            puts("Nothing to change.");
         return 0;
     }
     puts(options->dry_run ? "\nSetup would:" : "\nSetup will:");
@@ -88,27 +92,30 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
         return 0;
     if (options->moves_images)
         return setup_move_apply(plan, call, err);
-    r = setup_draft_begin(plan->machine, options, err);
+    r = setup_adopt_begin(plan, err);
+    if (r == 0)
+        r = setup_draft_begin(plan->machine, options, err);
     return r < 0 ? r : setup_plan_apply(plan, call, err);
 }
 
 static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     const struct setup_options *options = plan->options;
+    const bool has_summary = !options->dry_run && !options->moves_images && !options->is_move_next;
 
     if (!options->dry_run)
         setup_password_recover(plan->registry.htpasswd_path, &plan->password);
     int r = confirm_and_apply(plan, call, err);
-    if (r == 0 && !options->dry_run && !options->moves_images)
+    if (r == 0 && has_summary)
         r = setup_summary_report(plan, call, err);
     /* The user exists even if a later step failed. */
     setup_password_report(&plan->password, call);
-    if (r != -ECANCELED)
+    if (r != -ECANCELED && !options->is_move_next)
         setup_summary_warn(plan);
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);
-    if (r == 0 && !options->dry_run && !call->json && !options->moves_images)
+    if (r == 0 && has_summary && !call->json)
         setup_summary_print_next_step(plan);
     return r;
 }
@@ -127,6 +134,33 @@ static int set_up_machine(const struct setup_machine *machine, struct setup_opti
     if (r == 0)
         r = run_plan(&plan, call, err);
     setup_plan_free(&plan);
+    return r < 0 ? r : setup_adopt_finish(machine, options, call, err);
+}
+
+static int move_adopted_images(struct setup_options *move, struct admin_call *call, struct err *err)
+{
+    struct setup_machine machine;
+    int r = setup_machine_inspect(&machine, NULL, err);
+
+    if (r == 0 && setup_adopt_can_move(&machine, move))
+        r = set_up_machine(&machine, move, call, err);
+    else if (r == 0)
+        setup_adopt_report_pending_move(call);
+    setup_machine_free(&machine);
+    return r;
+}
+
+static int adopt_registry(const struct setup_machine *machine, struct setup_options *options,
+                          struct admin_call *call, struct err *err)
+{
+    struct setup_options move;
+
+    setup_adopt_split_options(machine, options, &move);
+    options->is_move_next = setup_adopt_can_move(machine, &move);
+    int r = set_up_machine(machine, options, call, err);
+    if (r == 0 && options->is_move_pending && (options->is_move_next || !options->dry_run))
+        r = move_adopted_images(&move, call, err);
+    explicit_bzero(&move, sizeof(move));
     return r;
 }
 
@@ -146,6 +180,9 @@ static int check_option_combination(const struct setup_options *options, struct 
         return err_set(err, EINVAL, "--restore cannot be combined with --join");
     if (options->moves_images && (options->restore_source || options->join_source))
         return err_set(err, EINVAL, "--move cannot be combined with --restore or --join");
+    if (options->adopts &&
+        (options->restore_source || options->join_source || options->moves_images))
+        return err_set(err, EINVAL, "--adopt cannot be combined with --restore, --join or --move");
     if (options->restore_snapshot && !options->restore_source)
         return err_set(err, EINVAL, "--snapshot needs --restore");
     if (!options->certificate_path != !options->private_key_path)
@@ -219,10 +256,14 @@ static int set_up_cluster(struct setup_options *options, struct admin_call *call
 
     if (r == 0)
         r = setup_move_check_options(&machine, options, err);
-    if (r == 0 && draft && !options->moves_images)
+    if (r == 0 && (!draft || options->adopts))
+        r = setup_adopt_choose(&machine, options, err);
+    if (r == 0 && draft && !options->moves_images && !options->adopts)
         r = setup_draft_resume(&machine, &draft, options, err);
     if (r == SETUP_DRAFT_RESET)
         r = set_up_after_reset(options, call, err);
+    else if (r == SETUP_DRAFT_CONTINUE && options->adopts)
+        r = adopt_registry(&machine, options, call, err);
     else if (r == SETUP_DRAFT_CONTINUE)
         r = set_up_machine(&machine, options, call, err);
     setup_machine_free(&machine);

@@ -18,6 +18,7 @@
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/http.h"
 
 #define JOIN_PATH             "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
@@ -139,8 +140,10 @@ static void wait_for_registry(const struct setup_plan *plan, const char *url)
         admin_daemon_pause();
     }
     printf("\nThe registry answers at %s.\n", url);
+    if (plan->removes_directory)
+        return;
     if (plan->changes_layout || plan->tests_bucket || plan->changes_directory ||
-        (plan->starts_reghad && !plan->machine->join))
+        plan->options->adopts || (plan->starts_reghad && !plan->machine->join))
         push_probe_image(plan);
 }
 
@@ -204,7 +207,8 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
     if (storage < 0)
         return storage;
     plan->is_layout_postponed = storage == ADMIN_GARAGE_UPDATE_POSTPONED;
-    if (has_registry && is_running && storage == ADMIN_GARAGE_UPDATE_DONE)
+    if (has_registry && is_running &&
+        (storage == ADMIN_GARAGE_UPDATE_DONE || plan->options->is_move_pending))
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;
@@ -216,7 +220,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
 
 static void warn_about_directory(const struct setup_plan *plan)
 {
-    if (plan->settings->node_count < 2 || plan->machine->join)
+    if (plan->settings->node_count < 2 || plan->machine->join || plan->options->is_move_pending)
         return;
     if (plan->changes_directory && strcmp(plan->directory.mount_point, "/") == 0)
         fprintf(
@@ -316,6 +320,8 @@ void setup_summary_print_next_step(const struct setup_plan *plan)
 {
     const bool is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
 
+    if (setup_adopt_report_next_step(plan))
+        return;
     if (plan->machine->join) {
         puts(plan->is_layout_postponed ? "\nNext: join the remaining nodes."
                                        : "\nNext: check the nodes with `reghactl show cluster`.");

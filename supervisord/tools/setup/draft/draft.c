@@ -29,7 +29,7 @@ int setup_draft_begin(const struct setup_machine *machine, const struct setup_op
         return 0;
     /* The answers could not reproduce the operator's own config.yml, and a reset needs systemd. */
     if (!machine->join && options->enables[SETUP_FEATURE_SHARED_CONFIG] &&
-        machine->needs_new_registry_config && setup_command_has_systemd())
+        machine->needs_new_registry_config && !options->adopts && setup_command_has_systemd())
         return setup_record_save(options, err);
     setup_record_remove();
     return 0;

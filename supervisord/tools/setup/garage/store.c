@@ -191,12 +191,57 @@ static int choose_for_move(const struct setup_machine *machine, struct setup_opt
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
+/* Several nodes cannot use the local directory of an adopted registry. */
+static int offer_storage_for_adoption(const struct setup_machine *machine,
+                                      struct setup_options *options, bool is_interactive,
+                                      struct err *err)
+{
+    if (!is_interactive || !has_no_storage(machine) ||
+        options->answers.node_count < MANAGED_STORE_COPIES)
+        return err_set(err, EINVAL,
+                       "name a storage for all nodes, with --create-store, --folder or --s3; "
+                       "--folder %s keeps that directory, if all nodes mount it",
+                       machine->configured_values.directory);
+    options->is_move_pending = true;
+    return prompt_directory(options, err);
+}
+
+/* The takeover keeps the registry's storage, and only prepares a Garage beside it. */
+static int choose_for_takeover(const struct setup_machine *machine, struct setup_options *options,
+                               bool is_interactive, struct err *err)
+{
+    const char *configured = admin_garage_files_get_directory(machine->settings);
+    struct setup_answers *answers = &options->answers;
+    const bool keeps_directory = answers->directory[0] != '\0';
+    int r = 0;
+
+    if (!keeps_directory)
+        memcpy(answers->directory, machine->configured_values.directory,
+               sizeof(answers->directory));
+    if (!options->is_move_pending && !keeps_directory && answers->directory[0] != '\0' &&
+        answers->node_count > 1)
+        r = offer_storage_for_adoption(machine, options, is_interactive, err);
+    options->enables[SETUP_FEATURE_SHARED_CONFIG] |=
+        options->is_move_pending && answers->node_count > 1;
+    if (r < 0 || options->store_directory[0] == '\0')
+        return r < 0 ? r : SETUP_GARAGE_STORE_UNMANAGED;
+    setup_answers_remove_trailing_slashes(options->store_directory);
+    if (configured && strcmp(configured, options->store_directory) != 0)
+        return err_set(err, EEXIST, "the new storage is already in %s", configured);
+    if (!configured || !admin_shared_is_enabled())
+        options->move_step = SETUP_MOVE_STEP_CREATE_STORE;
+    r = setup_garage_store_check_options(options, err);
+    return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
+}
+
 int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
                               bool is_interactive, struct err *err)
 {
     const char *configured = admin_garage_files_get_directory(machine->settings);
     char *directory = options->store_directory;
 
+    if (options->is_move_pending || (options->adopts && !setup_machine_is_configured(machine)))
+        return choose_for_takeover(machine, options, is_interactive, err);
     if (!is_storage_chosen(machine, options)) {
         const int r = offer_storage(machine, options, is_interactive, err);
         if (r < 0)

@@ -8,7 +8,6 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
-#include "supervisord/tools/backup/location.h"
 #include "supervisord/tools/setup/http.h"
 
 #define LISTING_TIMEOUT_NS (30 * NS_PER_S)
@@ -47,20 +46,12 @@ static int check_blob(void *owner, const struct gc_store_request *request,
 }
 
 /* Unlike tags and repositories, blobs also show an image that was deleted. */
-static int check_no_blobs(const struct admin_change *change, struct err *err)
+int setup_contents_check_no_blobs(const struct backup_location *location, struct err *err)
 {
     const struct gc_store_handlers handlers = {.owner = err, .on_entry = check_blob};
-    struct registry_config_info info;
-    struct registry_storage storage;
-    struct backup_location location;
     struct gc_store *store = NULL;
-    int r = admin_stage_parse_storage(&change->files, &change->settings->registries[0].params,
-                                      &info, &storage, err);
+    int r = backup_location_open(location, &store, err);
 
-    if (r == 0)
-        r = backup_location_from_storage(&storage, &location, err);
-    if (r == 0)
-        r = backup_location_open(&location, &store, err);
     if (r == 0) {
         store->on_progress = ignore_progress;
         store->deadline = monotime_add(monotime_now(), LISTING_TIMEOUT_NS);
@@ -69,6 +60,21 @@ static int check_no_blobs(const struct admin_change *change, struct err *err)
     if (r == 0)
         r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, "blobs/", &handlers);
     gc_store_close(store);
+    return r;
+}
+
+static int check_no_blobs(const struct admin_change *change, struct err *err)
+{
+    struct registry_config_info info;
+    struct registry_storage storage;
+    struct backup_location location;
+    int r = admin_stage_parse_storage(&change->files, &change->settings->registries[0].params,
+                                      &info, &storage, err);
+
+    if (r == 0)
+        r = backup_location_from_storage(&storage, &location, err);
+    if (r == 0)
+        r = setup_contents_check_no_blobs(&location, err);
     explicit_bzero(&storage, sizeof(storage));
     explicit_bzero(&location, sizeof(location));
     return r;

@@ -3,7 +3,7 @@
 #ifndef SUPERVISORD_SETUP_RESET_CONTENTS_H
 #define SUPERVISORD_SETUP_RESET_CONTENTS_H
 
-#include "base/err.h"
+#include "supervisord/tools/backup/location.h"
 
 enum setup_contents {
     SETUP_CONTENTS_UNKNOWN,
@@ -14,5 +14,8 @@ enum setup_contents {
 
 /* Sets `reason` for the first two results. */
 enum setup_contents setup_contents_inspect(struct err *reason);
+
+/* Returns -ENOTEMPTY if the storage has a blob that is not the probe's. */
+int setup_contents_check_no_blobs(const struct backup_location *location, struct err *err);
 
 #endif

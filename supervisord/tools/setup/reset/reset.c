@@ -17,6 +17,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/garage/config.h"
@@ -113,6 +114,8 @@ void setup_reset_print_plan(const struct setup_reset *reset, FILE *out)
 {
     fputs("  stop regha and its registry on this node\n", out);
     fprintf(out, "  move this node's configuration, users and keys to %s\n", reset->target);
+    if (access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 && access(SETUP_ADOPT_FILES_DIR, F_OK) == 0)
+        fputs("  put back the adopted registry's files from " SETUP_ADOPT_FILES_DIR "\n", out);
     if (reset->garage_directory[0] != '\0')
         fprintf(out, "  stop this node's Garage, and move its data to %s\n", reset->garage_target);
 }
@@ -254,6 +257,8 @@ static int move_registry_files(const struct setup_reset *reset, struct err *err)
         r = join_path(path, SETUP_CONFIG_REGISTRY_DIR, names[i], err);
         if (r == 0)
             r = move_path(reset, path, err);
+        if (r == 0)
+            r = setup_adopt_files_put_back(path, err);
     }
     return r;
 }

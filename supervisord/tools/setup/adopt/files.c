@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/adopt/files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/os/process.h"
+#include "base/string_list.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/admin/users/login.h"
+
+static bool is_regular_file(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+static int copy_file(const char *source, const char *target, struct err *err)
+{
+    const char *const command[] = {"cp", "-pT", "--backup=numbered", "--", source, target, NULL};
+
+    if (is_regular_file(source) && (file_make_parent_dirs(target) < 0 ||
+                                    process_run(command, STDERR_FILENO, STDERR_FILENO) != 0))
+        return err_set(err, EIO, "cannot copy %s to %s", source, target);
+    return 0;
+}
+
+static int keep_file(const char *path, struct err *err)
+{
+    char copy[PATH_MAX];
+
+    snprintf(copy, sizeof(copy), SETUP_ADOPT_FILES_DIR "/%s", path + (path[0] == '/'));
+    return copy_file(path, copy, err);
+}
+
+int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+
+    if (mkdir(SETUP_ADOPT_FILES_DIR, 0700) < 0 && errno != EEXIST)
+        return err_set_from_errno(err, "cannot create " SETUP_ADOPT_FILES_DIR);
+    int r = keep_file(machine->registry_path, err);
+    STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
+        if (r == 0)
+            r = keep_file(path, err);
+    /* The copies must be on the disk before setup replaces the originals. */
+    CLEANUP(cleanup_close) const int fd = open(SETUP_ADOPT_FILES_DIR, O_RDONLY | O_CLOEXEC);
+    if (r == 0 && (fd < 0 || syncfs(fd) < 0))
+        return err_set_from_errno(err, "cannot flush " SETUP_ADOPT_FILES_DIR);
+    return r;
+}
+
+int setup_adopt_files_put_back(const char *path, struct err *err)
+{
+    char copy[PATH_MAX];
+
+    snprintf(copy, sizeof(copy), SETUP_ADOPT_FILES_DIR "%s", path);
+    return access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 ? copy_file(copy, path, err) : 0;
+}
+
+static int stage_login(struct admin_target *target, struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+
+    if (strcmp(target->info.auth_backend, "htpasswd") != 0)
+        return 0;
+    const int r = admin_login_load(&login, err);
+    return r < 0 ? r : admin_login_store(&login, err);
+}
+
+static int stage_certificate(struct admin_target *target, struct err *err)
+{
+    const struct registry_config_info old = target->info; /* An edit changes the target's paths. */
+    const struct admin_certificate_options pair = {.certificate_path = old.certificate_path,
+                                                   .key_path = old.key_path};
+
+    if (old.certificate_path[0] == '\0' ||
+        (admin_disk_is_writable_path(target->settings, old.certificate_path) &&
+         admin_disk_is_writable_path(target->settings, old.key_path)))
+        return 0;
+    fprintf(target->change->call->out,
+            "use a copy of %s; after each renewal, run `reghactl certificate install`\n",
+            old.certificate_path);
+    return admin_certificate_set(target, &pair, err);
+}
+
+int setup_adopt_files_stage(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    int r = admin_target_open(change, NULL, &target, err);
+
+    if (r == 0)
+        r = stage_login(&target, err);
+    return r < 0 ? r : stage_certificate(&target, err);
+}
+
+int setup_adopt_files_write_marker(const char *node, struct err *err)
+{
+    const struct file_replace_params params = {.path = SETUP_ADOPT_FILES_MARKER,
+                                               .mode = 0644,
+                                               .flags = FILE_REPLACE_FSYNC_FILE |
+                                                        FILE_REPLACE_FSYNC_DIRECTORY};
+    char line[SETTINGS_NAME_BYTES + 1];
+
+    if (!node)
+        return unlink(params.path) < 0 && errno != ENOENT
+                   ? err_set_from_errno(err, "cannot remove %s", params.path)
+                   : 0;
+    snprintf(line, sizeof(line), "%s\n", node);
+    int r = file_make_parent_dirs(params.path);
+    if (r == 0)
+        r = file_replace(AT_FDCWD, &params, line, strlen(line));
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", params.path, strerror(-r)) : 0;
+}
+
+bool setup_adopt_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])
+{
+    if (file_read_start(SETUP_ADOPT_FILES_MARKER, ret_node, SETTINGS_NAME_BYTES) <= 0)
+        return false;
+    ret_node[strcspn(ret_node, "\r\n")] = '\0';
+    return true;
+}
+
+static int commit_removal(struct admin_target *target, const void *unused, struct err *err)
+{
+    (void)unused;
+    admin_change_remove(target->change, SETUP_ADOPT_FILES_MARKER);
+    return admin_change_commit(target->change, err);
+}
+
+int setup_adopt_files_commit_end(const struct admin_call *call, const char *registry_name,
+                                 struct err *err)
+{
+    struct admin_call brief_call = *call;
+
+    brief_call.is_brief = true;
+    return admin_target_run(&brief_call, registry_name, commit_removal, NULL, err);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * files - the files of an adoption: copies of the old registry's own, and the marker.
+ *
+ * The marker exists until the images have moved, and has the name of the node that holds them. It is
+ * part of the shared configuration, so a node that joins knows that it need not have the images.
+ */
+#ifndef SUPERVISORD_SETUP_ADOPT_FILES_H
+#define SUPERVISORD_SETUP_ADOPT_FILES_H
+
+#include "supervisord/tools/admin/change/change.h"
+#include "supervisord/tools/setup/machine.h"
+
+#define SETUP_ADOPT_FILES_DIR    "/var/lib/regha-adopted" /* Has the copies under their full paths. */
+#define SETUP_ADOPT_FILES_MARKER ADMIN_REGHA_DIR "/adoption"
+
+/* Copies config.yml and the files that it names. Earlier copies get a number. */
+int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err);
+
+/* For a reset, which has moved `path` away: restores the old file if the adoption is unfinished. */
+int setup_adopt_files_put_back(const char *path, struct err *err);
+
+/* Adds the probes' user, and brings the users and the certificate to where all nodes can get them. */
+int setup_adopt_files_stage(struct admin_change *change, struct err *err);
+
+/* Call before the configuration is shared. A NULL `node` removes the marker. */
+int setup_adopt_files_write_marker(const char *node, struct err *err);
+
+/* Returns false if there is no marker. */
+bool setup_adopt_files_read_marker(char ret_node[SETTINGS_NAME_BYTES]);
+
+/* Removes the marker from all nodes. */
+int setup_adopt_files_commit_end(const struct admin_call *call, const char *registry_name,
+                                 struct err *err);
+
+#endif
