@@ -7,9 +7,9 @@ import ssl
 import pytest
 
 from machine import wait_for
-from move_load import Load
+from move_load import Load, check_pulls
 from operate import CONFIG_YML, REGHA_CONF, blocks
-from recommended import FIRST_NODES, NAME, VIP
+from recommended import COMMAND_TIMEOUT_S, FIRST_NODES, NAME, VIP
 from registry_client import REQUEST_ERRORS, RegistryClient, StatusError, make_image
 from run import ROOT, say
 
@@ -53,7 +53,7 @@ def kill_setup(node, condition):
     node.write("/root/adopt.log", "")
     node.shell("systemd-run --collect --unit=adopt --property=StandardOutput=file:/root/adopt.log sh /root/adopt")
     try:
-        wait_for("the moment to kill setup", condition, 180, 0.05)
+        wait_for("the moment to kill setup", condition, COMMAND_TIMEOUT_S, 0.1)
     finally:
         say(node.read("/root/adopt.log"))
     node.shell("systemctl kill --kill-who=main --signal=KILL adopt")
@@ -100,11 +100,10 @@ def test_registry_becomes_the_recommended_cluster(open_cluster):
         cluster.wait_healthy(90)
         assert old_files.items() <= files_below(first, OLD_DIRECTORY).items()
         first.shell(f"mv {OLD_DIRECTORY}/docker /root/old")
-        vip_load.wait_for_pushes()
-        old_load.check_pushes()
         figure = vip_load.check()
-        for name, image in images.items():
-            assert client.using(reuses_connection=True).pull(*name) == image.digest
+        old_load.check_pushes()
+        check_pulls(client, {name: image.digest for name, image in images.items()})
+        say(f"All images pull; at the VIP {figure}")
 
         assert first.read(f"/var/lib/regha-adopted{CONFIG_YML}") == old_config
         assert first.read(f"/var/lib/regha-adopted{HTPASSWD}") == USERS

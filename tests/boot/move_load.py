@@ -1,12 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A client that keeps pushing and pulling while the images move to another store."""
 
+import concurrent.futures
 import itertools
 import threading
 import time
 
 from machine import wait_for
 from registry_client import REQUEST_ERRORS, ContentError, make_image
+
+
+def check_pulls(client, digests):
+    """`digests` has the expected digest for each pair of a repository and a tag."""
+    client = client.using(reuses_connection=True)
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        assert dict(zip(digests, pool.map(lambda name: client.pull(*name), digests), strict=True)) == digests
 
 
 class Load:
@@ -48,7 +56,7 @@ class Load:
     def check_pushes(self):
         self.wait_for_pushes()
         self.close()
-        assert [(tag, self.client.pull(self.repository, tag)) for tag, _ in self.pushed] == self.pushed
+        check_pulls(self.client, {(self.repository, tag): digest for tag, digest in self.pushed})
 
     def check(self):
         self.check_pushes()
