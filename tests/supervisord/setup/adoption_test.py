@@ -159,6 +159,9 @@ def an_unsafe_takeover_is_refused(node):
     ):
         node.shell(f"echo '{line}' >/run/test/properties")
         node.refuses(f"{SETUP} --adopt", "has its own environment or configuration file")
+    node.shell("rm /run/test/properties")
+    node.write(CONFIG, f"{OPEN_CONFIG}auth:\n  htpasswd:\n    realm: old\n    path: /etc/docker/registry\n")
+    node.refuses(f"{SETUP.replace(' --recommended', '')} --adopt", "would become open to all")
     node.shell("mv /run/test/old.pid /run/test/other.pid")
     node.refuses(f"{SETUP} --adopt", "listens on port 5000; stop it first")
     assert not node.exists(KEPT)
@@ -184,7 +187,8 @@ def a_reset_undoes_the_takeover(node):
     assert node.read("/etc/docker/registry/tls.crt") == node.read("/etc/ssl/own.crt")
     assert node.read(HTPASSWD).startswith(USERS + "regha-probe:") and "daily_at" not in node.read(CONF)
     node.refuses("setup --yes --adopt", "repeat the storage's options")
-    assert "put back" in node.ctl("reset --yes --force")
+    output = node.ctl("reset --yes")
+    assert "put back" in output and "enable --now docker-registry" in output, output
     assert (node.read(CONFIG), node.read(HTPASSWD), node.old_files()) == (CLOSED_CONFIG, USERS, before)
     assert not node.exists(MARKER) and node.shell(f"cat {KEPT}{CONFIG}") == CLOSED_CONFIG
 

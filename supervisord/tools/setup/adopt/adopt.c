@@ -54,6 +54,11 @@ static int take_over(struct setup_machine *machine, const struct setup_old_regis
         return err_set(err, ENAMETOOLONG, "the name of the registry's storage is too long");
     /* Only a package's example, at which nobody can log in, is replaced. */
     machine->needs_new_registry_config &= old->info.auth_backend[0] != '\0';
+    if (machine->needs_new_registry_config && options->assume_yes &&
+        !options->selects_recommended && !options->enables[SETUP_FEATURE_LOGIN])
+        return err_set(err, EPERM,
+                       "the registry admits nobody, and would become open to all; add "
+                       "--recommended or --login");
     setup_answers_fill_missing(&machine->configured_values, &old->values);
     memcpy(machine->configured_values.directory, old->values.directory,
            sizeof(old->values.directory));
@@ -78,26 +83,43 @@ static int adopt_on_request(struct setup_machine *machine, struct setup_options 
     return take_over(machine, &old, options, err);
 }
 
+static int refuse_replacement(const struct setup_old_registry *old, bool has_images,
+                              struct err *err)
+{
+    if (!has_images)
+        return err_set(err, EEXIST,
+                       "cannot check the running docker-registry for images: %s; stop it to begin "
+                       "without them",
+                       err->text);
+    return err_set(err, EEXIST,
+                   "docker-registry serves images from %s; add --adopt to import them, or stop it "
+                   "to begin without them",
+                   old->location.name);
+}
+
 static int offer(struct setup_machine *machine, struct setup_options *options, struct err *err)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     struct err ignored_err;
 
-    if (setup_old_registry_load(&old, &ignored_err) < 0 || keeps_location(options, &old.values) ||
-        setup_old_registry_check_images(&old, &ignored_err) < 0)
+    if (setup_old_registry_load(&old, &ignored_err) < 0)
         return 0;
-    if (!options->assume_yes && setup_prompt_has_terminal()) {
+    const bool is_same_location = keeps_location(options, &old.values);
+    if (is_same_location && !names_other_storage(options, &old.values))
+        return 0;
+    const int r = setup_old_registry_check_images(&old, err);
+    if (r == -ENOENT)
+        return 0;
+    if (r == 0 && !options->assume_yes && setup_prompt_has_terminal()) {
         printf("This machine's docker-registry has images in %s.\n", old.location.name);
         return setup_prompt_confirm("Import them, with its users and its certificate?", true)
                    ? take_over(machine, &old, options, err)
                    : 0;
     }
-    if (!setup_old_registry_is_running(&old))
+    /* The same bucket at another address can be the same storage, so the plan only warns. */
+    if (is_same_location || !setup_old_registry_is_running(&old))
         return 0;
-    return err_set(err, EEXIST,
-                   "docker-registry serves images from %s; add --adopt to import them, or stop it "
-                   "to begin without them",
-                   old.location.name);
+    return refuse_replacement(&old, r == 0, err);
 }
 
 static bool is_pending_here(const struct setup_machine *machine)
@@ -180,7 +202,9 @@ int setup_adopt_begin(const struct setup_plan *plan, struct err *err)
 
     if (plan->machine->join ? !plan->is_new_node : setup_machine_is_configured(plan->machine))
         return 0;
-    const int r = options->adopts ? setup_adopt_files_keep(plan->machine, err) : 0;
+    /* After an interrupted takeover, the files in use may no longer be the originals. */
+    const bool needs_copies = options->adopts && !setup_adopt_files_are_kept();
+    const int r = needs_copies ? setup_adopt_files_keep(plan->machine, err) : 0;
     /* A takeover that was interrupted before it wrote regha.conf may have left a marker. */
     return r < 0 ? r : setup_adopt_files_write_marker(options->is_move_pending ? node : NULL, err);
 }

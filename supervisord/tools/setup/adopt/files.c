@@ -57,12 +57,17 @@ int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
     return r;
 }
 
+bool setup_adopt_files_are_kept(void)
+{
+    return access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 && access(SETUP_ADOPT_FILES_DIR, F_OK) == 0;
+}
+
 int setup_adopt_files_put_back(const char *path, struct err *err)
 {
     char copy[PATH_MAX];
 
     snprintf(copy, sizeof(copy), SETUP_ADOPT_FILES_DIR "%s", path);
-    return access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 ? copy_file(copy, path, err) : 0;
+    return setup_adopt_files_are_kept() ? copy_file(copy, path, err) : 0;
 }
 
 static int stage_login(struct admin_target *target, struct err *err)

@@ -17,6 +17,9 @@
 /* Copies config.yml and the files that it names. Earlier copies get a number. */
 int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err);
 
+/* Whether this node has the copies of an unfinished adoption. */
+bool setup_adopt_files_are_kept(void);
+
 /* For a reset, which has moved `path` away: restores the old file if the adoption is unfinished. */
 int setup_adopt_files_put_back(const char *path, struct err *err);
 

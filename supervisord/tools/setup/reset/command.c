@@ -59,9 +59,11 @@ static int refuse_member(const char *name, const char *peer, struct err *err)
 }
 
 /* The address of a silent node may just be mistyped, so only this node's own copy of the images counts. */
-static int handle_silent_peer(const struct setup_reset *reset, const char *peer, struct err *err)
+static int handle_silent_peer(const struct setup_reset *reset, const char *peer,
+                              enum setup_contents contents, struct err *err)
 {
-    if (reset->garage_directory[0] != '\0')
+    /* Before a move or an adoption has finished, the images are found in another storage. */
+    if (reset->garage_directory[0] != '\0' && contents != SETUP_CONTENTS_IMAGES)
         return err_set(
             err, EPERM,
             "%s does not answer, so the cluster may still need this node and its images; "
@@ -93,7 +95,7 @@ static int check_peer_stopped(const struct setup_reset *reset, const struct sett
     if (result == TCP_PROBE_CONNECTED)
         return refuse_member(self, node->name, err);
     if (result == TCP_PROBE_NO_RESPONSE && contents != SETUP_CONTENTS_EMPTY)
-        return handle_silent_peer(reset, node->name, err);
+        return handle_silent_peer(reset, node->name, contents, err);
     return 0;
 }
 
@@ -171,8 +173,12 @@ static int confirm(const struct setup_reset *reset, const struct setup_options *
 static void report(const struct setup_reset *reset, struct admin_call *call)
 {
     puts(
-        "This node is reset. Delete the moved files when you no longer need their keys and images.\n"
-        "Next: run `reghactl setup`, or paste a join line.");
+        "This node is reset. Delete the moved files when you no longer need their keys and images.");
+    if (reset->undoes_adoption)
+        puts("Next: start the old registry with `systemctl enable --now docker-registry`, or run\n"
+             "`reghactl setup --adopt` again.");
+    else
+        puts("Next: run `reghactl setup`, or paste a join line.");
     if (!call->json)
         return;
     json_object_object_add(call->json, "files", json_object_new_string(reset->target));

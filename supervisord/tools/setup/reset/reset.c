@@ -95,7 +95,8 @@ int setup_reset_inspect(struct setup_reset *reset, struct err *err)
 
     *reset = (struct setup_reset){.settings = read_settings(),
                                   .has_config = access(ADMIN_REGHA_CONF, F_OK) == 0 ||
-                                                admin_shared_is_enabled()};
+                                                admin_shared_is_enabled(),
+                                  .undoes_adoption = setup_adopt_files_are_kept()};
     find_garage(reset);
     strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
     snprintf(name, sizeof(name), "reset-%s-%d", date, (int)getpid());
@@ -114,8 +115,9 @@ void setup_reset_print_plan(const struct setup_reset *reset, FILE *out)
 {
     fputs("  stop regha and its registry on this node\n", out);
     fprintf(out, "  move this node's configuration, users and keys to %s\n", reset->target);
-    if (access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 && access(SETUP_ADOPT_FILES_DIR, F_OK) == 0)
-        fputs("  put back the adopted registry's files from " SETUP_ADOPT_FILES_DIR "\n", out);
+    if (reset->undoes_adoption)
+        fputs("  put back the adopted registry's files and users from " SETUP_ADOPT_FILES_DIR "\n",
+              out);
     if (reset->garage_directory[0] != '\0')
         fprintf(out, "  stop this node's Garage, and move its data to %s\n", reset->garage_target);
 }

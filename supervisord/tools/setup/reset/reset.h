@@ -18,6 +18,7 @@
 struct setup_reset {
     struct settings *settings; /* NULL if regha.conf is missing or invalid. */
     bool has_config;
+    bool undoes_adoption;  /* The old registry gets its files back. */
     char target[PATH_MAX]; /* Receives the files, under their full paths. */
     /* Both are "" unless setup has created this node's Garage. The data stays on its file system. */
     char garage_directory[PATH_MAX], garage_target[PATH_MAX];
