@@ -1,64 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A real Ceph gateway on loopback: one monitor, one OSD that keeps its data in memory, and radosgw.
 
-Debian's packages are unpacked into the lab's cache with all their libraries, and run with their own loader. Nothing is
-installed, and only the unpacking needs root. REGHA_LAB_CEPH names the release: bookworm has Ceph 16, trixie has 18.
+REGHA_LAB_CEPH names the release: bookworm has Ceph 16, trixie has 18.
 """
 import contextlib
-import fcntl
 import http.client
 import os
 import pathlib
-import shutil
 import subprocess
 import tempfile
 import uuid
 
 import garage
-import golang
-from lab import say
+import unpacked
 from machine import LabError, wait_for
 
 ACCESS_KEY, SECRET_KEY, REGION, USER = "ceph-access-key", "ceph-secret-key", "us-east-1", "registry"
 RELEASE = os.environ.get("REGHA_LAB_CEPH", "bookworm")
 PACKAGES = ("ceph-mon", "ceph-osd", "radosgw")
-ROOT = golang.FOLDER / f"ceph-{RELEASE}"
-
-
-def _unpack(staging):
-    """With an empty dpkg status, apt selects every dependency."""
-    for name in ("lists/partial", "archives/partial", "root"):
-        (staging / name).mkdir(parents=True)
-    (staging / "status").touch()
-    mirror = subprocess.check_output([pathlib.Path(__file__).resolve().parents[2] / "debian-mirror"], text=True).strip()
-    keyring = "/usr/share/keyrings/debian-archive-keyring.gpg"
-    (staging / "sources.list").write_text(f"deb [signed-by={keyring}] {mirror} {RELEASE} main\n")
-    options = (f"Dir::State={staging}", f"Dir::State::status={staging}/status", f"Dir::Cache={staging}",
-               f"Dir::Etc::SourceList={staging}/sources.list", "Dir::Etc::SourceParts=-", "APT::Sandbox::User=root")
-    apt = ["apt-get", "-qq", *(f"-o{option}" for option in options)]
-    for command in (["update"], ["install", "--download-only", "--no-install-recommends", *PACKAGES]):
-        subprocess.run(apt + command, check=True, capture_output=True, text=True)
-    for package in (staging / "archives").glob("*.deb"):
-        subprocess.run(["dpkg-deb", "-x", package, staging / "root"], check=True, capture_output=True, text=True)
-    (staging / "root").rename(ROOT)
 
 
 def find():
-    """The directory with Ceph's programs, or None if it is not available. With CI=true that is an error."""
-    reason = "unpacking it needs root and apt-get"
-    if not ROOT.exists() and os.geteuid() == 0 and shutil.which("apt-get"):
-        golang.FOLDER.mkdir(parents=True, exist_ok=True)
-        with open(golang.FOLDER / "ceph.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as staging:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            try:
-                if not ROOT.exists():
-                    say(f"unpacking Ceph from Debian {RELEASE}, once")
-                    _unpack(pathlib.Path(staging))
-            except subprocess.CalledProcessError as error:
-                say(reason := error.stderr.strip()[-400:])
-    if not ROOT.exists() and os.environ.get("CI") == "true":
-        raise LabError(f"Ceph is not available: {reason}")
-    return ROOT if ROOT.exists() else None
+    """The directory with Ceph's programs, or None if it is not available."""
+    return unpacked.find("ceph", RELEASE, PACKAGES)
 
 
 def _configuration(directory, libraries, fsid, monitor_port, port):
@@ -124,10 +88,7 @@ class Loopback(contextlib.ExitStack):
         return self
 
     def _execute(self, program, *words, **options):
-        # bookworm has some libraries in /lib.
-        directories = (self._libraries, self._libraries / "ceph", self._root / "lib" / self._libraries.name)
-        loader = next(path for directory in directories for path in directory.glob("ld-linux*.so.*"))
-        argv = [loader, "--library-path", ":".join(map(str, directories)), self._root / "usr/bin" / program, *words]
+        argv = [*unpacked.command(self._root, program, "ceph"), *words]
         environment = {"CEPH_CONF": self.directory / "ceph.conf", "PYTHONHOME": self._root / "usr"}
         return subprocess.Popen(list(map(str, argv)), env=environment, **options)
 
