@@ -24,6 +24,7 @@
 #define RETRY_TIMEOUT_NS     (30 * NS_PER_S)
 #define TEST_OBJECT_BODY     "regha setup\n"
 #define TEST_OBJECT_KEY      "regha/setup"
+#define UNKNOWN_KEY          "regha-setup"
 
 /*
  * regha-setup pushes a minimal image for the health probes to pull. The image has no layers, and
@@ -301,11 +302,25 @@ int setup_http_get_unsigned(const struct setup_answers *answers, const char *pat
     return perform_request(&(struct request){answers, "GET", .path = path}, ret_response, err);
 }
 
+static const struct s3_request list_objects = {"GET",
+                                               .query = {{"list-type", "2"}, {"max-keys", "1"}}};
+
+int setup_http_list_with_unknown_key(const struct setup_answers *answers,
+                                     struct setup_http_response *ret_response, struct err *err)
+{
+    struct setup_answers copy = *answers;
+    const struct request request = {&copy, list_objects.method, answers->bucket,
+                                    .s3_request = &list_objects};
+
+    explicit_bzero(copy.secret_key, sizeof(copy.secret_key));
+    snprintf(copy.secret_key, sizeof(copy.secret_key), UNKNOWN_KEY);
+    snprintf(copy.access_key, sizeof(copy.access_key), UNKNOWN_KEY);
+    return perform_request(&request, ret_response, err);
+}
+
 int setup_http_check_bucket_access(const struct setup_answers *answers, struct err *err)
 {
     char path[128];
-    const struct s3_request list_objects = {"GET",
-                                            .query = {{"list-type", "2"}, {"max-keys", "1"}}};
     const struct request request = {answers, list_objects.method, path,
                                     .s3_request = &list_objects};
     struct setup_http_response reply;

@@ -35,6 +35,10 @@ struct setup_http_response {
 int setup_http_get_unsigned(const struct setup_answers *answers, const char *path,
                             struct setup_http_response *ret_response, struct err *err);
 
+/* Sends a signed request that needs no credentials, because an S3 API is expected to deny it. */
+int setup_http_list_with_unknown_key(const struct setup_answers *answers,
+                                     struct setup_http_response *ret_response, struct err *err);
+
 /*
  * Tests the credentials by listing the bucket. Returns 1 if the bucket exists, 0 if not.
  * -EACCES means that the storage has denied the request.

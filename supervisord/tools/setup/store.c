@@ -213,6 +213,21 @@ static bool is_s3_response(const char *body)
     return strstr(body, "<Error") || strstr(body, "<ListAllMyBucketsResult");
 }
 
+/* Swift passes only signed requests to its S3 API. Setup may have yet to prompt for the keys. */
+static int check_s3_api(const struct setup_answers *answers, const struct setup_http_response *root,
+                        struct err *err)
+{
+    struct setup_http_response listing;
+
+    if (is_s3_response(root->body))
+        return 0;
+    const int r = setup_http_list_with_unknown_key(answers, &listing, err);
+    if (r < 0 || is_s3_response(listing.body))
+        return r;
+    return err_set(err, EPROTO, "%s is not the port of an S3 API: it returned status %ld",
+                   answers->minio_url, root->status);
+}
+
 int setup_store_identify(const struct setup_machine *machine, struct setup_options *options,
                          struct err *err)
 {
@@ -235,9 +250,9 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_optio
     r = setup_http_get_unsigned(answers, "minio/health/live", &health, err);
     if (r < 0 || health.status == 200)
         return r;
-    if (!is_s3_response(root.body))
-        return err_set(err, EPROTO, "%s is not the port of an S3 API: it returned status %ld",
-                       answers->minio_url, root.status);
+    r = check_s3_api(answers, &root, err);
+    if (r < 0)
+        return r;
     /* Ceph answers the first request without an error, and so without its request ID. */
     const enum store_kind kind = store_kind_recognize("", health.body);
     answers->store.kind = kind != STORE_KIND_AUTO ? kind : STORE_KIND_OTHER_S3;

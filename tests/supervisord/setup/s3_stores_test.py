@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on a real Ceph and on a simulated Amazon S3: s3_stores_test.py PROGRAMS. Needs root."""
+"""reghactl setup on a real Ceph and on a simulated Amazon S3 and Swift: s3_stores_test.py PROGRAMS. Needs root."""
 import contextlib
 import http.server
 import os
@@ -72,6 +72,27 @@ def on_amazon(stage):
     print("ok setup creates a bucket in each region of a throttling Amazon S3", flush=True)
 
 
+class Swift(Amazon):
+    """Only a signed request reaches its S3 API. stores_test.py runs the real Swift."""
+
+    def do_GET(self):
+        if self.server.has_s3_api and "Authorization" in self.headers:
+            return self.reply(403, "SignatureDoesNotMatch")
+        return self.send_error(404)
+
+
+def on_swift(stage):
+    with stage.machine.inside_network():
+        server = http.server.HTTPServer(("127.0.0.1", 0), Swift)
+    server.product = ""
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    for server.has_s3_api, error in ((True, "the secret key is wrong"), (False, "is not the port of an S3 API")):
+        done = run_setup(stage, f"http://127.0.0.1:{server.server_port}")
+        assert error in done.stderr, done.stderr
+    server.shutdown()
+    print("ok a signed request decides whether a server has an S3 API", flush=True)
+
+
 def on_ceph(stage, server):
     def reghactl(*words):
         return stage.machine.run("reghactl", *words, check=False, seconds=120)
@@ -107,6 +128,7 @@ def main(programs):
         stack.callback(stage.machine.switch_off)
         stage.begin()
         on_amazon(stage)
+        on_swift(stage)
         with stage.machine.inside_network():
             server = stack.enter_context(ceph.Loopback(ceph.find()))
         on_ceph(stage, server)
