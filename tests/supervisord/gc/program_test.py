@@ -512,6 +512,8 @@ class InBucket(Either, unittest.TestCase):
     def test_no_working_lock(self):
         for self.store.ignored in ("If-None-Match", "If-Match"):
             self.refuses(f"ignores {self.store.ignored}")
+        self.fail_at("PUT", LOCK, error(501, "NotImplemented"))
+        self.refuses("has no conditional writes")
 
     def test_the_lock_works_with_either_form_of_etag(self):
         for self.store.matching_etag in (lambda quoted: quoted.strip('"'), str):

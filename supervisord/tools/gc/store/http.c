@@ -314,6 +314,9 @@ int gc_http_put(struct gc_http_client *http, const char *key, const char *conten
         return err_set(http->store->err, EBUSY,
                        "another garbage collector has taken the lock, or the storage failed while "
                        "the lock was written");
+    if (response->status == 501 && condition) /* Swift. */
+        return err_set(http->store->err, ENOLCK,
+                       "the storage cannot provide a lock, because it has no conditional writes");
     const int error = gc_http_set_error(http, key, "written");
     http->store->refuses_new_objects |= content[0] == '\0' && gc_store_is_out_of_space(error);
     return error;
