@@ -22,7 +22,8 @@ struct mover {
     struct admin_backup_task task;
     const struct admin_move *move;
     struct settings *new_settings;
-    uint64_t tag_count; /* Of the last pass. */
+    uint64_t tag_count;    /* Of the last pass. */
+    bool may_listings_lag; /* In the old store. */
 };
 
 static int commit(struct admin_backup_task *task, admin_target_handler *handler)
@@ -86,6 +87,7 @@ static int locate_new_store(struct mover *mover)
         r = admin_stage_validate(&task->change->files, stderr, &mover->new_settings, task->err);
     if (r < 0)
         return r;
+    mover->may_listings_lag = !task->store.registry->gc.has_consistent_listing;
     task->backup = task->store.location;
     task->store.settings = mover->new_settings;
     task->store.registry = &mover->new_settings->registries[index];
@@ -211,7 +213,8 @@ static int accept_pushes(struct admin_backup_task *task)
 
 static int move_images(struct admin_backup_task *task)
 {
-    const struct admin_move *move = ((struct mover *)task)->move;
+    struct mover *mover = (struct mover *)task;
+    const struct admin_move *move = mover->move;
     int r = open_stores(task);
 
     for (int i = 0; i < LIVE_PASS_COUNT && r == 0; i++)
@@ -220,6 +223,8 @@ static int move_images(struct admin_backup_task *task)
         r = admin_freeze_check_nodes(task);
     if (r < 0)
         return r;
+    mover->may_listings_lag &=
+        task->job.stores[BACKUP_SOURCE]->kind->listing == STORE_LISTING_NOT_GUARANTEED;
     r = freeze_and_copy(task);
     if (r < 0)
         return give_up(task, r);
@@ -258,6 +263,10 @@ int admin_move_run(struct admin_call *call, const struct admin_move *move, struc
     if (r == 0)
         admin_backup_task_print(task, "The images have moved. The old store, %s, is kept.",
                                 task->backup.name);
+    if (r == 0 && mover.may_listings_lag)
+        admin_backup_task_print(
+            task,
+            "Warning: its listings may lag, so the last pushes may be missing. `reghactl restore --from FILE`\nadds them, if FILE is a config.yml for the old store.");
     if (r == 0 && task->store.registry->backup.location[0] != '\0')
         admin_backup_task_print(
             task, "Run `reghactl backup`, because the saved configuration names the old store.");
