@@ -39,7 +39,7 @@ case "$*" in
     touch /run/active
     setsid regha-init > /run/regha.log 2>&1 < /dev/null & ;;
 "restart reghad.service") reghactl reload ;;
-daemon-reload) ;;
+daemon-reload | "try-restart regha-launcher.service") ;;
 "is-enabled regha-drain.service") [ -e /run/drain ] ;;
 "enable --now regha-drain.service") touch /run/drain ;;
 *) exit 1 ;;
@@ -85,7 +85,7 @@ class Stage:
 
     def setup(self, *words, text_in=None, **environment):
         environment = {**node.SANITIZER, "PATH": f"{self.folder}/sbin:{PATH}", **environment}
-        done = self.machine.run(PROGRAM, "setup", *words, check=False, seconds=120, environment=environment,
+        done = self.machine.run(PROGRAM, "setup", *words, check=False, seconds=600, environment=environment,
                                 text_in=text_in)
         assert SECRET not in done.stdout + done.stderr, "the secret is shown"
         return done

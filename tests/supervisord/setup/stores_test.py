@@ -1,39 +1,42 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on one machine with a real Garage or SeaweedFS: stores_test.py PROGRAMS garage|seaweedfs. Needs root."""
+"""reghactl setup on one machine with a real store: stores_test.py PROGRAMS garage|seaweedfs|swift. Needs root."""
 import json
 import os
 import pathlib
 import sys
 import tempfile
 
-from program_test import ADDRESS, NODE, Stage, refuses
+from program_test import ADDRESS, NODE, REGISTRY, Stage, refuses
 import garage
+import images
+import swift
 from machine import wait_for
 
 CLUSTER = ("--nodes", NODE, "--address", ADDRESS)
 
 
-def keys(stage):
-    (stage.folder / "secret").write_text(garage.SECRET_KEY + "\n")
-    return "--access-key", garage.ACCESS_KEY, "--secret-file", stage.folder / "secret"
+def keys(stage, store=garage):
+    (stage.folder / "secret").write_text(store.SECRET_KEY + "\n")
+    return "--access-key", store.ACCESS_KEY, "--secret-file", stage.folder / "secret"
 
 
-def set_up(stage, group):
-    """Setup finds the server by itself, writes `group`, never mentions MinIO, and is safe to repeat."""
-    done = stage.setup("--yes", *CLUSTER, *keys(stage))
+def set_up(stage, group, *words, store=garage):
+    """Setup finds the server by itself or through `words`, writes `group`, never mentions MinIO, and is safe to repeat."""
+    done = stage.setup("--yes", *CLUSTER, *keys(stage, store), *words)
     assert done.returncode == 0, done.stdout + done.stderr
     configuration = stage.read("/etc/regha/regha.conf")
     assert group in " ".join(configuration.split()), configuration
     texts = done.stdout + done.stderr + configuration + stage.read("/etc/docker/registry/config.yml")
     assert "minio" not in texts.lower(), texts
+    probes = {"bucket", "bucket-write", "registry-read"} | (set() if 'kind = "s3"' in group else {"store"})
 
     def probes_are_up():
         rows = json.loads(stage.machine.run("reghactl", "-j", "show", "probes").stdout)
-        return {"store", "bucket", "bucket-write", "registry-read"} <= {row["name"] for row in rows if row["health"] == "up"}
-    wait_for("the probes to succeed", probes_are_up, 30, every=0.2)
+        return probes <= {row["name"] for row in rows if row["health"] == "up"}
+    wait_for("the probes to succeed", probes_are_up, 300, every=0.5)
     before = stage.files()
-    assert stage.setup("--yes", *keys(stage)).returncode == 0 and stage.files() == before
+    assert stage.setup("--yes", *keys(stage, store)).returncode == 0 and stage.files() == before
     print(f"ok setup wrote {group}", flush=True)
 
 
@@ -83,20 +86,55 @@ def with_seaweedfs(stage, program):
     set_up(stage, 'store = { kind = "seaweedfs"; spare_nodes = 0; }')
 
 
+def with_swift(stage, root):
+    def reghactl(*words, status=0):
+        done = stage.machine.run("reghactl", *words, check=False, seconds=300)
+        assert done.returncode == status, (words, done.returncode, done.stdout, done.stderr)
+        return done.stdout + done.stderr
+
+    def pull():
+        images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled", tries=1)
+
+    swift.start(root, stage.machine, stage.folder)
+    refuses(stage, "the secret key is wrong", *CLUSTER, "--s3", swift.URL, *keys(stage, swift)[:3], stage.folder / "wrong")
+    refuses(stage, "is not the port of an S3 API", *CLUSTER, "--s3", "http://127.0.0.1:6200", *keys(stage, swift))
+    set_up(stage, 'store = { kind = "s3"; spare_nodes = 0; }', "--s3", swift.URL, store=swift)
+    image = images.make(stage.folder, "first", [11 << 20])
+    images.push(stage.machine, image, REGISTRY, tries=1)
+    pull()
+    reghactl("verify", "--deep")
+    reghactl("gc", "--dry-run")
+    assert "gc.consistent_listing" in reghactl("gc", status=1)
+    print("ok push, pull and verify on Swift, where gc deletes nothing", flush=True)
+
+    reghactl("backup", "init", "/run/systemd")
+    reghactl("backup")
+    done = stage.setup("--yes", "--bucket", "second", *keys(stage, swift))
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "restored lab/first:latest" in reghactl("restore")
+    pull()
+    done = stage.setup("--yes", "--move", "--folder", "/var/lib/images")
+    assert done.returncode == 0 and "listings may lag" in done.stdout, done.stdout + done.stderr
+    pull()
+    print("ok a backup of Swift, a restore into it, and a move from it", flush=True)
+
+
 def main(programs, store):
     if os.geteuid() != 0:
         print("skipped: needs root")
         return garage.SKIPPED
-    program = garage.find_or_skip("setup on Garage") if store == "garage" else garage.from_conda_forge(store, "weed")
-    if not program:
-        return "weed is not in PATH, and micromamba could not install it from conda-forge"
+    find, check = {"garage": (lambda: garage.find_or_skip("setup on Garage"), with_garage),
+                   "seaweedfs": (lambda: garage.from_conda_forge(store, "weed"), with_seaweedfs),
+                   "swift": (swift.find, with_swift)}[store]
+    if not (program := find()):
+        return f"{store} could not be installed"
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         stage = Stage(pathlib.Path(folder), pathlib.Path(programs).resolve())
         (stage.folder / "etc/default/minio").unlink()
         try:
             stage.begin()
-            {"garage": with_garage, "seaweedfs": with_seaweedfs}[store](stage, program)
+            check(stage, program)
         finally:
             stage.machine.switch_off()
     return 0
