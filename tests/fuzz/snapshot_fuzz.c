@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The list of a backup's snapshot: its names stay in their tree, and it can be written again. */
+/*
+ * The list of a backup's snapshot, and a key of a foreign storage. Their names stay in their tree, and
+ * the list can be written again.
+ */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/macro.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/snapshot.h"
 
@@ -64,12 +68,30 @@ static void parse(const uint8_t *bytes, size_t size, const char *trailer)
     free(text);
 }
 
+/* As in scan.c. The key that a restore builds from the names is the one that was listed. */
+static void check_foreign_key(const uint8_t *bytes, size_t size)
+{
+    char key[GC_KEY_BYTES] = "", repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
+
+    memcpy(key, bytes, MIN(size, sizeof(key) - 1));
+    const struct gc_parsed_key parsed = gc_key_parse(key);
+    if (parsed.kind != GC_KEY_TAG_CURRENT_LINK)
+        return;
+    backup_layout_split_link(key, &parsed, repository, tag);
+    if (!gc_key_is_valid_name(repository, tag))
+        return;
+    const struct backup_name name = {.repository = repository, .reference = tag};
+    assert(strcmp(backup_layout_tag(&name).text, key) == 0);
+    assert(!strstr(key, "/.") && !strpbrk(key, " \n")); /* Those two separate a list's fields. */
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     char hex[DIGEST_TEXT_BYTES], trailer[TRAILER_BYTES];
 
     digest_compute(bytes, size, hex);
     snprintf(trailer, sizeof(trailer), "end %s\n", hex);
+    check_foreign_key(bytes, size);
     parse(bytes, size, "");
     parse(bytes, size, trailer); /* A fuzzer cannot find the checksum. */
     return 0;
