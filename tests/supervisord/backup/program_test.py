@@ -8,11 +8,13 @@ import itertools
 import json
 import os
 import pathlib
+import pty
 import re
 import shutil
 import subprocess
 import sys
 import threading
+import time
 import unittest
 
 import one_node
@@ -314,9 +316,23 @@ class Directories(Copies, Case):
         shell(f"PATH={BIN}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=OPERATE)[0])
         self.assertEqual(pullable_tags(self.store), {"own": own, "imported": imported})
         self.assertEqual(content(old), before)
-        # A copy by rclone has no docker/registry/v2.
-        self.assertEqual(pullable_tags(self.restore_elsewhere("--from", old.tree)), {"imported": imported})
         self.refuses("neither a backup nor images", "restore", "--from", old.root / "docker")
+
+    def test_terminal_shows_progress(self):
+        def pause_once(_, key):
+            if key.startswith("blobs/") and next(pauses) == 0:
+                time.sleep(1.1)  # The progress is due once per second.
+
+        pauses, (terminal, device) = itertools.count(), pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, device)
+        push(self.store, "v1", size=3 * MIB)
+        environment = os.environ | self.intercept(pause_once)
+        subprocess.run([BIN / "regha-admin", "backup"], stdout=device, stderr=device, env=environment, check=True)
+        text = b""
+        while b"copied" not in text:
+            text += os.read(terminal, 4096)
+        self.assertRegex(text.decode(), r"3\.\d MiB of 3\.\d MiB read, \d+ requests\r\033\[KSaved 1 tags")
 
     def test_schedule_writes_one_snapshot_per_interval(self):
         push(self.store, "v1")
@@ -740,7 +756,27 @@ class InBuckets(Case):
         return archive, self.describe(archive)
 
 
-class Buckets(InBuckets):
+def bucket_options(bucket, port=None):
+    """Setup's options for a bucket."""
+    server, path = bucket.minio, pathlib.Path("/run/secret")
+    path.touch(0o600)
+    path.write_text(server.secret_key)
+    words = ("--s3", f"http://127.0.0.1:{port or server.port}", "--region", server.region, "--bucket", bucket.name)
+    return *words, "--access-key", server.access_key, "--secret-file", path
+
+
+class MovesFromBuckets:
+    def test_move_to_another_server_and_on_to_a_directory(self):
+        push(self.store, "v1")
+        saved, bucket, directory = content(self.store), self.servers[1]("/a/prefix"), self.new_directory()
+        self.assertNotIn("may lag", move(*bucket_options(bucket))["output"])
+        self.assertIn(f":{bucket.minio.port}", CONFIG_YML.read_text())
+        move("--folder", directory.root)
+        self.assertEqual([content(store) for store in (self.store, bucket, directory)], [saved] * 3)
+        self.assertNotRegex(CONFIG_YML.read_text() + REGHA_CONF.read_text(), "s3|garage|readonly")
+
+
+class Buckets(MovesFromBuckets, InBuckets):
     test_every_kind_of_image_returns = Copies.test_every_kind_of_image_returns
 
     def test_prune_frees_a_full_bucket(self):
@@ -759,19 +795,44 @@ class Buckets(InBuckets):
         garage.run("bucket", "set-quotas", identity, "--max-objects", "1").check_returncode()
         paths = (f"/{self.archive.name}/{number}" for number in itertools.count())
         real.wait_for("the quota", lambda: garage.request("PUT", next(paths)).status == 403, 30)
+        self.refuses("quota", "backup")
         self.keep(1)
         admin("backup", "prune")
         self.assertNotIn(pretended.data(layer), self.archive.keys())
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
-    def test_move_to_another_server(self):
-        push(self.store, "v1")
-        target = self.servers[1]("/a/prefix")
-        server = target.minio
-        words = ("--s3", f"http://127.0.0.1:{server.port}", "--region", server.region, "--bucket", target.name)
-        move(*words, "--access-key", server.access_key, "--secret-file", "-", stdin=server.secret_key)
-        self.assertEqual(content(target), content(self.store))
-        self.assertIn(f":{server.port}", CONFIG_YML.read_text())
+    def test_copy_by_rclone_is_restored(self):
+        copy, server = self.new_directory().root, self.store.minio
+        digest, _ = push(self.store, "v1")
+        self.store.put("regha/gc-tags", f"regha-tags 1\na/b\tv1\tsha256:{digest}\tC\t{10**12}\t0\t0\t1\t1\n")
+        tree = f"store:{self.store.name}/{self.store.prefix.rstrip('/')}"
+        pathlib.Path("/run/rclone.conf").write_text(
+            f"[store]\ntype = s3\nprovider = Other\nendpoint = http://127.0.0.1:{server.port}\n"
+            f"region = {server.region}\naccess_key_id = {server.access_key}\nsecret_access_key = {server.secret_key}\n"
+        )
+        # These were the commands of regha-operate(7) before `reghactl backup`.
+        shell(f"""
+            rclone() {{ env -i /usr/bin/rclone --quiet --config /run/rclone.conf "$@"; }}
+            rclone copy --include /regha/gc-tags {tree} {copy}
+            rclone sync --include '/regha/gc-deleted/*' {tree} {copy}
+            rclone sync --exclude '_uploads/**' {tree}/repositories {copy}/repositories
+            rclone sync {tree}/blobs {copy}/blobs""")
+        saved = content(self.store)
+        self.lose_store()
+        self.restore("--from", copy)
+        self.assertEqual(content(self.store), saved)
+        self.assertIn(f"sha256:{digest}\tC\t{10**12}\t", self.store.get("regha/gc-tags-restored").decode())
+
+    def test_keys_of_a_foreign_bucket_stay_in_their_tree(self):
+        foreign = self.new_store()
+        digest, _ = push(foreign, "v1")
+        for key in (tag_key("v1", "a/../../../../x"), tag_key("v1", "../x"), tag_key(".."), tag_key("v1", "/x")):
+            foreign.put(key, f"sha256:{digest}")
+        self.assertEqual(sum(".." in key for key in foreign.keys()), 3)
+        pathlib.Path("/run/foreign.yml").write_text(one_node.with_version(foreign.yaml))
+        store = self.restore_elsewhere("--from", "/run/foreign.yml")
+        self.assertEqual(pullable_tags(store), {"v1": digest})
+        self.assertEqual(list(store.root.rglob("x")), [])
 
     def test_wrong_settings(self):
         push(self.store, "v1")
@@ -786,7 +847,7 @@ class Buckets(InBuckets):
         self.refuses("403 SignatureDoesNotMatch", "backup")
 
 
-class BackupOnGarage(Copies, InBuckets):
+class BackupOnGarage(Copies, MovesFromBuckets, InBuckets):
     kinds = ("minio", "garage")
 
 
@@ -799,7 +860,7 @@ class Kills:
 
     layer_bytes = 32
 
-    def kill_at_each_step(self, prepare, *words, program="regha-admin"):
+    def kill_at_each_step(self, prepare, *words, program="regha-admin", stdin=""):
         """Yields after each kill, with the result of `prepare`."""
         state = {}
 
@@ -814,9 +875,11 @@ class Kills:
             expected = prepare()
             state.update(steps=itertools.count(-step), process=None)
             with self.intercepted(kill_when_due) as environment:
-                state["process"] = subprocess.Popen(
-                    [BIN / program, *words], env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
-                )
+                pathlib.Path("/run/stdin").write_text(stdin)
+                with open("/run/stdin") as source, open("/dev/null", "w") as null:
+                    state["process"] = subprocess.Popen(
+                        [BIN / program, *words], env=environment, stdin=source, stdout=null, stderr=null
+                    )
                 status = state["process"].wait()
             if status == 0:
                 self.assertGreaterEqual(step, 5)
@@ -856,7 +919,21 @@ class Kills:
 
 
 class KillsInDirectories(Kills, Case):
-    pass
+    def test_backup_continues_where_it_was_killed(self):
+        def empty_archive():
+            for key in ("blobs", "regha/snapshots"):
+                shutil.rmtree(self.archive.tree / key, ignore_errors=True)
+
+        def blob_bytes(store):
+            return sum(size for key, (_, size) in store.objects().items() if re.match("blobs/.*/data$", key))
+
+        amounts = set()
+        for tag in ("v1", "v2"):
+            push(self.store, tag)
+        for _ in self.kill_at_each_step(empty_archive, "backup"):
+            amounts.add(missing_bytes := blob_bytes(self.store) - blob_bytes(self.archive))
+            self.assertEqual(admin("backup")["copied_bytes"], missing_bytes)
+        self.assertEqual(len(amounts), len(list(self.store.tree.glob("blobs/**/data"))) + 1)
 
 
 class KillsWithLargeLayers(Kills, Case):
@@ -880,6 +957,47 @@ class KillsWithLargeLayers(Kills, Case):
             self.assertTrue(str(target.root) in CONFIG_YML.read_text() and not is_frozen())
         self.assertLessEqual({(False, False), (False, True), (True, True)}, states)
 
+    def test_second_site(self):
+        def start_over():
+            shell(f"rm -r {mirror.root}/docker; cp -a {former.root}/docker {mirror.root}")
+
+        for tag in ("moved", "deleted"):
+            push(self.store, tag)
+        admin("backup")
+        main_files, before = SecondSite.read_files(), pullable_tags(self.store)
+        mirror, former = self.new_directory(), self.new_directory()
+        one_node.configure(mirror.yaml)
+        admin("backup", "follow", self.location)
+        shell(f"cp -a {mirror.root}/docker {former.root}")
+        own_files = SecondSite.read_files()
+        SecondSite.install(main_files)
+        push(self.store, "moved", size=self.layer_bytes)
+        delete(self.store, "deleted")
+        admin("backup")
+        SecondSite.install(own_files)
+        after = pullable_tags(self.store)
+        for _ in self.kill_at_each_step(start_over, "backup", "--if-due"):
+            self.assertIn(pullable_tags(mirror), (before, before | after, after))
+            admin("backup", "--if-due")
+            self.assertEqual(content(mirror), content(self.store))
+
+    def test_rebuild(self):
+        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        admin("certificate", "install", "--own-ca")
+        push(self.store, "v1")
+        self.give_to_registry()
+        admin("backup")
+        saved, words = SecondSite.read_files(), ("--yes", "--restore", self.location)
+        del saved[pathlib.Path("/etc/regha/backup/registry.key")]
+        for _ in self.kill_at_each_step(one_node.erase, *words, program="regha-setup", stdin=self.recovery_key):
+            argv = [BIN / "regha-setup", *words]
+            done = subprocess.run(argv, input=self.recovery_key, capture_output=True, text=True, check=False)
+            if done.returncode != 0:
+                self.assertIn("reghactl setup continues an interrupted setup", done.stderr)
+                one_node.run(BIN / "regha-setup", "--yes")
+            self.assertLessEqual(saved.items(), SecondSite.read_files().items())
+            self.assertFalse(one_node.run(BIN / "regha-setup", "--yes", "--shared-config")["changed"])
+
 
 class KillsInBuckets(Kills, InBuckets):
     layer_bytes = 11 * MIB
@@ -897,6 +1015,37 @@ class KillsInBuckets(Kills, InBuckets):
                 stack.callback(real.wait_for, "the last requests", lambda proxy=proxy: not proxy.connections, 120)
                 path.write_text(path.read_text().replace(f":{bucket.minio.port}", f":{proxy.server_address[1]}"))
             yield os.environ
+
+
+class KillsOfMovesToBuckets(InBuckets):
+    """The process is killed before each change of a file in /etc, and of the new bucket."""
+
+    kinds = ("minio", "garage")
+    kill_at_each_step = Kills.kill_at_each_step
+
+    @contextlib.contextmanager
+    def intercepted(self, hook):
+        self.proxy.hook = lambda operation, key: operation != "LIST" and hook(operation, key)
+        yield os.environ | self.intercept(hook)
+        real.wait_for("the last requests", lambda: not self.proxy.connections, 120)
+        self.proxy.hook = lambda *_: None
+
+    def test_move(self):
+        def start_over():
+            one_node.configure(self.store.yaml)
+            for key in (*target.keys(), "regha/mirror"):
+                target.remove(key)
+
+        push(self.store, "v1")
+        saved, target = content(self.store), self.servers[1]("/a/prefix")
+        self.proxy = self.serve_hook(intercept.Proxy(("127.0.0.1", 0), intercept.ProxyHandler), None)
+        self.proxy.store, port = target, self.proxy.server_address[1]
+        words = bucket_options(target, port)
+        for _ in self.kill_at_each_step(start_over, "--yes", "--move", *words, program="regha-setup"):
+            self.assertEqual(content(target if f":{port}" in CONFIG_YML.read_text() else self.store), saved)
+            move(*words)
+            self.assertEqual((content(self.store), content(target)), (saved, saved))
+            self.assertTrue(f":{port}" in CONFIG_YML.read_text() and not is_frozen())
 
 
 if __name__ == "__main__":

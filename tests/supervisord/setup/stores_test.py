@@ -93,14 +93,14 @@ def with_swift(stage, root):
         return done.stdout + done.stderr
 
     def pull():
-        images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled", tries=1)
+        images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
 
     swift.start(root, stage.machine, stage.folder)
     refuses(stage, "the secret key is wrong", *CLUSTER, "--s3", swift.URL, *keys(stage, swift)[:3], stage.folder / "wrong")
     refuses(stage, "is not the port of an S3 API", *CLUSTER, "--s3", "http://127.0.0.1:6200", *keys(stage, swift))
     set_up(stage, 'store = { kind = "s3"; spare_nodes = 0; }', "--s3", swift.URL, store=swift)
     image = images.make(stage.folder, "first", [11 << 20])
-    images.push(stage.machine, image, REGISTRY, tries=1)
+    images.push(stage.machine, image, REGISTRY)
     pull()
     reghactl("verify", "--deep")
     reghactl("gc", "--dry-run")
