@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Times `reghactl backup` beside `rclone sync --fast-list --checksum`, from a store on loopback to a directory."""
+"""Times `reghactl backup` beside `rclone sync --fast-list --checksum`, from a store on loopback to a directory.
+
+A size of 0 leaves a case out.
+"""
 
 import argparse
 import concurrent.futures
@@ -30,9 +33,13 @@ def measure(*argv, environment=None):
 
 
 def push(store, number, size):
-    repository = f"team/app{number % 100}"
-    layers = [store.layer(os.urandom(length // 2).hex(), repository) for length in (100, size)]
-    store.image(*layers, tag=f"v{number}", repository=repository)
+    """Like a real layer, the data cannot be compressed."""
+    repository, data = f"team/app{number % 100}", os.urandom(size)
+    layer = hashlib.sha256(data).hexdigest()
+    pretended.SIZES[layer] = size
+    store.put(pretended.data(layer), data)
+    store.put(f"repositories/{repository}/_layers/sha256/{layer}/link", f"sha256:{layer}")
+    store.image(store.layer(os.urandom(50).hex(), repository), layer, tag=f"v{number}", repository=repository)
 
 
 def run_rclone(bucket, directory):
@@ -49,16 +56,33 @@ def set_up(options, store, directory):
     one_node.run(options.bin / "regha-admin", "backup", "init", directory)
 
 
-def compare(options, bucket, count, size):
-    with concurrent.futures.ThreadPoolExecutor(1 if size > MB else 4) as pool:
-        list(pool.map(lambda number: push(bucket, number, size), range(count)))
+def compare(options, bucket, directory, case):
+    theirs, ours = run_rclone(bucket, f"{directory}/rclone"), measure(options.bin / "regha-admin", "backup")
+    print(f"{case}: {ours:.2f} s, rclone {theirs:.2f} s, ratio {ours / theirs:.2f}", flush=True)
+
+
+def compare_first(options, bucket):
+    for number in range(options.megabytes // LAYER_MB):
+        push(bucket, number, LAYER_MB * MB)
+    for _ in range(options.rounds):
+        with tempfile.TemporaryDirectory(dir=options.target) as directory:
+            set_up(options, bucket, directory)
+            compare(options, bucket, directory, f"first backup of {options.megabytes} MB")
+
+
+def compare_unchanged(options, bucket):
+    """rclone's first copy of so many objects would take minutes, so the bucket is filled from that copy."""
     with tempfile.TemporaryDirectory(dir=options.target) as directory:
+        copy = real.Directory(f"{directory}/rclone")
+        for number in range(options.images):
+            push(copy, number, 1000)
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda key: bucket.put(key, copy.get(key)), copy.keys()))
         set_up(options, bucket, directory)
-        for state in ("first", "unchanged", "unchanged", "unchanged"):
-            theirs, ours = run_rclone(bucket, f"{directory}/rclone"), measure(options.bin / "regha-admin", "backup")
-            print(
-                f"{count} x {size} bytes, {state}: {ours:.2f} s, rclone {theirs:.2f} s, ratio {ours / theirs:.2f}"
-            )
+        seconds = measure(options.bin / "regha-admin", "backup")
+        print(f"first backup of {options.images} images: {seconds:.2f} s", flush=True)
+        for _ in range(options.rounds):
+            compare(options, bucket, directory, f"{options.images} unchanged images")
 
 
 def measure_memory(options):
@@ -74,7 +98,7 @@ def measure_memory(options):
         set_up(options, store, directory)
         seconds = measure(options.bin / "regha-admin", "backup")
     peak_mib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024
-    print(f"a layer of {options.layer_megabytes} MB: {seconds:.2f} s, at most {peak_mib} MiB")
+    print(f"a layer of {options.layer_megabytes} MB: {seconds:.2f} s, at most {peak_mib} MiB", flush=True)
 
 
 def main():
@@ -84,13 +108,17 @@ def main():
     parser.add_argument("--megabytes", type=int, default=2000, help=f"in layers of {LAYER_MB} MB")
     parser.add_argument("--images", type=int, default=10000)
     parser.add_argument("--layer-megabytes", type=int, default=6000)
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--target", default="/var/tmp")
     one_node.enter()
     options = parser.parse_args()
-    measure_memory(options)  # First, because the peak is that of all child processes so far.
+    if options.layer_megabytes:
+        measure_memory(options)  # First, because the peak is that of all child processes so far.
     with real.stores_of(options.store) as new_bucket:
-        compare(options, new_bucket(), options.megabytes // LAYER_MB, LAYER_MB * MB)
-        compare(options, new_bucket(), options.images, 1000)
+        if options.megabytes:
+            compare_first(options, new_bucket())
+        if options.images:
+            compare_unchanged(options, new_bucket())
 
 
 if __name__ == "__main__":
