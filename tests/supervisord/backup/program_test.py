@@ -801,6 +801,17 @@ class Buckets(MovesFromBuckets, InBuckets):
         self.assertNotIn(pretended.data(layer), self.archive.keys())
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
+    def test_move_ends_the_management_of_garage(self):
+        group = f'store = {{ kind = "garage"; consistent = true; managed_directory = "{self.new_directory().root}"; }};'
+        push(self.store, "v1")
+        bucket, directory = self.servers[1]("/a/prefix"), self.new_directory()
+        for target, words in ((bucket, bucket_options(bucket)), (directory, ("--folder", directory.root))):
+            one_node.configure(self.store.yaml)
+            REGHA_CONF.write_text(REGHA_CONF.read_text().replace("config =", f"{group} config ="))
+            move(*words)
+            self.assertEqual(content(target), content(self.store))
+            self.assertNotRegex(REGHA_CONF.read_text(), "garage|managed_directory")
+
     def test_copy_by_rclone_is_restored(self):
         copy, server = self.new_directory().root, self.store.minio
         digest, _ = push(self.store, "v1")
@@ -828,7 +839,7 @@ class Buckets(MovesFromBuckets, InBuckets):
         digest, _ = push(foreign, "v1")
         for key in (tag_key("v1", "a/../../../../x"), tag_key("v1", "../x"), tag_key(".."), tag_key("v1", "/x")):
             foreign.put(key, f"sha256:{digest}")
-        self.assertEqual(sum(".." in key for key in foreign.keys()), 3)
+        self.assertEqual(sum(".." in key for key in foreign.objects()), 3)
         pathlib.Path("/run/foreign.yml").write_text(one_node.with_version(foreign.yaml))
         store = self.restore_elsewhere("--from", "/run/foreign.yml")
         self.assertEqual(pullable_tags(store), {"v1": digest})
