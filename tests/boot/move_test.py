@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The manual's move to a new Garage, from one machine and from three, and its second site."""
+"""The manual's move to a new Garage, from one machine and from three, the move away from it, and a second site."""
 
 import concurrent.futures
 import contextlib
@@ -99,6 +99,20 @@ def test_killed_move_of_three_nodes_keeps_a_slow_push(cluster):
         assert client.pull("late", "v1") == digest
         cluster.wait_healthy(90)
         return load.check()
+
+
+def test_cluster_leaves_its_garage(cluster):
+    move = f"reghactl setup --yes --move --folder {SHARED}/registry"
+    cluster.create()
+    with contextlib.closing(Load(cluster.client.using(reuses_connection=False))) as load:
+        for node in cluster.members:
+            say(node.shell(move))
+        for node in cluster.members:
+            node.shell("systemctl stop garage")
+        cluster.wait_healthy(90)
+        figure = load.check()
+    cluster.members[1].shell("reghactl verify --deep; reghactl gc")
+    return figure
 
 
 def test_second_site(cluster):
