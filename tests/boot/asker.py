@@ -58,5 +58,5 @@ def newer(package: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     run("dpkg-deb", "-R", package, tree)
     control = tree / "DEBIAN/control"
     control.write_text(control.read_text().replace("\nVersion: ", "\nVersion: 1:", 1))
-    run("dpkg-deb", "--root-owner-group", "-b", tree, folder / "newer.deb")
+    run("dpkg-deb", "--root-owner-group", "-Zgzip", "-z1", "-b", tree, folder / "newer.deb")
     return folder / "newer.deb"
