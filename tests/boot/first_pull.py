@@ -277,7 +277,8 @@ def all_take_part(cluster):
         expect(state == {"ActiveState": "inactive", "UnitFileState": "disabled"}, f"docker-registry on {node.address}: {state}")
         state = node.show("regha-drain", "ActiveState", "UnitFileState")
         expect(state == {"ActiveState": "active", "UnitFileState": "enabled"}, f"regha-drain on {node.address}: {state}")
-        wait_for(f"a well {node.address}", lambda: node.status("reghactl", "nagios") == 0, 120)
+        # Garage 2.5 first checks its blocks after two minutes.
+        wait_for(f"a well {node.address}", lambda: node.status("reghactl", "nagios") == 0, 360, 0.5)
         wait_for(f"all to serve, as {node.address} sees it", lambda: [
             row["state"] for row in json.loads(node.run("reghactl", "-j", "show", "shares"))] == ["serves"] * len(ADDRESSES))
     keys = {node.run("sha256sum", "/etc/regha/cluster.key", "/etc/docker/registry/config.yml") for node in cluster.nodes}
