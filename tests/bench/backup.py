@@ -5,7 +5,6 @@ A size of 0 leaves a case out.
 """
 
 import argparse
-import concurrent.futures
 import hashlib
 import os
 import pathlib
@@ -76,8 +75,8 @@ def compare_unchanged(options, bucket):
         copy = real.Directory(f"{directory}/rclone")
         for number in range(options.images):
             push(copy, number, 1000)
-        with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            list(pool.map(lambda key: bucket.put(key, copy.get(key)), copy.keys()))
+        for key in copy.keys():  # noqa: SIM118 - A store is no dict. Concurrent writes lock Garage's SQLite.
+            bucket.put(key, copy.get(key))
         set_up(options, bucket, directory)
         seconds = measure(options.bin / "regha-admin", "backup")
         print(f"first backup of {options.images} images: {seconds:.2f} s", flush=True)
