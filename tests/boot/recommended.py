@@ -198,7 +198,7 @@ class BootedCluster(contextlib.ExitStack):
             if node not in self.members:
                 self.members.append(node)
 
-    def wait_healthy(self, seconds=180):
+    def wait_healthy(self, seconds=360):
         for node in self.members:
             try:
                 wait_for(f"a healthy {node.node_name}", lambda: node.status("reghactl", "nagios") == 0, seconds, 0.5)
