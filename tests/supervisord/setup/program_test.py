@@ -39,7 +39,8 @@ case "$*" in
     touch /run/active
     setsid regha-init > /run/regha.log 2>&1 < /dev/null & ;;
 "restart reghad.service") reghactl reload ;;
-daemon-reload | "try-restart regha-launcher.service") ;;
+daemon-reload) ;;
+"try-restart regha-launcher.service") ;;
 "is-enabled regha-drain.service") [ -e /run/drain ] ;;
 "enable --now regha-drain.service") touch /run/drain ;;
 *) exit 1 ;;
