@@ -47,6 +47,12 @@ def may_have_missed_change(model, periods, login):
     return any(is_disturbed(current, write) for write in model.writes[login.key])
 
 
+def is_saved_leftover(model, read, allowed):
+    """A backup cannot distinguish a deleted tag that is still listed from one whose revision link was lost."""
+    was_pushed = any(write.value == read.value for write in model.writes[read.key])
+    return allowed == {None} and was_pushed and model.may_stay_listed(read.key)
+
+
 def check_reads(history, model, periods):
     for read in history.select("read"):
         if read.error:
@@ -57,6 +63,8 @@ def check_reads(history, model, periods):
         if read.value in allowed:
             continue
         if read.name == "login" and may_have_missed_change(model, periods, read):
+            continue
+        if read.name == "snapshot" and is_saved_leftover(model, read, allowed):
             continue
         if read.value is not None:
             yield Violation("returned" if allowed == {None} else "wrong-value", read, f"{read.key}: {read.value}")

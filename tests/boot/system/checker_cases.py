@@ -45,6 +45,12 @@ class CheckerTest(unittest.TestCase):
         assert rules(*writes, read(7, "a:1", "x"), listing) == ["returned", "returned"]
         assert rules(*writes, listing, *fault(4, 20)) == []
 
+    def test_a_snapshot_keeps_a_deleted_tag_only_if_it_can_be_listed(self):
+        events = write(0, "a:1", "x"), write(5, "a:1", None)
+        assert rules(*events, read(9, "a:1", "x", "snapshot")) == ["returned"]
+        assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "x", "snapshot")) == []
+        assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "y", "snapshot")) == ["returned"]
+
     def test_retention_needs_the_grace_period_and_live_newer_tags(self):
         writes = [write(2 * number, f"ci/a:{number}", "x") for number in range(4)]
         assert rules(*writes, read(60, "ci/a:0", None)) == []
