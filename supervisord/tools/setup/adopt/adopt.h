@@ -6,7 +6,7 @@
  *
  *  1. The takeover founds the cluster on the registry's own config.yml and storage. If that is a
  *     local directory, only this node serves.
- *  2. Once all nodes have joined, a move (move.h) brings the images to the storage that was asked for.
+ *  2. Once all nodes have joined, a move (move.h) brings the images to the new storage.
  *
  * Each can be repeated, and a repeated command runs both. Neither changes how clients log in.
  */
