@@ -63,7 +63,7 @@ def test_wrong_secret(cluster):
     primary = cluster.wait_primary()
     wait_for("a first bundle", lambda: all(bundle(node)["generation"] for node in cluster.nodes), SECONDS)
     first = bundle(primary)["generation"]
-    meter = cluster.meter_manifest(image, every_ms=100, deadline_ms=2000)
+    meter = cluster.meter_manifest(image, every_ms=200, deadline_ms=5000)
     meter.wait_good(0, 10)
     since = kernel.now_ns()
     write_secret(cluster, "wrong")

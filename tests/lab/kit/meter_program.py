@@ -13,6 +13,9 @@ on an absolute grid whether or not earlier ones were answered, each on a connect
 of its own, so that one stall hides nothing. Time in which the meter itself stood still does not count towards the
 deadline of a GET: it could neither send nor read. A GET that has its connection by the deadline waits ANSWER_MS
 longer. One thread, no blocking call; but for pulls, a thread each.
+
+A slow machine cannot serve a fixed rate, and its backlog would grow until every request misses its deadline. So while
+BACKLOG_MAX requests wait for their response, only one more starts every BACKLOG_EVERY_NS.
 """
 import hashlib
 import heapq
@@ -28,6 +31,11 @@ import time
 
 MILLION = 1_000_000
 STILL_NS = 50 * MILLION  # a pass of the loop that begins so much too late: the meter stood still
+BACKLOG_MAX, BACKLOG_EVERY_NS = 32, 1000 * MILLION
+
+
+def may_start(waiting_count, last_start):
+    return waiting_count < BACKLOG_MAX or now_ns() - last_start >= BACKLOG_EVERY_NS
 
 
 def now_ns():
@@ -69,7 +77,7 @@ def get(address, port, path, every_ns, deadline_ns, answer_ns=0):
     words = (f"GET {path} HTTP/1.1\r\nHost: {address}:{port}\r\nConnection: close\r\n"
              "Accept: application/vnd.oci.image.manifest.v1+json, */*\r\n\r\n").encode()
     poll, running, deadlines = select.epoll(), {}, []
-    due = wakes = now_ns()
+    due = wakes = last_start = now_ns()
 
     def end(fd, result):
         request = running.pop(fd)
@@ -80,12 +88,13 @@ def get(address, port, path, every_ns, deadline_ns, answer_ns=0):
         now = now_ns()
         if now - wakes > STILL_NS:
             deadlines = [(deadline + now - wakes, *rest) for deadline, *rest in deadlines]
-        if now >= due:
-            request = Request((address, port), words, now)
+        if now >= due and may_start(sum(each.sent for each in running.values()), last_start):
+            request, last_start = Request((address, port), words, now), now
             fd = request.socket.fileno()
             running[fd] = request
             heapq.heappush(deadlines, (now + deadline_ns, fd, request))
             poll.register(fd, select.EPOLLOUT)
+        if now >= due:
             due += every_ns * (1 + (now - due) // every_ns)
         while deadlines and (deadlines[0][0] <= now or running.get(deadlines[0][1]) is not deadlines[0][2]):
             deadline, fd, request = heapq.heappop(deadlines)
@@ -181,10 +190,12 @@ def pull_once(target, name, digest, deadline_ns):
 
 
 def pull(address, port, name, digest, every_ns, deadline_ns):
-    due = now_ns()
+    due = last_start = now_ns()
     while True:
         time.sleep(max(0, due - now_ns()) / 1e9)
-        threading.Thread(target=pull_once, args=((address, port), name, digest, deadline_ns), daemon=True).start()
+        if may_start(threading.active_count() - 1, last_start):
+            last_start = now_ns()
+            threading.Thread(target=pull_once, args=((address, port), name, digest, deadline_ns), daemon=True).start()
         due += every_ns
 
 

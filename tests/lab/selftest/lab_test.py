@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The lab cleans up after itself however it ends, and the client really sees silence as an outage."""
+import contextlib
 import json
 import os
 import pathlib
@@ -80,6 +81,21 @@ def test_outage(lab):
     require(lasted - 20 < seen.back_ms < lasted + 1500, f"an outage of {lasted:.0f} ms was measured as {seen}")
     require(seen.failed > 3, f"only {seen.failed} requests failed")
     return f"an outage of {lasted:.0f} ms was measured as {seen.back_ms:.0f} ms, {seen.failed} requests failed"
+
+
+def test_meter_does_not_flood_a_slow_server(lab):
+    """The server answers nothing, so at its rate the meter would send 100 requests a second."""
+    with lab.client.inside_network():
+        server = socket.create_server(("127.0.0.1", 5003))
+    with server, contextlib.ExitStack() as connections:
+        server.settimeout(PATIENCE_S)
+        meter = Meter(lab, "flood", "get", "127.0.0.1", 5003, "/", 10, 600_000)
+        for connection in [connections.enter_context(server.accept()[0]) for _ in range(36)]:
+            connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+        meter.wait_good(0, PATIENCE_S, count=36)
+        meter.stop()
+    starts = sorted(start for start, _, _ in meter.records())
+    require(starts[35] - starts[34] > 500_000_000, "the meter has kept its rate despite a backlog")
 
 
 def test_meter_stands_still(lab):

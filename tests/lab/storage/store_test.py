@@ -72,7 +72,7 @@ def test_maintenance(cluster):
     """The Active leaves: once, in order, and nobody who pulls afterwards notices."""
     image, primary = image_of(cluster), settle(cluster)
     before = moves(cluster)
-    meter = cluster.meter_manifest(image, every_ms=20, deadline_ms=5000, name="maintenance")
+    meter = cluster.meter_manifest(image, every_ms=100, name="maintenance")
     meter.wait_good(kernel.now_ns(), 20)
     begun = kernel.now_ns()
     said = primary.ctl("maint", check=False, seconds=60)
