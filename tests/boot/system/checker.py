@@ -9,6 +9,7 @@
     not-restored   A snapshot that reported success cannot be restored and pulled.
     command        An operator's command failed without a fault, or again after the recovery.
     not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
+    disk-unnamed   Health took too long to name a failed disk.
     leak           A daemon's descriptors or memory grew.
     outage         No client was served for too long.
     health-silent  All nodes reported good health throughout such an outage.
@@ -22,6 +23,7 @@ from system.history import Event
 from system.model import Model
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
+DISK_NOTICE_LIMIT_S = 30
 NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"
 
 
@@ -97,6 +99,12 @@ def check_errors(history, periods):
             yield Violation("command", event, f"{event.name}: {event.error}")
 
 
+def check_disk_notices(history):
+    for notice in history.select("notice"):
+        if (seconds := notice.end - notice.start) > DISK_NOTICE_LIMIT_S:
+            yield Violation("disk-unnamed", notice, f"health did not name {notice.key} for {seconds:.0f} s")
+
+
 def check_verification(history, model):
     for verify in history.select("verify"):
         if verify.error:
@@ -138,6 +146,7 @@ def find_violations(history, gap_limit_s):
         *check_reads(history, model, periods),
         *check_lists(history, model, periods),
         *check_errors(history, periods),
+        *check_disk_notices(history),
         *check_verification(history, model),
         *check_usage(history),
         *check_service(history, gap_limit_s),

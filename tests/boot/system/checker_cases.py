@@ -30,6 +30,10 @@ class CheckerTest(unittest.TestCase):
         assert rules(write(0, "a:1", "x"), read(5, "a:1", None)) == ["lost"]
         assert rules(write(0, "a:1", "x", error="timeout"), read(5, "a:1", None), read(500, "a:1", "x")) == []
 
+    def test_health_names_a_failed_disk_in_time(self):
+        assert rules(Event("notice", start=10, end=39)) == []
+        assert rules(Event("notice", start=10, end=41)) == ["disk-unnamed"]
+
     def test_a_tag_does_not_go_back(self):
         writes = write(0, "a:1", "x"), write(5, "a:1", "y")
         assert rules(*writes, read(5, "a:1", "x"), read(5, "a:1", "y")) == []

@@ -14,6 +14,7 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     fault     the fault                  node         "Active" or "Backup"
     recovery  the fault                               the wait until all nodes are healthy again
     round     the fault                               the fault, the command and the recovery
+    notice    the disk's fault           node         the wait until health names that disk
     removal                                           a period in which gc had unfinished deletions
     health                                            whether every node reported good health
     usage     descriptors, KiB           process      the amount

@@ -33,6 +33,8 @@ def operation_counts(history):
         answered = collections.Counter(event.name for event in events if not event.error)
         yield f"{kind}: " + ", ".join(f"{name} {answered[name]} of {totals[name]}" for name in sorted(totals))
     yield f"gc: {len(history.select('removal'))} runs with deletions, {len(expired_tags(history))} tags expired"
+    if delays := [notice.end - notice.start for notice in history.select("notice")]:
+        yield f"disks: {len(delays)} failures, each named within {max(delays):.0f} s"
 
 
 def violation_lines(history, violations):

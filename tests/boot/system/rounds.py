@@ -16,6 +16,7 @@ from system.commands import COMMANDS
 from system.monitors import DAEMONS, find_processes, is_removing
 
 ROLES = ("Active", "Backup")
+DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors")
 
 
 class Round(typing.NamedTuple):

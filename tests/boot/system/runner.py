@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import random
+import re
 import threading
 import time
 
@@ -14,7 +15,7 @@ from system import backups, commands, monitors
 from system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
 from system.history import History
 from system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
-from system.rounds import FAULTS
+from system.rounds import DISK_FAILURES, FAULTS
 
 SCHEDULE = 'every = "60s";'
 GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "40s"; keep_deleted = "50s";
@@ -68,6 +69,13 @@ class Runner:
         with contextlib.suppress(MachineError):
             wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
 
+    def _wait_for_disk_notice(self, fault, victim, console):
+        def is_named():
+            return re.search(f"{victim.node_name}.*storage disk", console.output("reghactl", "show", "health")[1])
+
+        with self.history.record("notice", fault, victim.node_name), contextlib.suppress(MachineError):
+            wait_for("health to name the disk", is_named, SERVICE_TIMEOUT_S, 1)
+
     def _push_new_image(self):
         key = f"base/recovery:{len(self.clients.images)}"
         return self.clients.push("push", key, make_image(key)).value
@@ -98,7 +106,10 @@ class Runner:
             role = "Active" if victim.has_vip() else "Backup"  # The command may have moved the VIP.
             fault = FAULTS[step.fault](self.cluster, victim)
             with self.history.record("fault", step.fault, victim.node_name, role), fault:
-                time.sleep(step.seconds)
+                ends_at = time.monotonic() + step.seconds
+                if step.fault in DISK_FAILURES:
+                    self._wait_for_disk_notice(step.fault, victim, console)
+                time.sleep(max(0, ends_at - time.monotonic()))
                 self._wait_for_service()
             has_recovered = self._recover(step.fault)
             if not command.result() and has_recovered:
