@@ -52,6 +52,9 @@ class Summary:
         self.say(f"  FAILED {name}: {text}")
 
     def skip(self, name: str, reason: str) -> None:
+        if os.environ.get("CI") == "true":
+            self.fail(name, f"CI may skip nothing: {reason}")
+            return
         self.skips.append((name, reason))
         self.say(f"  skipped {name}: {reason}")
 

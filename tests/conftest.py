@@ -48,6 +48,8 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_runtest_setup(item):
+    if os.geteuid() != 0:
+        pytest.skip("needs root")
     if item.get_closest_marker("steps") and FAILED_STEP in item.parent.stash:
         pytest.skip(f"needs {item.parent.stash[FAILED_STEP]}, which failed")
 

@@ -14,11 +14,6 @@ from recommended import RecommendedCluster
 from run import from_lab
 
 
-def pytest_runtest_setup():
-    if os.geteuid() != 0:
-        pytest.skip("needs root")
-
-
 @pytest.fixture(scope="session")
 def work():
     with tempfile.TemporaryDirectory(prefix="regha-package-") as directory:

@@ -56,8 +56,6 @@ def test_ends_at_once(cluster):
 
 
 def test_wrong_secret(cluster):
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO, which checks signatures")
     image = cluster.make_images({"trial": [10_000]})[0]
     cluster.push(image)
     primary = cluster.wait_primary()
@@ -127,8 +125,6 @@ def wait_settled(cluster, generation):
 @pytest.mark.long
 def test_behind_passwords(cluster):
     """The ready probe gets 401 whatever the secret is, so the probe of the bucket decides."""
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO, which checks signatures")
     primary = cluster.wait_primary()
     wait_for("a bundle", lambda: bundle(primary)["generation"], SECONDS)
     cluster.write(PASSWORDS, "# nobody\n")

@@ -47,8 +47,6 @@ def test_healthy(cluster):
 
 
 def test_stopped_storage(cluster):
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO")
     stopped = next(node for node in cluster.nodes if not node.holds_vip())
     others = [node for node in cluster.nodes if node is not stopped]
     cluster.minio.server(stopped).send(signal.SIGKILL)

@@ -96,7 +96,8 @@ def start_both_stores(lab, node):
 
 @pytest.mark.parametrize("from_directory", [False, True], ids=["minio", "directory"])
 def test_move(from_directory):
-    require(minio.find() and garage.find(), "needs MinIO and Garage")
+    if not (minio.find() and garage.find()):
+        pytest.skip("needs MinIO and Garage")
     with Lab(("n1",)) as lab:
         node, = power_on(lab)
         start_both_stores(lab, node)

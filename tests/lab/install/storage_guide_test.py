@@ -160,7 +160,7 @@ def test_other_s3_storage(current_cluster):
         node.run("sh", "-ec", "mkdir /media/certs; cd /media/certs; openssl req -x509 -newkey rsa:2048 -nodes "
                  "-subj /CN=s3 -addext subjectAltName=DNS:s3.example.org -keyout private.key -out public.crt; "
                  "cat public.crt >>/etc/ssl/certs/ca-certificates.crt")
-        lab.client.spawn(minio.find(), "server", "--quiet", "--address", ":443", "--certs-dir", certificates,
+        lab.client.spawn(minio.require(), "server", "--quiet", "--address", ":443", "--certs-dir", certificates,
                          lab.ram / "s3", environment={**minio.ENVIRONMENT, "MINIO_SITE_REGION": "eu-central-1"})
         wait_for("the store", lambda: node.run("curl", "-sf", "https://s3.example.org/minio/health/cluster",
                                                check=False).returncode == 0, 90, 0.2)

@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Today's releases of containerd, BuildKit, crane and the kubelet, built or fetched once into the lab's cache."""
-import os
 import pathlib
-import subprocess
 import tempfile
+import unittest
 
+import conda_forge
 import golang
-from garage import from_conda_forge
 from lab import say
-from machine import LabError
 
 # module, version, programs, build tags, and the directory of the programs if it is not cmd
 CONTAINERD = ("github.com/containerd/containerd/v2", "v2.4.2", ("containerd", "containerd-shim-runc-v2", "ctr"),
@@ -26,13 +24,13 @@ def build(module, version, programs, tags, parent="cmd"):
         with tempfile.TemporaryDirectory() as work:
             for words in (("mod", "init", "clients"), ("get", f"{module}@{version}"),
                           ("build", "-mod=mod", "-tags", tags, "-ldflags", "-s -w", "-o", f"{directory}/", *packages)):
-                subprocess.run(["go", *words], cwd=work, check=True, env={**os.environ, "CGO_ENABLED": "0"})
+                golang.run(work, *words)
     return directory
 
 
 def fetch(package, program):
     """The directory of a program from conda-forge."""
-    path = from_conda_forge(package, program)
+    path = conda_forge.find(package, program)
     if not path:
-        raise LabError(f"{program} is not in PATH, and micromamba could not install {package}")
+        raise unittest.SkipTest(f"{program} is not in PATH, and micromamba could not install {package}")
     return pathlib.Path(path).parent

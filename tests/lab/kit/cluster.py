@@ -156,8 +156,6 @@ class Cluster(Lab):
 
     def _is_whole(self, node, running):
         """All four drives are back: the cluster would bear this node's leave."""
-        if not self.minio.real:
-            return self.minio.is_ready(node)
         return self.minio.is_well(node, "/minio/health/cluster?maintenance=true") and \
             self.minio.writes_everywhere(node, running)
 

@@ -37,12 +37,10 @@ def build_podman_pull():
         return
     say("building podman's library: some minutes, once")
     with tempfile.TemporaryDirectory() as folder:
-        def run(*words):
-            subprocess.run(words, cwd=folder, check=True, env={**os.environ, "CGO_ENABLED": "0"})
         shutil.copy(FOLDER / "podman_pull/main.go", folder)
-        run("go", "mod", "init", "podman_pull")
-        run("go", "get", LIBRARY)
-        run("go", "build", "-mod=mod", "-tags", "containers_image_openpgp", "-o", golang.FOLDER / "podman_pull")
+        golang.run(folder, "mod", "init", "podman_pull")
+        golang.run(folder, "get", LIBRARY)
+        golang.run(folder, "build", "-mod=mod", "-tags", "containers_image_openpgp", "-o", golang.FOLDER / "podman_pull")
 
 
 class Engine(Machine):

@@ -30,29 +30,6 @@ DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadat
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
-def installed(package, program):
-    """Path of `program` in PATH or in the lab's cache, or None."""
-    return shutil.which(program) or shutil.which(program, path=golang.FOLDER / f"{package}-env/bin")
-
-
-def from_conda_forge(package, program):
-    """Path of `program` from PATH, else from the lab's cache, where it is installed once. None if that fails."""
-    prefix = golang.FOLDER / f"{package}-env"
-    found = installed(package, program)
-    if found or not shutil.which("micromamba") or os.geteuid() != 0:
-        return found
-    golang.FOLDER.mkdir(parents=True, exist_ok=True)
-    with open(golang.FOLDER / f"{package}.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / "bin" / program).exists():
-            say(f"installing {package} from conda-forge, once")
-            done = subprocess.run(["micromamba", "create", "-y", "-q", "-p", prefix, "-c", "conda-forge", package],
-                                  capture_output=True, text=True)
-            if done.returncode != 0:
-                say(f"micromamba failed: {done.stderr.strip()[-400:]}")
-    return shutil.which(program, path=prefix / "bin")
-
-
 def cache_directory(source):
     """For a source of etc/garage-package, "prebuilt" or "crate". Another pin gets another directory."""
     sha256 = re.search(rf"^{source.upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
@@ -208,7 +185,7 @@ class Loopback(contextlib.ExitStack):
 class Garage:
     """The store of a `Cluster`, with a copy of each object on every node."""
 
-    name, kind, real, host = "Garage", "garage", True, "127.0.0.1"
+    name, kind, host = "Garage", "garage", "127.0.0.1"
     port, region = S3_PORT, REGION
     settings = "consistent = true; spare_nodes = 1; "
 

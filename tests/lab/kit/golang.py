@@ -2,19 +2,41 @@
 """Programs that come as Go source only: built once, kept in a cache."""
 import fcntl
 import os
-import pathlib
 import shutil
 import subprocess
+import unittest
 
+import unpacked
 from lab import say
 
-FOLDER = pathlib.Path("/var/cache/regha-lab")
+FOLDER = unpacked.CACHE
+TOOLCHAIN = "go1.26.8"
 
 
-def _is_recent(go):
+def _can_fetch_toolchain(go):
     words = subprocess.run([go, "env", "GOVERSION"], capture_output=True, text=True).stdout.strip()
     numbers = words.removeprefix("go").split(".")[:2]
-    return all(number.isdigit() for number in numbers) and tuple(map(int, numbers)) >= (1, 24)
+    return all(number.isdigit() for number in numbers) and tuple(map(int, numbers)) >= (1, 21)
+
+
+def find():
+    """Path of a go command that runs TOOLCHAIN, or None. That of Debian 12 is too old."""
+    go = shutil.which("go")
+    if go and _can_fetch_toolchain(go):
+        return go
+    root = unpacked.find("go", "trixie", ["golang-1.24-go"])
+    return root and root / "usr/lib/go-1.24/bin/go"
+
+
+def environment():
+    return {**os.environ, "CGO_ENABLED": "0", "GOTOOLCHAIN": TOOLCHAIN}
+
+
+def run(directory, *words):
+    go = find()
+    if not go:
+        raise unittest.SkipTest("Go is not in PATH, and could not be downloaded")
+    subprocess.run([go, *words], cwd=directory, check=True, env=environment())
 
 
 def cached(name):
@@ -23,9 +45,9 @@ def cached(name):
 
 
 def build(name, source, *options):
-    """Path of the program, or None where there is no Go 1.24 or newer, or no source to be had."""
-    go = shutil.which("go")
-    if not go or not _is_recent(go):
+    """Path of the program, or None where there is no Go, or no source to be had."""
+    go = find()
+    if not go:
         return None
     FOLDER.mkdir(parents=True, exist_ok=True)
     with open(FOLDER / "lock", "w") as lock:
@@ -37,7 +59,7 @@ def _install(go, name, source, options):
     say(f"building {source}: some minutes, once")
     target = FOLDER / "go"
     done = subprocess.run([go, "install", *options, "-trimpath", "-ldflags", "-s -w", source],
-                          env={**os.environ, "CGO_ENABLED": "0", "GOBIN": str(target)}, capture_output=True, text=True)
+                          env={**environment(), "GOBIN": str(target)}, capture_output=True, text=True)
     if done.returncode != 0:
         say(f"go install failed: {done.stderr.strip()[-400:]}")
         return None

@@ -3,9 +3,10 @@
 import os
 import shutil
 import sys
+import unittest
 
 import golang
-from machine import FOLDER, PYTHON, LabError, wait_for
+from machine import LabError, wait_for
 
 SOURCE = "github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c"
 USER, PASSWORD = "lab-user", "lab-password"
@@ -27,33 +28,28 @@ def find():
     return shutil.which("minio") or golang.cached("minio") or golang.build("minio", SOURCE, "-tags", "kqueue")
 
 
-class Minio:
-    """Starts and stops the servers; `real` says whether they are MinIO."""
+def require():
+    """Path of a MinIO server. Without one, the test is skipped."""
+    path = find()
+    if not path:
+        raise unittest.SkipTest("MinIO is not in PATH, and could not be built")
+    return path
 
+
+class Minio:
+    """Starts and stops the servers."""
+
+    name = "MinIO"
     host = "127.0.0.1"  # where a node finds its own server
 
     def __init__(self, lab):
         self._lab = lab
-        self._binary = find()
-        self.real = self._binary is not None
+        self._binary = require()
         self._servers = {}
         self._written = 0
-        if not self.real:
-            print("NOTE: no MinIO to be had: a small stand-in keeps the objects; storage faults are not real",
-                  flush=True)
-            shutil.copy(FOLDER / "stand_in.py", lab.shared)
-            if os.environ.get("CI") == "true":
-                raise LabError("a stand-in for MinIO is no result under CI")
-
-    @property
-    def name(self):
-        return "real MinIO" if self.real else "stand-in for MinIO"
 
     def start(self, node):
-        if self.real:
-            argv = [self._binary, "server", "--quiet", "--address", ":9000", VOLUMES]
-        else:
-            argv = [PYTHON, "/media/stand_in.py", "/media", BUCKET]
+        argv = [self._binary, "server", "--quiet", "--address", ":9000", VOLUMES]
         self._servers[node.name] = node.spawn(*argv, log=self._lab.logs / f"{node.name}-minio.log",
                                               environment=ENVIRONMENT)
 

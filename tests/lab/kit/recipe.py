@@ -275,7 +275,7 @@ class MinioRecipe(RecipeCluster):
         return f"--access-key {self.keys[0]}"
 
     def start_store(self, node):
-        node.spawn("sh", "-ac", f". /etc/default/minio; exec {minio.find()} server --quiet", log=node.log("minio"),
+        node.spawn("sh", "-ac", f". /etc/default/minio; exec {minio.require()} server --quiet", log=node.log("minio"),
                    environment={"HOME": "/tmp"})
 
     def is_store_ready(self, node):

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The registries of the lab, and their configuration on the object store, as an operator would write it."""
 import os
+import unittest
 
 import golang
 import minio
-from machine import LabError
 
 PATH = "/etc/docker/registry/config.yml"
 DISTRIBUTION = "github.com/distribution/distribution/v3/cmd/registry@v3.1.2"
@@ -20,7 +20,7 @@ class Registry:
         self.path = "/usr/bin/docker-registry" if self.is_debian else golang.cached("registry") or golang.build(
             "registry", DISTRIBUTION)
         if not self.path:
-            raise LabError("Distribution 3 is not to be had: no Go 1.24, or no source")
+            raise unittest.SkipTest("Distribution 3 could not be built")
         self.process = self.path.rpartition("/")[2]
 
     @property

@@ -27,7 +27,7 @@ http:
 class SharedDirectory:
     """The store of a `Cluster`. It has no server, so there is nothing to start or to wait for."""
 
-    name, real = "a directory", True
+    name = "a directory"
 
     def __init__(self, lab):
         self.directory = lab.shared / os.path.basename(PATH)

@@ -11,9 +11,10 @@ import shutil
 import subprocess
 import tempfile
 
-import golang
 from lab import say
 from machine import LabError
+
+CACHE = pathlib.Path("/var/cache/regha-lab")
 
 
 def _unpack(staging, release, packages):
@@ -36,10 +37,10 @@ def _unpack(staging, release, packages):
 
 def find(name, release, packages):
     """The directory with the packages' files, or None if they are not available. With CI=true that is an error."""
-    root, reason = golang.FOLDER / f"{name}-{release}", "unpacking it needs root and apt-get"
+    root, reason = CACHE / f"{name}-{release}", "unpacking it needs root and apt-get"
     if not root.exists() and os.geteuid() == 0 and shutil.which("apt-get"):
-        golang.FOLDER.mkdir(parents=True, exist_ok=True)
-        with open(golang.FOLDER / f"{name}.lock", "w") as lock, tempfile.TemporaryDirectory(dir=root.parent) as staging:
+        CACHE.mkdir(parents=True, exist_ok=True)
+        with open(CACHE / f"{name}.lock", "w") as lock, tempfile.TemporaryDirectory(dir=root.parent) as staging:
             fcntl.flock(lock, fcntl.LOCK_EX)
             try:
                 if not root.exists():

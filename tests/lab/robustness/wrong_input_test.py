@@ -318,8 +318,6 @@ def test_dead_resolver(cluster):
 
 def test_minio_stopped(cluster):
     """The primary's own MinIO stands still: shared evidence, the address stays, nothing stalls."""
-    if not cluster.minio.real:
-        pytest.skip("needs the real MinIO")
     primary = cluster.wait_primary()
     with calm(cluster, same_holder=False):
         cluster.minio.server(primary).send(signal.SIGSTOP)
@@ -334,8 +332,6 @@ def test_minio_stopped(cluster):
 
 def test_minio_blackholed(cluster):
     """Every packet to port 9000 of one node disappears, its own included."""
-    if not cluster.minio.real:
-        pytest.skip("needs the real MinIO")
     primary = cluster.wait_primary()
     with calm(cluster, same_holder=False):
         cluster.nft(primary, "table inet hole {\nchain in {\ntype filter hook input priority 0\ntcp dport 9000 drop\n}\n}\n")

@@ -9,8 +9,6 @@ pytestmark = [pytest.mark.long, pytest.mark.cluster(make=make)]
 
 
 def test_own(cluster):
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO")
     primary = settle(cluster)
     before = moves(cluster)
     fault = kill_minio(cluster, [primary])

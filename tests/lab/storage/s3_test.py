@@ -58,7 +58,7 @@ class Single(Cluster):
 
     def _set_up(self):
         super()._set_up()
-        self.client.spawn(minio.find(), "server", "--quiet", "--address", ":9000", self.ram / "drive", log=self.logs / "minio.log",
+        self.client.spawn(minio.require(), "server", "--quiet", "--address", ":9000", self.ram / "drive", log=self.logs / "minio.log",
                           environment={**minio.ENVIRONMENT, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "MINIO_DOMAIN": DOMAIN,
                                        "MINIO_KMS_SECRET_KEY": "key:" + "A" * 43 + "="})
         wait_for("the bucket", lambda: self.admin("PUT", minio.BUCKET).endswith(("200", "409")), 90, every=0.5)

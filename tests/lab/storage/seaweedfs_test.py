@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+import conda_forge
 import garage
 import store_faults
 from machine import wait_for
@@ -18,8 +19,9 @@ class Seaweedfs:
 
     def __init__(self, lab):
         self._lab = lab
-        self.program = garage.from_conda_forge("seaweedfs", "weed")
-        require(self.program, "weed is not in PATH, and micromamba could not install it from conda-forge")
+        self.program = conda_forge.find("seaweedfs", "weed")
+        if not self.program:
+            pytest.skip("weed is not in PATH, and micromamba could not install it from conda-forge")
 
     def start(self, node):
         identity = {"name": "registry", "actions": ["Admin", "Read", "Write", "List"],

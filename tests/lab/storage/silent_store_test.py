@@ -19,8 +19,6 @@ pytestmark = [pytest.mark.long, pytest.mark.cluster(make=make)]
 
 
 def test_silent(cluster):
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO")
     image, primary = image_of(cluster), settle(cluster)
     victims = [node for node in cluster.nodes if node is not primary][:2]
     before = [moves_of(node) for node in cluster.nodes if node not in victims]

@@ -13,8 +13,6 @@ pytestmark = [pytest.mark.cluster(make=make), pytest.mark.default_repeat(8)]
 
 def test_readonly(cluster):
     """Two of four: what is left can be read, and not written."""
-    if not cluster.minio.real:
-        pytest.skip("needs a real MinIO")
     image, primary = image_of(cluster), settle(cluster)
     victims = [node for node in cluster.nodes if node is not primary][:2]
     before, held = moves(cluster), primary

@@ -8,6 +8,7 @@ import sys
 import tempfile
 
 from program_test import ADDRESS, NODE, REGISTRY, Stage, refuses
+import conda_forge
 import garage
 import images
 import swift
@@ -124,7 +125,7 @@ def main(programs, store):
         print("skipped: needs root")
         return garage.SKIPPED
     find, check = {"garage": (lambda: garage.find_or_skip("setup on Garage"), with_garage),
-                   "seaweedfs": (lambda: garage.from_conda_forge(store, "weed"), with_seaweedfs),
+                   "seaweedfs": (lambda: conda_forge.find(store, "weed"), with_seaweedfs),
                    "swift": (swift.find, with_swift)}[store]
     if not (program := find()):
         return f"{store} could not be installed"
