@@ -21,8 +21,10 @@
 static bool allows_new_catch_ups(const struct world *world, int64_t timeout_ns)
 {
     const struct garage_server *server = &world->garage.server;
+    /* The other half is for the metadata. */
+    const bool is_check_short = world->replica.report.block_check_s <= CATCH_UP_MINUTES * 60 / 2;
 
-    if (server->toml.rpc_timeout_ms > 0 &&
+    if (is_check_short && server->toml.rpc_timeout_ms > 0 &&
         server->toml.rpc_timeout_ms <= MANAGED_STORE_RPC_TIMEOUT_MS)
         return timeout_ns >= CATCH_UP_MINUTES * NS_PER_MINUTE;
     return timeout_ns > WAIT_MINUTES_MAX * NS_PER_MINUTE;

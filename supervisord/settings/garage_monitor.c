@@ -14,6 +14,7 @@ static const struct wire_field request_fields[] = {
     WIRE_BOOL_FIELD(garage_monitor_request, may_stop_server),
     WIRE_INT_FIELD(garage_monitor_request, disrupted_at.ns),
     WIRE_INT_FIELD(garage_monitor_request, check_after.ns),
+    WIRE_BOOL_FIELD(garage_monitor_request, is_layout_pending),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -31,6 +32,8 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(garage_monitor_report, corruption_found_at.ns),
     WIRE_INT_FIELD(garage_monitor_report, failed_step_count),
     WIRE_TEXT_FIELD(garage_monitor_report, untested_version),
+    WIRE_INT_FIELD(garage_monitor_report, block_check_s),
+    WIRE_INT_FIELD(garage_monitor_report, rescan_at.ns),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -23,6 +23,7 @@ struct garage_monitor_request {
     bool may_stop_server;
     struct monotime disrupted_at; /* See replica_evaluate_copies(). */
     struct monotime check_after;  /* See replica_choose_step(). */
+    bool is_layout_pending;       /* A node command has not finished. */
 };
 
 struct garage_monitor_report {
@@ -37,6 +38,8 @@ struct garage_monitor_report {
     struct monotime corruption_found_at;
     uint32_t failed_step_count; /* Consecutive, since the last disruption. */
     char untested_version[GARAGE_MONITOR_VERSION_BYTES]; /* Of the running server, or "". */
+    uint32_t block_check_s;    /* How long a check of all blocks probably takes; 0 is unknown. */
+    struct monotime rescan_at; /* See ADMIN_WORKERS_CLEAR_AND_SCAN; 0 is never. */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

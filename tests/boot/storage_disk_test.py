@@ -70,6 +70,14 @@ def layer_blocks(node):
     return blocks
 
 
+def collect(node, repository, block):
+    def is_unreferenced():
+        node.try_shell(f"{DELETE_REPOSITORY} {repository}")
+        return re.search(r"Refcount:\s+0", node.shell(f"garage block info {block.stem}"))
+
+    wait_for(f"the collection of {repository}", is_unreferenced, 300, 1)
+
+
 @pytest.mark.parametrize("fault", [faults.power_off, faults.isolation])
 def test_returning_node_has_its_copies_once_the_cluster_is_redundant(cluster, fault):
     first, _, absent = cluster.members
@@ -93,6 +101,21 @@ def test_wait_restores_a_copy_that_was_lost_without_a_visible_fault(cluster):
     before = layer_blocks(third)
     push_images(cluster, "unnoticed", 1)
     (block,) = wait_for("the block", lambda: layer_blocks(third) - before)
+    (third.disk.path / block).unlink()
+    output = first.shell("reghactl wait 10m redundant")
+    assert block in layer_blocks(third)
+    return output.splitlines()[-1]
+
+
+def test_wait_restores_a_copy_that_was_queued_for_deletion(cluster):
+    """Garage 2.5 keeps the time of the deletion for the block's next check."""
+    first, _, third = cluster.members
+    cluster.configure_gc('settle = "10s";')
+    before = layer_blocks(third)
+    push_images(cluster, "requeued", 1)
+    (block,) = wait_for("the block", lambda: layer_blocks(third) - before)
+    collect(first, "requeued", block)
+    push_images(cluster, "requeued", 1)
     (third.disk.path / block).unlink()
     output = first.shell("reghactl wait 10m redundant")
     assert block in layer_blocks(third)
@@ -175,6 +198,17 @@ def test_corrupt_and_lost_blocks_are_reported(cluster):
     cluster.on_all(lambda node: node.shell("systemctl restart garage"))
     cluster.wait_healthy()
     assert all(copy.read_bytes() == content for copy in copies)
+
+
+def test_collected_block_is_freed_despite_a_catch_up(cluster):
+    """On Garage 2.5, a catch-up clears the queue of deletions."""
+    first = cluster.members[0]
+    before = layer_blocks(first)
+    push_images(cluster, "freed", 1)
+    (block,) = wait_for("the block", lambda: layer_blocks(first) - before)
+    collect(first, "freed", block)
+    first.shell("reghactl wait 10m redundant")
+    wait_for("free space", lambda: not any(block in layer_blocks(node) for node in cluster.members), 900, 5)
 
 
 def push_until(has_ended, client, repository, images):

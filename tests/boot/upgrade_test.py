@@ -45,7 +45,7 @@ def running_version(node):
 def install(node, regha, heading, file_name):
     """The registry and Garage must keep running."""
     version, servers = running_version(node), node.shell("pidof docker-registry garage")
-    node.shell(guide("REBOOT A NODE")[0])
+    node.shell(guide("REBOOT A NODE")[0].replace("1h", "10m"))
     if regha.is_dir():
         node.install(regha)
         node.shell(blocks("Upgrade regha", "")[0].removeprefix("cmake --install build\n"))

@@ -175,6 +175,7 @@ void replica_watch_poll(struct world *world, struct monotime now)
     if (request->is_managed)
         evaluate_managed_server(world, now);
     request->is_gc_deleting = world->gc_removal_name_hash != 0;
+    request->is_layout_pending = world->pending_store_work[0] != '\0';
     request->written_at = now;
     if (garage_monitor_save_request(request) == 0)
         start_monitor_if_silent(replica, now);

@@ -102,17 +102,57 @@ static void test_a_large_store_waits_for_two_rpc_timeouts(void **unused)
     struct monotime now = {0};
 
     (void)unused;
-    assert_true(admin_workers_is_scan_faster(10000, 0));
-    assert_false(admin_workers_is_scan_faster(10000, wait.rpc_timeout_ms));
     while (admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
         now = monotime_add(now, NS_PER_S);
     assert_in_range(now.ns / NS_PER_S, 121, 140);
+}
+
+static void test_the_faster_method_is_chosen(void **unused)
+{
+    struct admin_workers_server server = {.block_count = 10000};
+
+    (void)unused;
+    assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_SCAN);
+    server.rpc_timeout_ms = 60000;
+    assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_AWAIT_CHECKS);
+    assert_int_equal(admin_workers_estimate_ns(server), 135 * NS_PER_S);
+    server.keeps_delays = true;
+    assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_CLEAR_AND_SCAN);
+    assert_int_equal(admin_workers_estimate_ns(server), 75 * NS_PER_S);
+    server.block_count = UINT32_MAX;
+    assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_AWAIT_CHECKS);
+}
+
+static int64_t time_wait_on_garage_2_5(struct admin_workers_wait wait)
+{
+    const struct admin_workers workers = {
+        .last_scan_id = 1, .queue_length = 1, .keeps_delays = true};
+    struct monotime now = {0};
+
+    while (admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
+        now = monotime_add(now, 200 * NS_PER_MS);
+    return now.ns / NS_PER_S;
+}
+
+static void test_a_block_can_be_queued_for_the_time_of_its_deletion(void **unused)
+{
+    struct admin_workers_wait wait = {.goal = ADMIN_WORKERS_DELAYED_BLOCKS,
+                                      .rpc_timeout_ms = 60000};
+
+    (void)unused;
+    assert_in_range(time_wait_on_garage_2_5(wait), 611, 630);
+    wait.goal = ADMIN_WORKERS_SCANNED_BLOCKS;
+    assert_in_range(time_wait_on_garage_2_5(wait), 611, 630);
+    wait.is_queue_cleared = true;
+    assert_in_range(time_wait_on_garage_2_5(wait), 2, 3);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_large_store_waits_for_two_rpc_timeouts),
+        cmocka_unit_test(test_the_faster_method_is_chosen),
+        cmocka_unit_test(test_a_block_can_be_queued_for_the_time_of_its_deletion),
         cmocka_unit_test(test_an_earlier_scan_does_not_count),
         cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
         cmocka_unit_test(test_a_throttled_worker_is_busy),

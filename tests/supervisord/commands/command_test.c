@@ -960,6 +960,11 @@ static void test_wait_redundant_names_what_is_missing(void **state)
     (void)run_command("wait 5m redundant");
     assert_int_not_equal(world->replica.wait_started_at.ns, 0);
     make_cluster_redundant();
+    world->garage.server.toml.rpc_timeout_ms = 60000;
+    world->replica.report.block_check_s = 625;
+    assert_int_equal(run_command("wait 10m redundant"), WORLD_COMMAND_DONE);
+    assert_int_equal(world->replica.wait_started_at.ns, 0);
+    make_cluster_redundant();
     world->garage.server.toml.rpc_timeout_ms = 300000;
     expect("wait 10m redundant", WORLD_COMMAND_DONE,
            "the cluster can tolerate the loss of one node (waited 0 s)\n");

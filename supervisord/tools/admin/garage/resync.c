@@ -138,21 +138,67 @@ int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *er
     return r;
 }
 
+int admin_resync_describe_server(const struct admin_resync *resync,
+                                 struct admin_workers_server *ret_server, struct err *err)
+{
+    struct admin_layout_role self = {.node = "this node"};
+    struct admin_api_block_counts counts = {.stored_count = 0};
+    struct admin_workers workers = {.keeps_delays = false};
+    int r = admin_api_count_blocks(resync->api, &counts, err);
+
+    memcpy(self.id, resync->status->own_id, sizeof(self.id));
+    if (r == 0)
+        r = list_workers(resync, &self, &workers, err);
+    *ret_server = (struct admin_workers_server){.block_count = counts.stored_count,
+                                                .rpc_timeout_ms = resync->rpc_timeout_ms,
+                                                .keeps_delays = workers.keeps_delays};
+    return r;
+}
+
+int admin_resync_launch_scan(const struct admin_resync *resync,
+                             const struct admin_layout_role *role, struct err *err)
+{
+    return call_server(resync, role, "LaunchRepairOperation", "{\"repairType\":\"blocks\"}", err);
+}
+
+static int clear_queue(const struct admin_resync *resync, const struct admin_layout_role *role,
+                       struct err *err)
+{
+    /* A batch of delayed checks that is still on its way would enter the emptied queue. */
+    int r = wait_for_workers(resync, role, begin_wait(ADMIN_WORKERS_DUE_BLOCKS), err);
+
+    /* Garage would keep counting the errors of the dropped entries. */
+    if (r == 0)
+        r = retry_failed_blocks(resync, role, err);
+    if (r < 0)
+        return r;
+    return call_server(resync, role, "LaunchRepairOperation",
+                       "{\"repairType\":\"clearResyncQueue\"}", err);
+}
+
 static int start_scan(const struct admin_resync *resync, const struct admin_layout_role *role,
-                      struct admin_workers_wait *wait, struct err *err)
+                      enum admin_workers_method method, struct admin_workers_wait *wait,
+                      struct err *err)
 {
     struct admin_workers workers = {.last_scan_id = 0};
-    const int r = list_workers(resync, role, &workers, err);
+    int r = list_workers(resync, role, &workers, err);
 
     if (r < 0)
         return r;
     wait->previous_scan_id = workers.last_scan_id;
-    return call_server(resync, role, "LaunchRepairOperation", "{\"repairType\":\"blocks\"}", err);
+    /* During an upgrade, the servers differ. */
+    wait->is_queue_cleared = method == ADMIN_WORKERS_CLEAR_AND_SCAN && workers.keeps_delays;
+    if (wait->is_queue_cleared)
+        r = clear_queue(resync, role, err);
+    wait->started_at = monotime_now();
+    return r < 0 ? r : admin_resync_launch_scan(resync, role, err);
 }
 
 int admin_resync_fetch_blocks(const struct admin_resync *resync,
-                              const struct admin_layout_role *role, bool scans, struct err *err)
+                              const struct admin_layout_role *role,
+                              enum admin_workers_method method, struct err *err)
 {
+    const bool scans = method != ADMIN_WORKERS_AWAIT_CHECKS;
     const struct selection selection = select_roles(resync->status, role);
     struct admin_workers_wait waits[ADMIN_LAYOUT_SERVERS_MAX];
     int r = 0;
@@ -164,7 +210,7 @@ int admin_resync_fetch_blocks(const struct admin_resync *resync,
         if (r == 0)
             r = retry_failed_blocks(resync, selection.roles[i], err);
         if (r == 0 && scans)
-            r = start_scan(resync, selection.roles[i], &waits[i], err);
+            r = start_scan(resync, selection.roles[i], method, &waits[i], err);
     }
     for (size_t i = 0; r == 0 && i < selection.count; i++)
         r = wait_for_workers(resync, selection.roles[i], waits[i], err);
@@ -186,6 +232,20 @@ int admin_resync_count_missing(const struct admin_resync *resync,
     return r < 0 ? r : admin_block_errors_count(resync->api, role->id, ret_count, err);
 }
 
+/* After a layout change, even a large store is scanned. */
+static int scan_all_servers(const struct admin_resync *resync, struct err *err)
+{
+    struct admin_workers_server server;
+    const int r = admin_resync_describe_server(resync, &server, err);
+
+    if (r < 0)
+        return r;
+    enum admin_workers_method method = admin_workers_choose_method(server);
+    if (method == ADMIN_WORKERS_AWAIT_CHECKS)
+        method = ADMIN_WORKERS_SCAN;
+    return admin_resync_fetch_blocks(resync, NULL, method, err);
+}
+
 int admin_resync_run(const struct admin_api *api, const struct admin_layout_status *status,
                      FILE *out, struct err *err)
 {
@@ -194,7 +254,7 @@ int admin_resync_run(const struct admin_api *api, const struct admin_layout_stat
     int r = admin_resync_sync_metadata(&resync, err);
 
     if (r == 0)
-        r = admin_resync_fetch_blocks(&resync, NULL, true, err);
+        r = scan_all_servers(&resync, err);
     for (size_t i = 0; r == 0 && i < all.count; i++) {
         uint32_t count = 0;
 

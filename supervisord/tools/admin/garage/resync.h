@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "supervisord/tools/admin/garage/api.h"
+#include "supervisord/tools/admin/garage/workers.h"
 
 struct admin_resync {
     const struct admin_api *api;
@@ -25,12 +26,18 @@ struct admin_resync {
 /* Involves all servers, because a server only sends metadata and never requests any. */
 int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err);
 
-/*
- * A `role` of NULL selects all servers. With `scans`, a server checks all its blocks at once.
- * Otherwise, and always with Garage 2.5, this waits until Garage's own checks are due and done.
- */
+/* Collects the input of admin_workers_choose_method() from this node's server. */
+int admin_resync_describe_server(const struct admin_resync *resync,
+                                 struct admin_workers_server *ret_server, struct err *err);
+
+/* Does not wait for the scan. */
+int admin_resync_launch_scan(const struct admin_resync *resync,
+                             const struct admin_layout_role *role, struct err *err);
+
+/* A `role` of NULL selects all servers. */
 int admin_resync_fetch_blocks(const struct admin_resync *resync,
-                              const struct admin_layout_role *role, bool scans, struct err *err);
+                              const struct admin_layout_role *role,
+                              enum admin_workers_method method, struct err *err);
 
 /* Counts as in block_errors.h. A count above `known_count` is confirmed with another attempt. */
 int admin_resync_count_missing(const struct admin_resync *resync,

@@ -17,27 +17,51 @@
 #define SCAN_START_TIMEOUT_NS  (5 * NS_PER_MINUTE)
 #define DEFAULT_RPC_TIMEOUT_MS 300000U
 #define BLOCK_DELAY_MARGIN_NS  (15 * NS_PER_S)
-/* A scan costs four flushed transactions per block. */
-#define SCAN_NS_PER_BLOCK (30 * NS_PER_MS)
+/* A scan costs four flushed transactions per block, or one if blocks are queued in batches. */
+#define SCAN_NS_PER_BLOCK         (30 * NS_PER_MS)
+#define BATCHED_SCAN_NS_PER_BLOCK (SCAN_NS_PER_BLOCK / 4)
 
-/* Garage checks a new block after twice its RPC timeout. */
-static int64_t get_block_delay_ns(uint32_t rpc_timeout_ms)
+/*
+ * Garage checks a new block after twice its RPC timeout. If it keeps delays, a block that was
+ * briefly without a reference stays queued for the time of its deletion. That happens when a server
+ * learns of the end of an upload before it learns of the layer.
+ */
+static int64_t get_block_delay_ns(uint32_t rpc_timeout_ms, bool keeps_delays)
 {
     const int64_t timeout_ms = rpc_timeout_ms > 0 ? rpc_timeout_ms : DEFAULT_RPC_TIMEOUT_MS;
+    int64_t delay_ns = 2 * timeout_ms * NS_PER_MS;
 
-    return 2 * timeout_ms * NS_PER_MS + BLOCK_DELAY_MARGIN_NS;
+    if (keeps_delays)
+        delay_ns = MAX(delay_ns, ADMIN_WORKERS_DELETION_DELAY_NS);
+    return delay_ns + BLOCK_DELAY_MARGIN_NS;
 }
 
-bool admin_workers_is_scan_faster(uint32_t block_count, uint32_t rpc_timeout_ms)
+static int64_t estimate_scan_ns(struct admin_workers_server server)
 {
-    return block_count * SCAN_NS_PER_BLOCK < get_block_delay_ns(rpc_timeout_ms);
+    return server.block_count *
+           (server.keeps_delays ? BATCHED_SCAN_NS_PER_BLOCK : SCAN_NS_PER_BLOCK);
+}
+
+enum admin_workers_method admin_workers_choose_method(struct admin_workers_server server)
+{
+    if (estimate_scan_ns(server) >= get_block_delay_ns(server.rpc_timeout_ms, server.keeps_delays))
+        return ADMIN_WORKERS_AWAIT_CHECKS;
+    return server.keeps_delays ? ADMIN_WORKERS_CLEAR_AND_SCAN : ADMIN_WORKERS_SCAN;
+}
+
+int64_t admin_workers_estimate_ns(struct admin_workers_server server)
+{
+    if (admin_workers_choose_method(server) == ADMIN_WORKERS_AWAIT_CHECKS)
+        return get_block_delay_ns(server.rpc_timeout_ms, server.keeps_delays);
+    return estimate_scan_ns(server);
 }
 
 static bool has_work_ahead(const struct admin_workers_wait *wait,
                            const struct admin_workers *workers, int64_t elapsed_ns)
 {
-    const bool has_delayed_checks =
-        workers->queue_length > 0 && elapsed_ns < get_block_delay_ns(wait->rpc_timeout_ms);
+    const int64_t delay_ns = get_block_delay_ns(wait->rpc_timeout_ms, workers->keeps_delays);
+    const bool has_delayed_checks = workers->queue_length > 0 && elapsed_ns < delay_ns;
+    const bool scan_skips_them = workers->keeps_delays && !wait->is_queue_cleared;
 
     switch (wait->goal) {
     case ADMIN_WORKERS_HASHED_TABLES:
@@ -47,7 +71,7 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
     case ADMIN_WORKERS_DELAYED_BLOCKS:
         return has_delayed_checks;
     case ADMIN_WORKERS_SCANNED_BLOCKS:
-        return workers->is_scanning || (workers->keeps_delays && has_delayed_checks);
+        return workers->is_scanning || (scan_skips_them && has_delayed_checks);
     case ADMIN_WORKERS_DUE_BLOCKS:
         break;
     }

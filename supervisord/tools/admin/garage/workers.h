@@ -10,6 +10,9 @@
 
 #include "base/monotime.h"
 
+/* Garage keeps a block for this long after it has lost its last reference. */
+#define ADMIN_WORKERS_DELETION_DELAY_NS (610 * NS_PER_S)
+
 struct admin_workers {
     bool is_hashing; /* A sync would overlook entries that are not in a Merkle tree yet. */
     bool is_syncing;
@@ -33,6 +36,7 @@ struct admin_workers_wait {
     enum admin_workers_goal goal;
     struct monotime started_at;
     uint64_t previous_scan_id;
+    bool is_queue_cleared;   /* The scan has begun with an empty queue. */
     uint32_t rpc_timeout_ms; /* The server's setting; 0 is Garage's default. */
     unsigned idle_count;     /* Initially 0. */
 };
@@ -43,8 +47,25 @@ enum admin_workers_verdict {
     ADMIN_WORKERS_SCAN_LOST, /* The server has probably restarted. */
 };
 
-/* Whether a scan of all blocks probably ends before Garage's own checks of the new ones. */
-bool admin_workers_is_scan_faster(uint32_t block_count, uint32_t rpc_timeout_ms);
+/* The ways to have a server fetch the blocks that it lacks. */
+enum admin_workers_method {
+    ADMIN_WORKERS_AWAIT_CHECKS, /* Garage's own checks of the new blocks. */
+    ADMIN_WORKERS_SCAN,
+    /* Also drops the queued deletions, so another scan must follow when they are due. */
+    ADMIN_WORKERS_CLEAR_AND_SCAN,
+};
+
+struct admin_workers_server {
+    uint32_t block_count;
+    uint32_t rpc_timeout_ms; /* 0 is Garage's default. */
+    bool keeps_delays;
+};
+
+/* Returns the method that probably ends first. */
+enum admin_workers_method admin_workers_choose_method(struct admin_workers_server server);
+
+/* The duration of that method, without the time to transfer blocks. */
+int64_t admin_workers_estimate_ns(struct admin_workers_server server);
 
 enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
                                                   const struct admin_workers *workers,

@@ -15,6 +15,8 @@
 #include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/admin/garage/workers.h"
 
+#define LAYOUT_IS_CHANGING "Garage is changing its layout"
+
 /* Returns 0 if the running server's setting is unknown. */
 static uint32_t read_rpc_timeout_ms(void)
 {
@@ -72,34 +74,60 @@ static const struct admin_layout_role *find_own_role(const struct admin_layout_s
     return NULL;
 }
 
-static int check_blocks(const struct admin_resync *resync, const struct admin_layout_role *role,
-                        bool must_fetch, struct admin_monitor_copies *counts, struct err *err)
+static int fetch_blocks(const struct admin_resync *resync, const struct admin_layout_role *role,
+                        bool is_layout_pending, struct admin_monitor_copies *counts,
+                        struct err *err)
 {
-    const uint32_t known_count = counts->missing_block_count;
+    struct admin_workers_server server;
+    const int r = admin_resync_describe_server(resync, &server, err);
+
+    if (r < 0)
+        return r;
+    const enum admin_workers_method method = admin_workers_choose_method(server);
+    /* A node command would take the cleared queue for the end of its own scan. */
+    if (method == ADMIN_WORKERS_CLEAR_AND_SCAN && is_layout_pending)
+        return err_set(err, EAGAIN, LAYOUT_IS_CHANGING);
+    /* This step follows each start of the server. */
+    find_untested_version(counts->untested_version);
+    counts->block_check_s = (uint32_t)(admin_workers_estimate_ns(server) / NS_PER_S);
+    counts->missing_block_count = 0;
+    return admin_resync_fetch_blocks(resync, role, method, err);
+}
+
+/* Frees the unused blocks whose deletion a cleared queue has dropped. */
+static int rescan(const struct admin_resync *resync, const struct admin_layout_role *role,
+                  struct err *err)
+{
+    struct admin_workers_server server;
+    const int r = admin_resync_describe_server(resync, &server, err);
+
+    if (r < 0 || admin_workers_choose_method(server) != ADMIN_WORKERS_CLEAR_AND_SCAN)
+        return r;
+    return admin_resync_launch_scan(resync, role, err);
+}
+
+static int count_errors(const struct admin_resync *resync, const struct admin_layout_role *role,
+                        struct admin_monitor_copies *counts, struct err *err)
+{
     struct admin_api_block_counts blocks;
-    int r = admin_api_count_blocks(resync->api, &blocks, err);
+    const int r = admin_api_count_blocks(resync->api, &blocks, err);
 
     if (r < 0)
         return r;
     counts->corrupt_block_count = blocks.corrupt_count;
-    if (must_fetch)
-        r = admin_resync_fetch_blocks(
-            resync, role, admin_workers_is_scan_faster(blocks.stored_count, resync->rpc_timeout_ms),
-            err);
-    return r < 0 ? r
-                 : admin_resync_count_missing(resync, role, must_fetch ? 0 : known_count,
-                                              &counts->missing_block_count, err);
+    return admin_resync_count_missing(resync, role, counts->missing_block_count,
+                                      &counts->missing_block_count, err);
 }
 
-int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_copies *counts,
-                                 struct err *err)
+int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
+                                 struct admin_monitor_copies *counts, struct err *err)
 {
     struct admin_api api;
     struct admin_layout_status status;
     const struct admin_resync resync = {
         .api = &api,
         .status = &status,
-        .rpc_timeout_ms = step == REPLICA_STEP_FETCH_BLOCKS ? read_rpc_timeout_ms() : 0};
+        .rpc_timeout_ms = task.step == REPLICA_STEP_FETCH_BLOCKS ? read_rpc_timeout_ms() : 0};
     int r = read_token(&api, err);
 
     if (r == 0)
@@ -112,11 +140,12 @@ int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_co
     if (!role)
         return err_set(err, EAGAIN, "it has no role in Garage's layout");
     if (status.is_moving)
-        return err_set(err, EAGAIN, "Garage is changing its layout");
-    if (step == REPLICA_STEP_SYNC_METADATA)
+        return err_set(err, EAGAIN, LAYOUT_IS_CHANGING);
+    if (task.step == REPLICA_STEP_SYNC_METADATA)
         return admin_resync_sync_metadata(&resync, err);
-    /* This step follows each start of the server. */
-    if (step == REPLICA_STEP_FETCH_BLOCKS)
-        find_untested_version(counts->untested_version);
-    return check_blocks(&resync, role, step == REPLICA_STEP_FETCH_BLOCKS, counts, err);
+    if (task.step == REPLICA_STEP_FETCH_BLOCKS)
+        r = fetch_blocks(&resync, role, task.is_layout_pending, counts, err);
+    else if (task.must_rescan)
+        r = rescan(&resync, role, err);
+    return r < 0 ? r : count_errors(&resync, role, counts, err);
 }

@@ -6,9 +6,17 @@
 #include "base/err.h"
 #include "supervisord/settings/garage_monitor.h"
 
+struct admin_monitor_copies_task {
+    enum replica_step step;
+    bool is_layout_pending;
+    bool must_rescan; /* See ADMIN_WORKERS_CLEAR_AND_SCAN. */
+};
+
 struct admin_monitor_copies {
     uint32_t missing_block_count, corrupt_block_count;
-    char untested_version[GARAGE_MONITOR_VERSION_BYTES]; /* Set by REPLICA_STEP_FETCH_BLOCKS. */
+    /* Set by REPLICA_STEP_FETCH_BLOCKS: */
+    uint32_t block_check_s;
+    char untested_version[GARAGE_MONITOR_VERSION_BYTES];
 };
 
 /*
@@ -16,7 +24,7 @@ struct admin_monitor_copies {
  * hours, so call it in a child process. Returns 0, -EAGAIN if the step cannot begin yet, or another
  * negative errno.
  */
-int admin_monitor_copies_advance(enum replica_step step, struct admin_monitor_copies *counts,
-                                 struct err *err);
+int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
+                                 struct admin_monitor_copies *counts, struct err *err);
 
 #endif

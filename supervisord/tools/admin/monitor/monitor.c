@@ -13,6 +13,7 @@
 #include "base/os/child_job.h"
 #include "base/os/process.h"
 #include "supervisord/settings/garage_monitor.h"
+#include "supervisord/tools/admin/garage/workers.h"
 #include "supervisord/tools/admin/monitor/copies.h"
 #include "supervisord/tools/admin/monitor/disk.h"
 #include "supervisord/tools/admin/monitor/unit.h"
@@ -41,7 +42,7 @@ struct monitor {
     struct child_job disk_job, unit_job, copies_job;
     struct replica_disk_history disk;
     struct monotime next_disk_test_at;
-    enum replica_step step; /* Of the running or the last `copies_job`. */
+    struct admin_monitor_copies_task task; /* Of the running or the last `copies_job`. */
     struct monotime copies_started_at, retry_at;
 };
 
@@ -170,7 +171,12 @@ static int run_copies_job(void *argument)
     struct monitor *monitor = argument;
     struct job_output *output = monitor->output;
 
-    return -admin_monitor_copies_advance(monitor->step, &output->counts, &output->copies_problem);
+    return -admin_monitor_copies_advance(monitor->task, &output->counts, &output->copies_problem);
+}
+
+static bool is_rescan_due(const struct garage_monitor_report *report, struct monotime now)
+{
+    return report->rescan_at.ns != 0 && monotime_is_deadline_reached(report->rescan_at, now);
 }
 
 static void poll_copies(struct monitor *monitor, struct monotime now)
@@ -181,6 +187,9 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
         replica_choose_step(&report->progress, disrupted_at, monitor->request.check_after, now);
     const bool is_disrupted = disrupted_at.ns == monitor->request.written_at.ns;
 
+    /* Either may clear the server's queue. */
+    if (step == REPLICA_STEP_FETCH_BLOCKS || monitor->request.is_layout_pending)
+        report->rescan_at = monotime_add(now, ADMIN_WORKERS_DELETION_DELAY_NS);
     if (child_job_is_busy(&monitor->copies_job)) {
         if (disrupted_at.ns >= monitor->copies_started_at.ns)
             (void)kill(monitor->copies_job.pid, SIGKILL);
@@ -197,7 +206,10 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     if (step == REPLICA_STEP_COUNT_ERRORS &&
         monotime_since(monitor->copies_started_at, now) < BLOCK_CHECK_INTERVAL_NS)
         return;
-    monitor->step = step;
+    monitor->task = (struct admin_monitor_copies_task){
+        .step = step,
+        .is_layout_pending = monitor->request.is_layout_pending,
+        .must_rescan = step == REPLICA_STEP_COUNT_ERRORS && is_rescan_due(report, now)};
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
     (void)child_job_start(&monitor->copies_job, now);
@@ -231,16 +243,20 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
     struct monitor *monitor = argument;
     struct garage_monitor_report *report = &monitor->report;
 
-    if (monitor->step == REPLICA_STEP_FETCH_BLOCKS)
+    if (monitor->task.step == REPLICA_STEP_FETCH_BLOCKS) {
+        report->block_check_s = monitor->output->counts.block_check_s;
         copy_child_text(report->untested_version, monitor->output->counts.untested_version,
                         sizeof(report->untested_version));
+    }
     if (status != 0) {
         record_failed_step(monitor, status, now);
         return;
     }
     report->catch_up_problem = (struct err){""};
     report->failed_step_count = 0;
-    if (monitor->step == REPLICA_STEP_SYNC_METADATA) {
+    if (monitor->task.must_rescan && is_rescan_due(report, now))
+        report->rescan_at = (struct monotime){0};
+    if (monitor->task.step == REPLICA_STEP_SYNC_METADATA) {
         report->progress.has_metadata_of = monitor->copies_started_at;
         poll_copies(monitor, now);
     } else {
