@@ -26,7 +26,7 @@ NAME = "registry.example.org"  # for --public-name; no DNS server knows it
 ADDRESSES = {f"n{number}": f"10.0.0.{10 + number}" for number in range(1, 5)}
 FIRST_NODES = ("n1", "n2", "n3")
 DIRECTORY = "/var/lib/garage"
-COMMAND_TIMEOUT_S = 900  # With Garage 2.5, a node command waits for over ten minutes.
+COMMAND_TIMEOUT_S = 900
 
 
 def garage_package(program=None):

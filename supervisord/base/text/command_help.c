@@ -139,7 +139,7 @@ const struct command_help command_help_entries[] = {
     {"dump support", "", "print this node's full state for a bug report, without secrets",
      "dump support >support.txt"},
     {"wait", "DELAY active|backup|ready [NAME] | DELAY up|heard NAME | DELAY redundant",
-     "wait until a condition is met, or until DELAY has passed", "wait 10m redundant"},
+     "wait until a condition is met, or until DELAY has passed", "wait 1h redundant"},
     {"nagios", "", "report the health as a Nagios plugin", NULL},
 
     {.summary = "Configuration, step by step"},

@@ -41,8 +41,8 @@ static void test_an_earlier_scan_does_not_count(void **unused)
 
 static void test_idle_workers_prove_nothing_while_checks_are_delayed(void **unused)
 {
-    const char *garage_2_5 =
-        "[" IDLE_WORKERS NEW_SCAN ", {'name': 'Block resync queue deferred worker'}]";
+    const char *garage_2_5 = "[" IDLE_WORKERS NEW_SCAN
+                             ", {'name': 'Block resync queue deferred worker', 'state': 'idle'}]";
 
     (void)unused;
     assert_in_range(time_wait(ADMIN_WORKERS_SCANNED_BLOCKS, garage_2_5), 603, 630);
@@ -123,6 +123,27 @@ static void test_the_faster_method_is_chosen(void **unused)
     assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_AWAIT_CHECKS);
 }
 
+static void test_a_cleared_queue_misleads_nobody(void **unused)
+{
+    const enum admin_workers_method await = ADMIN_WORKERS_AWAIT_CHECKS;
+    const enum admin_workers_method clear = ADMIN_WORKERS_CLEAR_AND_SCAN;
+
+    (void)unused;
+    assert_int_equal(admin_workers_restrict_method(clear, false, true), clear);
+    assert_int_equal(admin_workers_restrict_method(clear, true, false), ADMIN_WORKERS_SCAN);
+    assert_int_equal(admin_workers_restrict_method(await, true, false), await);
+    assert_int_equal(admin_workers_restrict_method(await, false, true), ADMIN_WORKERS_SCAN);
+}
+
+static void test_a_batch_that_is_being_written_is_awaited(void **unused)
+{
+    const char *text =
+        "[" IDLE_WORKERS ", {'name': 'Block resync queue deferred worker', 'state': 'busy'}]";
+
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_DUE_BLOCKS, text), NEVER_S);
+}
+
 static int64_t time_wait_on_garage_2_5(struct admin_workers_wait wait)
 {
     const struct admin_workers workers = {
@@ -153,6 +174,8 @@ int main(void)
         cmocka_unit_test(test_a_large_store_waits_for_two_rpc_timeouts),
         cmocka_unit_test(test_the_faster_method_is_chosen),
         cmocka_unit_test(test_a_block_can_be_queued_for_the_time_of_its_deletion),
+        cmocka_unit_test(test_a_cleared_queue_misleads_nobody),
+        cmocka_unit_test(test_a_batch_that_is_being_written_is_awaited),
         cmocka_unit_test(test_an_earlier_scan_does_not_count),
         cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
         cmocka_unit_test(test_a_throttled_worker_is_busy),

@@ -185,6 +185,8 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
             ret_workers->queue_length = MAX(ret_workers->queue_length, queue_length);
         } else if (string_has_prefix(name, "Block resync queue")) {
             ret_workers->keeps_delays = true;
+            /* It is busy while it writes a batch, which can take long on a slow disk. */
+            ret_workers->is_fetching |= strcmp(state, "idle") != 0;
         }
     }
     return has_sync_worker && has_resync_worker;

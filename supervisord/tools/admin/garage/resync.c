@@ -185,11 +185,15 @@ static int start_scan(const struct admin_resync *resync, const struct admin_layo
 
     if (r < 0)
         return r;
-    wait->previous_scan_id = workers.last_scan_id;
     /* During an upgrade, the servers differ. */
     wait->is_queue_cleared = method == ADMIN_WORKERS_CLEAR_AND_SCAN && workers.keeps_delays;
-    if (wait->is_queue_cleared)
+    if (wait->is_queue_cleared) {
         r = clear_queue(resync, role, err);
+        /* Another process may have started a scan meanwhile. */
+        if (r == 0)
+            r = list_workers(resync, role, &workers, err);
+    }
+    wait->previous_scan_id = workers.last_scan_id;
     wait->started_at = monotime_now();
     return r < 0 ? r : admin_resync_launch_scan(resync, role, err);
 }

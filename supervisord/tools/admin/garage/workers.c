@@ -49,6 +49,16 @@ enum admin_workers_method admin_workers_choose_method(struct admin_workers_serve
     return server.keeps_delays ? ADMIN_WORKERS_CLEAR_AND_SCAN : ADMIN_WORKERS_SCAN;
 }
 
+enum admin_workers_method admin_workers_restrict_method(enum admin_workers_method method,
+                                                        bool is_layout_pending, bool may_be_cleared)
+{
+    if (method == ADMIN_WORKERS_CLEAR_AND_SCAN && is_layout_pending)
+        return ADMIN_WORKERS_SCAN;
+    if (method == ADMIN_WORKERS_AWAIT_CHECKS && may_be_cleared)
+        return ADMIN_WORKERS_SCAN;
+    return method;
+}
+
 int64_t admin_workers_estimate_ns(struct admin_workers_server server)
 {
     if (admin_workers_choose_method(server) == ADMIN_WORKERS_AWAIT_CHECKS)
@@ -61,7 +71,7 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
 {
     const int64_t delay_ns = get_block_delay_ns(wait->rpc_timeout_ms, workers->keeps_delays);
     const bool has_delayed_checks = workers->queue_length > 0 && elapsed_ns < delay_ns;
-    const bool scan_skips_them = workers->keeps_delays && !wait->is_queue_cleared;
+    const bool scan_skips_delayed_checks = workers->keeps_delays && !wait->is_queue_cleared;
 
     switch (wait->goal) {
     case ADMIN_WORKERS_HASHED_TABLES:
@@ -71,7 +81,7 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
     case ADMIN_WORKERS_DELAYED_BLOCKS:
         return has_delayed_checks;
     case ADMIN_WORKERS_SCANNED_BLOCKS:
-        return workers->is_scanning || (scan_skips_them && has_delayed_checks);
+        return workers->is_scanning || (scan_skips_delayed_checks && has_delayed_checks);
     case ADMIN_WORKERS_DUE_BLOCKS:
         break;
     }

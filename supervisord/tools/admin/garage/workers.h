@@ -64,7 +64,15 @@ struct admin_workers_server {
 /* Returns the method that probably ends first. */
 enum admin_workers_method admin_workers_choose_method(struct admin_workers_server server);
 
-/* The duration of that method, without the time to transfer blocks. */
+/*
+ * Restricts the monitor's method. A node command would take a cleared queue for the end of its own
+ * scan. A queue that was recently cleared may lack checks, if the scan after it was interrupted.
+ */
+enum admin_workers_method admin_workers_restrict_method(enum admin_workers_method method,
+                                                        bool is_layout_pending,
+                                                        bool may_be_cleared);
+
+/* The duration of the fastest method, without the time to transfer blocks. */
 int64_t admin_workers_estimate_ns(struct admin_workers_server server);
 
 enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,

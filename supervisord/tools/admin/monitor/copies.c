@@ -15,8 +15,6 @@
 #include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/admin/garage/workers.h"
 
-#define LAYOUT_IS_CHANGING "Garage is changing its layout"
-
 /* Returns 0 if the running server's setting is unknown. */
 static uint32_t read_rpc_timeout_ms(void)
 {
@@ -75,7 +73,7 @@ static const struct admin_layout_role *find_own_role(const struct admin_layout_s
 }
 
 static int fetch_blocks(const struct admin_resync *resync, const struct admin_layout_role *role,
-                        bool is_layout_pending, struct admin_monitor_copies *counts,
+                        struct admin_monitor_copies_task task, struct admin_monitor_copies *counts,
                         struct err *err)
 {
     struct admin_workers_server server;
@@ -83,10 +81,10 @@ static int fetch_blocks(const struct admin_resync *resync, const struct admin_la
 
     if (r < 0)
         return r;
-    const enum admin_workers_method method = admin_workers_choose_method(server);
-    /* A node command would take the cleared queue for the end of its own scan. */
-    if (method == ADMIN_WORKERS_CLEAR_AND_SCAN && is_layout_pending)
-        return err_set(err, EAGAIN, LAYOUT_IS_CHANGING);
+    const enum admin_workers_method fastest = admin_workers_choose_method(server);
+    const enum admin_workers_method method = admin_workers_restrict_method(
+        fastest, task.is_layout_pending, server.keeps_delays && task.is_rescan_scheduled);
+    counts->fastest_method = (uint8_t)fastest;
     /* This step follows each start of the server. */
     find_untested_version(counts->untested_version);
     counts->block_check_s = (uint32_t)(admin_workers_estimate_ns(server) / NS_PER_S);
@@ -101,7 +99,7 @@ static int rescan(const struct admin_resync *resync, const struct admin_layout_r
     struct admin_workers_server server;
     const int r = admin_resync_describe_server(resync, &server, err);
 
-    if (r < 0 || admin_workers_choose_method(server) != ADMIN_WORKERS_CLEAR_AND_SCAN)
+    if (r < 0 || !server.keeps_delays)
         return r;
     return admin_resync_launch_scan(resync, role, err);
 }
@@ -140,11 +138,11 @@ int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
     if (!role)
         return err_set(err, EAGAIN, "it has no role in Garage's layout");
     if (status.is_moving)
-        return err_set(err, EAGAIN, LAYOUT_IS_CHANGING);
+        return err_set(err, EAGAIN, "Garage is changing its layout");
     if (task.step == REPLICA_STEP_SYNC_METADATA)
         return admin_resync_sync_metadata(&resync, err);
     if (task.step == REPLICA_STEP_FETCH_BLOCKS)
-        r = fetch_blocks(&resync, role, task.is_layout_pending, counts, err);
+        r = fetch_blocks(&resync, role, task, counts, err);
     else if (task.must_rescan)
         r = rescan(&resync, role, err);
     return r < 0 ? r : count_errors(&resync, role, counts, err);

@@ -9,12 +9,14 @@
 struct admin_monitor_copies_task {
     enum replica_step step;
     bool is_layout_pending;
-    bool must_rescan; /* See ADMIN_WORKERS_CLEAR_AND_SCAN. */
+    /* See ADMIN_WORKERS_CLEAR_AND_SCAN: */
+    bool is_rescan_scheduled, must_rescan;
 };
 
 struct admin_monitor_copies {
     uint32_t missing_block_count, corrupt_block_count;
     /* Set by REPLICA_STEP_FETCH_BLOCKS: */
+    uint8_t fastest_method; /* An enum admin_workers_method. Set before the method is used. */
     uint32_t block_check_s;
     char untested_version[GARAGE_MONITOR_VERSION_BYTES];
 };

@@ -179,6 +179,22 @@ static bool is_rescan_due(const struct garage_monitor_report *report, struct mon
     return report->rescan_at.ns != 0 && monotime_is_deadline_reached(report->rescan_at, now);
 }
 
+/* About the running or the last job. */
+static bool is_fetch_by_clearing(const struct monitor *monitor)
+{
+    return monitor->task.step == REPLICA_STEP_FETCH_BLOCKS &&
+           monitor->output->counts.fastest_method == ADMIN_WORKERS_CLEAR_AND_SCAN;
+}
+
+static bool is_copies_job_outdated(const struct monitor *monitor)
+{
+    if (monitor->request.disrupted_at.ns >= monitor->copies_started_at.ns)
+        return true;
+    /* admin_workers_restrict_method() would now decide differently. */
+    return is_fetch_by_clearing(monitor) &&
+           monitor->task.is_layout_pending != monitor->request.is_layout_pending;
+}
+
 static void poll_copies(struct monitor *monitor, struct monotime now)
 {
     struct garage_monitor_report *report = &monitor->report;
@@ -187,11 +203,11 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
         replica_choose_step(&report->progress, disrupted_at, monitor->request.check_after, now);
     const bool is_disrupted = disrupted_at.ns == monitor->request.written_at.ns;
 
-    /* Either may clear the server's queue. */
-    if (step == REPLICA_STEP_FETCH_BLOCKS || monitor->request.is_layout_pending)
+    /* A node command may clear the server's queue too. */
+    if (is_fetch_by_clearing(monitor) || monitor->request.is_layout_pending)
         report->rescan_at = monotime_add(now, ADMIN_WORKERS_DELETION_DELAY_NS);
     if (child_job_is_busy(&monitor->copies_job)) {
-        if (disrupted_at.ns >= monitor->copies_started_at.ns)
+        if (is_copies_job_outdated(monitor))
             (void)kill(monitor->copies_job.pid, SIGKILL);
         return;
     }
@@ -209,6 +225,7 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     monitor->task = (struct admin_monitor_copies_task){
         .step = step,
         .is_layout_pending = monitor->request.is_layout_pending,
+        .is_rescan_scheduled = report->rescan_at.ns != 0,
         .must_rescan = step == REPLICA_STEP_COUNT_ERRORS && is_rescan_due(report, now)};
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
