@@ -20,7 +20,7 @@ def _can_fetch_toolchain(go):
 
 
 def find():
-    """Path of a go command that runs TOOLCHAIN, or None. That of Debian 12 is too old."""
+    """Path of a go command that runs TOOLCHAIN, or None. Debian 12's Go is too old."""
     go = shutil.which("go")
     if go and _can_fetch_toolchain(go):
         return go

@@ -72,7 +72,7 @@ def tree():
 
 
 def run(directory, *argv, **environment):
-    done = subprocess.run(argv, cwd=directory, env={**os.environ, **environment}, stdout=subprocess.PIPE,
+    done = subprocess.run(argv, cwd=directory, env={**os.environ, "CI": "", **environment}, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
     return done.returncode, done.stdout
 
@@ -99,6 +99,11 @@ def test_check_counts_each_result(tree):
     status, output = check(tree, "figure or returns_false or Steps", BROKEN="1")
     assert "ok lab/toy/toy figure: 1 runs" in output and "second: needs test_first" in output, output
     assert status == 1 and output.endswith("1 passed, 2 failed, 1 skipped\n"), output
+
+
+def test_ci_skips_nothing(tree):
+    status, output = check(tree, "Steps", BROKEN="1", CI="true")
+    assert status == 1 and output.endswith("0 passed, 2 failed, 0 skipped\n"), output
 
 
 @pytest.mark.parametrize(("stall_s", "repeats"), [("0.1", 0), ("0.5", 1)])
