@@ -78,17 +78,29 @@ def undelete(clients, node):
     return True
 
 
-def collect(clients, node):
-    with clients.history.record("command", "gc", node.node_name) as event:
-        execute_between_collections(event, node, "reghactl gc")
+def run_collector(clients, node, name):
+    with clients.history.record("command", name, node.node_name) as event:
+        execute_between_collections(event, node, f"reghactl {name}")
     return not event.error
 
 
-def back_up(clients, node):
+def collect(clients, node):
+    return run_collector(clients, node, "gc")
+
+
+def try_backup(clients, node):
     with clients.history.record("command", "backup", node.node_name) as event:
         if execute(event, node, "reghactl -j backup"):
             event.value = re.search(r'"snapshot": *"(\w+)"', event.detail)[1]
     return not event.error
+
+
+def back_up(clients, node):
+    """Health reports a failed backup until the next one succeeds, so the operator cannot wait for the recovery."""
+    with contextlib.suppress(MachineError):
+        wait_for("a backup", lambda: try_backup(clients, node), 300, 10)
+        return run_script(clients, node, "backup-check", "reghactl backup check; reghactl backup prune")
+    return False
 
 
 def verify(clients, node):
@@ -102,4 +114,5 @@ def verify(clients, node):
 
 
 COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect, "backup": back_up}
+COMMANDS["images"] = functools.partial(run_collector, name="images")
 COMMANDS |= {name: functools.partial(run_script, name=name, script=script) for name, script in SCRIPTS.items()}
