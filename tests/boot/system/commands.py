@@ -66,10 +66,19 @@ def replace_user(clients, node):
     return change_user(clients, node, previous, None, f"reghactl user remove {previous}")
 
 
+def find_newest_expired_tag(clients):
+    deleted = {write.key for write in clients.history.select("write", "delete")}
+    for key in reversed(list(clients.images)[-40:]):
+        if key.startswith(RETAINED_PREFIX) and key not in deleted:
+            read = clients.pull(key)
+            if not read.value and not read.error:
+                return key
+    return None
+
+
 def undelete(clients, node):
     """May fail, because the undo period is short."""
-    absent = [read.key for read in clients.history.select("read", "pull") if not read.value and not read.error]
-    for key in [key for key in absent if key.startswith(RETAINED_PREFIX)][-1:]:
+    if key := find_newest_expired_tag(clients):
         with clients.history.record("write", "undelete", key, clients.images[key].digest) as event:
             execute_between_collections(event, node, f"reghactl undelete {key}")
         if event.status == CANNOT_START:
