@@ -232,6 +232,17 @@ class FaultyStore(unittest.TestCase):
                 self.store.fault = lambda verb, key: (verb, key) == ("GET", data(digest)) and answer()
                 self.assertIn(f"{digest} cannot be read", self.keeps_everything())
 
+    def test_a_tag_that_is_being_pushed_is_no_damage(self):
+        def begin_push(verb, key):
+            if (verb, key) == ("DELETE", revision(self.image)):
+                self.store.image(self.store.layer("new"), tag="new")
+                self.store.remove("repositories/a/b/_manifests/tags/new/current/link")
+        self.store.remove(data(self.image))
+        self.store.fault = begin_push
+        self.assertEqual(self.repair().reason, "")
+        self.assertTrue(any("/tags/new/" in key for key in self.store.keys()))
+        self.assertNotIn("new", [each[1] for each in self.reghad.offenders])
+
     def test_a_short_read_of_a_link_deletes_nothing(self):
         for body in ("", "sha256:"):
             self.store.fault = lambda verb, key: verb == "GET" and "/_layers/" in key and (200, body)

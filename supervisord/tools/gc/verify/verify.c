@@ -191,11 +191,22 @@ static int check_image(struct gc_run *gc_run, const struct gc_link_file *image,
     return r;
 }
 
+/* A push writes the link in the tag's history before the current one. */
+static bool is_being_created(const struct gc_tag *tag)
+{
+    if (tag->current_link.fingerprint != 0)
+        return false;
+    for (const struct gc_tag_history_entry *entry = tag->history; entry; entry = entry->next)
+        if (entry->link->blob->is_written_during_gc)
+            return true;
+    return false;
+}
+
 static int check_tag(struct gc_run *gc_run, const struct gc_tag *tag, finding_callback *callback)
 {
     const struct gc_link_file *link = &tag->current_link;
 
-    if (!tag_exists(tag) || tag->is_written_during_gc)
+    if (!tag_exists(tag) || tag->is_written_during_gc || is_being_created(tag))
         return 0;
     if (link->fingerprint != 0 && link->read_failure)
         return callback(
