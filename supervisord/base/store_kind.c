@@ -70,6 +70,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                            .conditional_writes = STORE_CONDITIONAL_WRITES_IGNORED,
                            .failed_writes_may_persist = true,
                            .reuses_damaged_blocks = true,
+                           .reads_whole_pages = true,
                            .process_name = "garage",
                            .units = {"garage.service"}},
     /* Filers with their own metadata replicate asynchronously, so a listing may be stale. */

@@ -88,6 +88,7 @@ struct store_kind_info {
     /* A write does not replace a stored block with the same hash, even if that block is damaged. */
     bool reuses_damaged_blocks;
     bool may_hide_directories; /* Delete markers can hide a directory from a plain listing. */
+    bool reads_whole_pages;    /* A listing costs as much as a full page, however few keys match. */
     const char *process_name;  /* As in /proc/PID/comm; NULL if unknown. */
     /* Usual systemd units, which regha-drain.service lists in After=. Unused entries are NULL. */
     const char *units[STORE_KIND_UNITS_MAX];

@@ -21,6 +21,7 @@
 #define REQUEST_COST_IN_LISTED_KEYS 16
 /* Number of list requests needed to scan one repository directory by directory. */
 #define LIST_REQUESTS_PER_REPOSITORY 3
+#define KEYS_PER_PAGE                1000
 
 /*
  * Updates the link's fingerprint (a hash of write time and ETag) from a listing entry. Returns true
@@ -660,6 +661,9 @@ static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
     const uint64_t empty_repository_count =
         mark->repository_count - mark->nonempty_repository_count;
 
+    /* The requests for one repository count as one page, because only they can run in parallel. */
+    if (mark->store->kind->reads_whole_pages)
+        return mark->link_count / KEYS_PER_PAGE < mark->repository_count;
     return mark->object_version_count > 0 &&
            empty_repository_count * LIST_REQUESTS_PER_REPOSITORY * REQUEST_COST_IN_LISTED_KEYS >
                mark->object_version_count;

@@ -53,6 +53,14 @@ class OnGarage(WithGarbage):
         page = self.store.request("GET", "", {"list-type": "2", "prefix": self.store.prefix + LOCKS}).body.decode()
         return re.findall(f"<Key>{self.store.prefix}(.*?)</Key>", page)
 
+    def test_a_rescan_does_not_list_each_repository(self):
+        for number in range(50):
+            self.store.image(self.store.layer("config", f"r{number}"), tag="t", repository=f"r{number}")
+        real.Minio.wait_for_next_second()
+        scan, collection = self.collect(dry_run=True), self.collect()
+        self.assertEqual(collection.deleted, 1)
+        self.assertLess(collection.requests - scan.requests, 200)
+
     def test_garage_is_refused_unless_its_mode_is_confirmed(self):
         self.refuses("store.consistent", consistent=False)
         self.assertEqual(self.collect(consistent=False, dry_run=True).garbage, 1)
