@@ -119,7 +119,11 @@ static void test_the_faster_method_is_chosen(void **unused)
     server.keeps_delays = true;
     assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_CLEAR_AND_SCAN);
     assert_int_equal(admin_workers_estimate_ns(server), 75 * NS_PER_S);
+    server.block_count = 100000;
+    assert_true(admin_workers_is_clearable(server));
+    assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_AWAIT_CHECKS);
     server.block_count = UINT32_MAX;
+    assert_false(admin_workers_is_clearable(server));
     assert_int_equal(admin_workers_choose_method(server), ADMIN_WORKERS_AWAIT_CHECKS);
 }
 

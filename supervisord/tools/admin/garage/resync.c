@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "supervisord/tools/admin/garage/block_errors.h"
 #include "supervisord/tools/admin/garage/reader.h"
 
@@ -236,6 +237,25 @@ int admin_resync_count_missing(const struct admin_resync *resync,
     return r < 0 ? r : admin_block_errors_count(resync->api, role->id, ret_count, err);
 }
 
+/* Blocks are spread by capacity. Returns UINT32_MAX if this node's server has no role. */
+static uint32_t scale_to_largest_server(const struct admin_layout_status *status,
+                                        uint32_t own_block_count)
+{
+    uint64_t own_bytes = 0, largest_bytes = 0;
+
+    for (size_t i = 0; i < status->server_count; i++) {
+        const struct admin_layout_role *role = &status->servers[i].role;
+
+        largest_bytes = MAX(largest_bytes, role->capacity_bytes);
+        if (strcmp(role->id, status->own_id) == 0)
+            own_bytes = role->capacity_bytes;
+    }
+    if (own_bytes == 0)
+        return UINT32_MAX;
+    const double count = own_block_count * ((double)largest_bytes / (double)own_bytes);
+    return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
+}
+
 /* After a layout change, even a large store is scanned. */
 static int scan_all_servers(const struct admin_resync *resync, struct err *err)
 {
@@ -244,6 +264,7 @@ static int scan_all_servers(const struct admin_resync *resync, struct err *err)
 
     if (r < 0)
         return r;
+    server.block_count = scale_to_largest_server(resync->status, server.block_count);
     enum admin_workers_method method = admin_workers_choose_method(server);
     if (method == ADMIN_WORKERS_AWAIT_CHECKS)
         method = ADMIN_WORKERS_SCAN;

@@ -59,6 +59,13 @@ enum admin_workers_method admin_workers_restrict_method(enum admin_workers_metho
     return method;
 }
 
+bool admin_workers_is_clearable(struct admin_workers_server server)
+{
+    /* The factor of 2 is a margin for growth and for uneven partitions. */
+    server.block_count /= 2;
+    return admin_workers_choose_method(server) == ADMIN_WORKERS_CLEAR_AND_SCAN;
+}
+
 int64_t admin_workers_estimate_ns(struct admin_workers_server server)
 {
     if (admin_workers_choose_method(server) == ADMIN_WORKERS_AWAIT_CHECKS)

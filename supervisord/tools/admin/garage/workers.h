@@ -72,6 +72,9 @@ enum admin_workers_method admin_workers_restrict_method(enum admin_workers_metho
                                                         bool is_layout_pending,
                                                         bool may_be_cleared);
 
+/* False if the server is too large for any node to have chosen ADMIN_WORKERS_CLEAR_AND_SCAN. */
+bool admin_workers_is_clearable(struct admin_workers_server server);
+
 /* The duration of the fastest method, without the time to transfer blocks. */
 int64_t admin_workers_estimate_ns(struct admin_workers_server server);
 

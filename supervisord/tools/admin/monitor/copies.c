@@ -83,7 +83,8 @@ static int fetch_blocks(const struct admin_resync *resync, const struct admin_la
         return r;
     const enum admin_workers_method fastest = admin_workers_choose_method(server);
     const enum admin_workers_method method = admin_workers_restrict_method(
-        fastest, task.is_layout_pending, server.keeps_delays && task.is_rescan_scheduled);
+        fastest, task.is_layout_pending,
+        admin_workers_is_clearable(server) && task.is_rescan_scheduled);
     counts->fastest_method = (uint8_t)fastest;
     /* This step follows each start of the server. */
     find_untested_version(counts->untested_version);
@@ -99,7 +100,7 @@ static int rescan(const struct admin_resync *resync, const struct admin_layout_r
     struct admin_workers_server server;
     const int r = admin_resync_describe_server(resync, &server, err);
 
-    if (r < 0 || !server.keeps_delays)
+    if (r < 0 || !admin_workers_is_clearable(server))
         return r;
     return admin_resync_launch_scan(resync, role, err);
 }
