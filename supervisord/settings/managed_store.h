@@ -17,7 +17,11 @@
 #define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
 #define MANAGED_STORE_PENDING_BYTES 160
 
-#define MANAGED_STORE_TESTED_VERSION "2.2" /* With any patch level. */
+/* The tested releases, with any patch level. */
+#define MANAGED_STORE_PREBUILT_VERSION "2.2"
+#define MANAGED_STORE_CRATE_VERSION    "2.5"
+#define MANAGED_STORE_TESTED_VERSIONS                                                              \
+    MANAGED_STORE_PREBUILT_VERSION " and " MANAGED_STORE_CRATE_VERSION
 
 #define MANAGED_STORE_USER       "garage"
 #define MANAGED_STORE_UNIT       "garage.service"

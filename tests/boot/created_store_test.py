@@ -203,6 +203,7 @@ def test_upgrade_garage(cluster, tmp_path):
             assert node.pid("garage") != server
             assert garage_version(node).startswith("1:")
     check_images(cluster, images)
+    assert "garage-version-untested" not in cluster.members[0].shell("reghactl show health")
     return f"from {before} to {garage_version(cluster.members[0]).removeprefix('1:')} without a failed transfer"
 
 

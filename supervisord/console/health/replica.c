@@ -103,7 +103,7 @@ void health_replica_report_server_issues(struct health_report *report)
     health_report_set_current_object(report, "garage", "server");
     if (replica->report.untested_version[0] != '\0')
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_VERSION_UNTESTED,
-                                "regha was tested with Garage " MANAGED_STORE_TESTED_VERSION
+                                "regha was tested with Garage " MANAGED_STORE_TESTED_VERSIONS
                                 ", but the server is Garage %s",
                                 replica->report.untested_version);
     if (has_settings && garage->server.toml.rpc_timeout_ms == 0)

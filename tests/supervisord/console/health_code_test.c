@@ -620,7 +620,7 @@ static bool inject_replica_fault(int code)
         return true;
     case HEALTH_CODE_GARAGE_VERSION_UNTESTED:
         replica->request.is_managed = true;
-        SET_TEXT(replica->report.untested_version, "2.5.0");
+        SET_TEXT(replica->report.untested_version, "2.9.0");
         return true;
     case HEALTH_CODE_GARAGE_SETTINGS_OUTDATED:
         replica->request.is_managed = world->garage.has_server = true;

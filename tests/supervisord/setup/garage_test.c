@@ -122,6 +122,8 @@ static void test_versions_are_classified(void **unused)
     (void)unused;
     assert_true(admin_version_parse("{\"version\": \"v2.2.1\"}", &version));
     assert_int_equal(version.support, ADMIN_VERSION_TESTED);
+    assert_true(admin_version_parse("{\"version\": \"v2.5.0\"}", &version));
+    assert_int_equal(version.support, ADMIN_VERSION_TESTED);
     assert_true(admin_version_parse("{\"version\": \"v2.20.0-rc1\"}", &version));
     assert_int_equal(version.support, ADMIN_VERSION_UNTESTED);
     assert_string_equal(version.text, "2.20.0-rc1");

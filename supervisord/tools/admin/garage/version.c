@@ -27,7 +27,8 @@ bool admin_version_parse(const char *schema, struct admin_version *ret_version)
         return false;
     *ret_version = (struct admin_version){.support = ADMIN_VERSION_UNSUPPORTED};
     memcpy(ret_version->text, text, length);
-    if (string_has_prefix(text, MANAGED_STORE_TESTED_VERSION "."))
+    if (string_has_prefix(text, MANAGED_STORE_PREBUILT_VERSION ".") ||
+        string_has_prefix(text, MANAGED_STORE_CRATE_VERSION "."))
         ret_version->support = ADMIN_VERSION_TESTED;
     else if (string_has_prefix(text, "2."))
         ret_version->support = ADMIN_VERSION_UNTESTED;

@@ -158,7 +158,7 @@ static int check_program(const char *program, struct err *err)
         return err_set(err, ENOTSUP, "%s is not Garage 2, or cannot run on this machine", program);
     if (version.support == ADMIN_VERSION_UNTESTED)
         fprintf(stderr,
-                "Warning: regha was tested with Garage " MANAGED_STORE_TESTED_VERSION
+                "Warning: regha was tested with Garage " MANAGED_STORE_TESTED_VERSIONS
                 ", but %s is Garage %s.\n",
                 program, version.text);
     return 0;
