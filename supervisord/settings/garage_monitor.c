@@ -34,6 +34,7 @@ static const struct wire_field report_fields[] = {
     WIRE_TEXT_FIELD(garage_monitor_report, untested_version),
     WIRE_INT_FIELD(garage_monitor_report, block_check_s),
     WIRE_INT_FIELD(garage_monitor_report, rescan_at.ns),
+    WIRE_INT_FIELD(garage_monitor_report, object_count),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

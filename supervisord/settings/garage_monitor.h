@@ -40,6 +40,7 @@ struct garage_monitor_report {
     char untested_version[GARAGE_MONITOR_VERSION_BYTES]; /* Of the running server, or "". */
     uint32_t block_check_s;    /* How long a check of all blocks probably takes; 0 is unknown. */
     struct monotime rescan_at; /* See ADMIN_WORKERS_CLEAR_AND_SCAN; 0 is never. */
+    uint32_t object_count;     /* On this server, including those deleted within a day. */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

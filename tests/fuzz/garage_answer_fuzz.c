@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct json_object *answer = json_tokener_parse(text);
     (void)admin_reader_read_workers(answer, &workers);
     (void)admin_reader_has_complete_version(answer, "");
-    (void)admin_reader_get_metric(text, "block");
+    (void)admin_reader_get_metric(text, "block", "=");
     const bool has_record = admin_reader_read_record(text, &record);
     if (has_record) {
         char *formatted = admin_reader_format_record(&record);

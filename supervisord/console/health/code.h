@@ -296,6 +296,8 @@
          "reghactl verify --deep after each change of the nodes, or upgrade regha")                \
     CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \
          "/etc/garage.toml, then set them and restart Garage, one node at a time")                 \
+    CODE(GARAGE_OUTGROWN, "garage-outgrown",                                                       \
+         "reghactl usage, then expire old images or run reghactl setup --move")                    \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
     CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \

@@ -9,6 +9,8 @@
 #define FAILED_STEPS_TO_REPORT 3
 /* Garage replaces a corrupt block by itself, but the disk deserves attention. */
 #define CORRUPTION_REPORT_NS (60 * NS_PER_MINUTE)
+/* About 10,000 images. For each upload, Garage reads all objects with a later name. */
+#define RECOMMENDED_OBJECTS_MAX 250000U
 
 static const char *describe_reaction(const struct world_replica *replica)
 {
@@ -106,6 +108,11 @@ void health_replica_report_server_issues(struct health_report *report)
                                 "regha was tested with Garage " MANAGED_STORE_TESTED_VERSIONS
                                 ", but the server is Garage %s",
                                 replica->report.untested_version);
+    if (replica->report.object_count > RECOMMENDED_OBJECTS_MAX)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_OUTGROWN,
+            "pushes are slow, because Garage holds more than the recommended %u objects",
+            RECOMMENDED_OBJECTS_MAX);
     if (has_settings && garage->server.toml.rpc_timeout_ms == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_SETTINGS_OUTDATED,

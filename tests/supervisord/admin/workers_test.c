@@ -73,12 +73,13 @@ static void test_an_interrupted_upload_is_no_image(void **unused)
 
 static void test_metrics_are_read_in_each_form(void **unused)
 {
-    const char *text = "# HELP a 9\na 1\ngarage_b_total{scope=\"x y\"} 2\nc";
+    const char *text = "# HELP a 9\na 1\ngarage_b_total{scope=\"x y\"} 2\nb{s=\"\",t=\"o\"} 3\nc";
 
     (void)unused;
-    assert_int_equal(admin_reader_get_metric(text, "a"), 1);
-    assert_int_equal(admin_reader_get_metric(text, "b"), 2);
-    assert_int_equal(admin_reader_get_metric(text, "c"), 0);
+    assert_int_equal(admin_reader_get_metric(text, "a", ""), 1);
+    assert_int_equal(admin_reader_get_metric(text, "b", ""), 2);
+    assert_int_equal(admin_reader_get_metric(text, "b", "t=\"o\""), 3);
+    assert_int_equal(admin_reader_get_metric(text, "c", ""), 0);
 }
 
 static void test_a_busy_server_is_polled_rarely(void **unused)

@@ -622,6 +622,10 @@ static bool inject_replica_fault(int code)
         replica->request.is_managed = true;
         SET_TEXT(replica->report.untested_version, "2.9.0");
         return true;
+    case HEALTH_CODE_GARAGE_OUTGROWN:
+        replica->request.is_managed = true;
+        replica->report.object_count = 250001;
+        return true;
     case HEALTH_CODE_GARAGE_SETTINGS_OUTDATED:
         replica->request.is_managed = world->garage.has_server = true;
         world->garage.server.toml = (struct garage_toml){.replication_factor = 3,

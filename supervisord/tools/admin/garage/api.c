@@ -103,16 +103,17 @@ static int fetch_text(const struct admin_api *api, const char *call, const char 
     return (int)status;
 }
 
-int admin_api_count_blocks(const struct admin_api *api, struct admin_api_block_counts *ret_counts,
-                           struct err *err)
+int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *ret_counts,
+                         struct err *err)
 {
     CLEANUP(cleanup_free_string) char *text = NULL;
     const int status = fetch_text(api, "/metrics", NULL, &text, err);
 
     if (status < 0)
         return status;
-    ret_counts->stored_count = admin_reader_get_metric(text, "block_rc_size");
-    ret_counts->corrupt_count = admin_reader_get_metric(text, "block_corruption_count");
+    ret_counts->block_count = admin_reader_get_metric(text, "block_rc_size", "");
+    ret_counts->corrupt_block_count = admin_reader_get_metric(text, "block_corruption_count", "");
+    ret_counts->object_count = admin_reader_get_metric(text, "table_size", "table_name=\"object\"");
     return 0;
 }
 

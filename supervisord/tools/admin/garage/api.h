@@ -40,14 +40,15 @@ int admin_api_call_server(const struct admin_api *api, struct admin_api_server_c
 int admin_api_get_status(const struct admin_api *api, const char *bucket,
                          struct admin_layout_status *ret_status, struct err *err);
 
-struct admin_api_block_counts {
-    uint32_t stored_count;
-    uint32_t corrupt_count; /* Since the server started. */
+struct admin_api_counts {
+    uint32_t block_count;
+    uint32_t corrupt_block_count; /* Since the server started. */
+    uint32_t object_count;
 };
 
-/* Both counts are 0 if Garage was built without metrics. */
-int admin_api_count_blocks(const struct admin_api *api, struct admin_api_block_counts *ret_counts,
-                           struct err *err);
+/* The counts are 0 if Garage was built without metrics. */
+int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *ret_counts,
+                         struct err *err);
 
 /* Replaces all roles, and whatever is staged, with those of `record`. */
 int admin_api_apply_layout(const struct admin_api *api, const struct admin_layout_record *record,

@@ -206,14 +206,15 @@ bool admin_reader_has_complete_version(struct json_object *answer, const char *v
     return false;
 }
 
-uint32_t admin_reader_get_metric(const char *text, const char *name)
+uint32_t admin_reader_get_metric(const char *text, const char *name, const char *label)
 {
     for (; text && *text != '\0'; text += strcspn(text, "\n"), text += *text == '\n') {
         /* Depending on its version, the exporter adds a prefix, "_total" or labels. */
         const char *line = string_has_prefix(text, "garage_") ? text + strlen("garage_") : text;
         const char *value = memrchr(line, ' ', strcspn(line, "\n"));
 
-        if (value && string_has_prefix(line, name)) {
+        if (value && string_has_prefix(line, name) &&
+            memmem(line, (size_t)(value - line), label, strlen(label))) {
             const unsigned long long number = strtoull(value, NULL, 10);
 
             return (uint32_t)MIN(number, UINT32_MAX);

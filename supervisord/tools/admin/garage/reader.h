@@ -31,7 +31,10 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
 /* Whether the answer to InspectObject has this version, and its upload was completed. */
 bool admin_reader_has_complete_version(struct json_object *answer, const char *version_id);
 
-/* Returns the value of a metric in Prometheus's text format. Garage omits a counter that is 0. */
-uint32_t admin_reader_get_metric(const char *text, const char *name);
+/*
+ * Returns the value of a metric in Prometheus's text format, from the first series that contains
+ * `label`, which may be empty. Garage omits a counter that is 0.
+ */
+uint32_t admin_reader_get_metric(const char *text, const char *name, const char *label);
 
 #endif

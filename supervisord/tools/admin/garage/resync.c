@@ -143,14 +143,14 @@ int admin_resync_describe_server(const struct admin_resync *resync,
                                  struct admin_workers_server *ret_server, struct err *err)
 {
     struct admin_layout_role self = {.node = "this node"};
-    struct admin_api_block_counts counts = {.stored_count = 0};
+    struct admin_api_counts counts = {.block_count = 0};
     struct admin_workers workers = {.keeps_delays = false};
-    int r = admin_api_count_blocks(resync->api, &counts, err);
+    int r = admin_api_get_counts(resync->api, &counts, err);
 
     memcpy(self.id, resync->status->own_id, sizeof(self.id));
     if (r == 0)
         r = list_workers(resync, &self, &workers, err);
-    *ret_server = (struct admin_workers_server){.block_count = counts.stored_count,
+    *ret_server = (struct admin_workers_server){.block_count = counts.block_count,
                                                 .rpc_timeout_ms = resync->rpc_timeout_ms,
                                                 .keeps_delays = workers.keeps_delays};
     return r;

@@ -108,12 +108,13 @@ static int rescan(const struct admin_resync *resync, const struct admin_layout_r
 static int count_errors(const struct admin_resync *resync, const struct admin_layout_role *role,
                         struct admin_monitor_copies *counts, struct err *err)
 {
-    struct admin_api_block_counts blocks;
-    const int r = admin_api_count_blocks(resync->api, &blocks, err);
+    struct admin_api_counts stored;
+    const int r = admin_api_get_counts(resync->api, &stored, err);
 
     if (r < 0)
         return r;
-    counts->corrupt_block_count = blocks.corrupt_count;
+    counts->corrupt_block_count = stored.corrupt_block_count;
+    counts->object_count = stored.object_count;
     return admin_resync_count_missing(resync, role, counts->missing_block_count,
                                       &counts->missing_block_count, err);
 }

@@ -232,14 +232,15 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     (void)child_job_start(&monitor->copies_job, now);
 }
 
-static void record_block_counts(struct garage_monitor_report *report,
-                                struct admin_monitor_copies counts, struct monotime now)
+static void record_counts(struct garage_monitor_report *report, struct admin_monitor_copies counts,
+                          struct monotime now)
 {
     if (counts.corrupt_block_count == 0)
         report->corruption_found_at = (struct monotime){0};
     else if (counts.corrupt_block_count != report->corrupt_block_count)
         report->corruption_found_at = now;
     report->corrupt_block_count = counts.corrupt_block_count;
+    report->object_count = counts.object_count;
     report->progress.missing_block_count = counts.missing_block_count;
 }
 
@@ -278,7 +279,7 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
         poll_copies(monitor, now);
     } else {
         report->progress.has_blocks_of = report->progress.has_metadata_of;
-        record_block_counts(report, monitor->output->counts, now);
+        record_counts(report, monitor->output->counts, now);
     }
     publish_report(monitor, now);
 }
