@@ -6,6 +6,9 @@
 #include "base/macro.h"
 
 #define RETRY_DOUBLINGS_MAX 7U
+/* A scan takes about a microsecond per object, and several can follow each other. */
+#define SCAN_PAUSE_NS_PER_OBJECT INT64_C(6000)
+#define SCAN_PAUSE_MAX_NS        (30 * NS_PER_S)
 
 enum replica_test replica_classify_test(int error)
 {
@@ -90,6 +93,11 @@ enum replica_step replica_choose_step(const struct replica_progress *progress,
 int64_t replica_get_retry_delay_ns(uint32_t failure_count)
 {
     return NS_PER_S << MIN(failure_count, RETRY_DOUBLINGS_MAX);
+}
+
+int64_t replica_get_scan_pause_ns(uint32_t object_count)
+{
+    return MIN(object_count * SCAN_PAUSE_NS_PER_OBJECT, SCAN_PAUSE_MAX_NS);
 }
 
 enum replica_reaction replica_choose_reaction(enum replica_disk disk, bool is_server_stopped,

@@ -79,6 +79,12 @@ enum replica_step replica_choose_step(const struct replica_progress *progress,
 /* The pause after this many consecutive failed steps. Each attempt makes work for all servers. */
 int64_t replica_get_retry_delay_ns(uint32_t failure_count);
 
+/*
+ * How long a working server with this many objects can stay silent. For each upload, Garage scans
+ * the objects in a thread that also serves the network.
+ */
+int64_t replica_get_scan_pause_ns(uint32_t object_count);
+
 #define REPLICA_STOP_TIMEOUT_S 15U
 
 enum replica_reaction {

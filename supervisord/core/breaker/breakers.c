@@ -274,13 +274,15 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
                                    struct monotime now)
 {
     const struct settings_circuit_breaker *settings = &breakers->core->world.settings->breaker;
+    const int64_t scan_pause_ns =
+        replica_get_scan_pause_ns(breakers->core->world.replica.report.object_count);
 
     memset(inputs, 0, sizeof(*inputs));
     inputs->params = (struct breaker_params){
         .probe_interval_ns = HEALTHY_PEER_PROBE_INTERVAL_NS,
         .suspect_probe_interval_ns = SUSPECT_PEER_PROBE_INTERVAL_NS,
         .connect_timeout_ns = settings->connect_timeout_ns,
-        .answer_timeout_ns = settings->response_timeout_ns,
+        .answer_timeout_ns = MAX(settings->response_timeout_ns, scan_pause_ns),
         .host_silence_timeout_ns = settings->min_host_unreachable_ns,
         .max_open_breakers = (unsigned)settings->max_blocked_peers,
         .drives_per_node = (unsigned)settings->drives_per_node,

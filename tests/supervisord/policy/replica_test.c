@@ -100,9 +100,18 @@ static void test_retries_slow_down_to_a_limit(void **unused)
     assert_int_equal(replica_get_retry_delay_ns(UINT32_MAX), 128 * NS_PER_S);
 }
 
+static void test_a_large_store_may_pause_for_longer(void **unused)
+{
+    (void)unused;
+    assert_int_equal(replica_get_scan_pause_ns(0), 0);
+    assert_int_equal(replica_get_scan_pause_ns(250000), 1500 * NS_PER_MS);
+    assert_int_equal(replica_get_scan_pause_ns(UINT32_MAX), 30 * NS_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_large_store_may_pause_for_longer),
         cmocka_unit_test(test_a_requested_check_waits_for_its_time_and_the_running_one),
         cmocka_unit_test(test_retries_slow_down_to_a_limit),
         cmocka_unit_test(test_only_errors_of_the_disk_fail_a_test),
