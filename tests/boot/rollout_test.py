@@ -6,15 +6,14 @@ import contextlib
 import dataclasses
 import hashlib
 import os
-import pathlib
 import re
 import resource
 import time
 
 import pytest
 
-import faults
 from registry_client import Command, digest, make_image
+from resources import server_mib
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
@@ -28,17 +27,6 @@ def cluster(open_cluster):
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     with open_cluster(memory_mib=2048) as cluster:
         yield cluster.create()
-
-
-def server_mib(node):
-    """The memory of Garage and the registry, by process."""
-    sizes = {}
-    for pid in faults.process_ids(node):
-        with contextlib.suppress(OSError):
-            status = pathlib.Path(f"/proc/{pid}/status").read_text()
-            if match := re.match(r"Name:\s(?:garage|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
-                sizes[pid] = int(match[1]) / 1024
-    return sizes
 
 
 def push_layers(cluster):

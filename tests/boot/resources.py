@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The memory and the CPU time of the programs on booted machines."""
+
+import collections
+import contextlib
+import os
+import pathlib
+import re
+import time
+
+from faults import process_ids
+
+IDLE_SAMPLE_S = 5
+
+
+def server_mib(node):
+    """The memory of Garage and the registry, by process."""
+    sizes = {}
+    for pid in process_ids(node):
+        with contextlib.suppress(OSError):
+            status = pathlib.Path(f"/proc/{pid}/status").read_text()
+            if match := re.match(r"Name:\s(?:garage|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
+                sizes[pid] = int(match[1]) / 1024
+    return sizes
+
+
+def cpu_seconds(nodes):
+    """By program. A process that has ended counts for its parent."""
+    seconds = collections.Counter()
+    for node in nodes:
+        for pid in process_ids(node):
+            with contextlib.suppress(OSError):
+                head, _, fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")
+                ticks = sum(map(int, fields.split()[11:15]))
+                seconds[head.partition("(")[2]] += ticks / os.sysconf("SC_CLK_TCK")
+    return seconds
+
+
+class CpuMeter:
+    """Create it while the machines are idle. It subtracts that use from each measurement."""
+
+    def __init__(self, nodes):
+        self._nodes, self._idle_rates = list(nodes), {}
+        elapsed_s, used = self.measure(lambda: time.sleep(IDLE_SAMPLE_S))
+        self._idle_rates = {program: seconds / elapsed_s for program, seconds in used.items()}
+
+    def measure(self, work):
+        """Returns the elapsed seconds, and the CPU seconds by program."""
+        before, started = cpu_seconds(self._nodes), time.monotonic()
+        work()
+        elapsed_s, used = time.monotonic() - started, cpu_seconds(self._nodes) - before
+        used.subtract({program: rate * elapsed_s for program, rate in self._idle_rates.items()})
+        return elapsed_s, used
