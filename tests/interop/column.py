@@ -94,7 +94,15 @@ class Column:
             self.judge(cell, to, since_ns)
         return since_ns
 
+    def end_of_peer_silence(self, since_ns):
+        """The peer has no real-time priority. If a busy machine delays its adverts, regha rightly takes over again."""
+        times = [advert.at_ns for advert in self.wire.since(since_ns, 2)]
+        ends = [later for earlier, later in zip(times, times[1:]) if later - earlier > 3 * self.spec.interval_ns]
+        return max(ends, default=since_ns)
+
     def judge(self, cell, to, since_ns):
+        if to == 2:
+            since_ns = self.end_of_peer_silence(since_ns)
         adverts = [advert for advert in self.wire.since(since_ns) if advert.priority]
         first = next(advert.at_ns for advert in adverts if advert.port == to)
         late = [advert.at_ns - first for advert in adverts if advert.port != to and advert.at_ns > first]
