@@ -297,8 +297,11 @@ def test_two_holders(cluster):
     wait_for("two holders", lambda: len(cluster.holders()) == 2, 30)
     asked = 0
     for side in (cluster.nodes[:2], cluster.nodes[2:]):
+        holder = next(each for each in side if each.holds_vip())
+        # While no node has a share, the receiver serves. The port mapping of n4 then works only if n4 has the address.
+        receiver = holder if side[1].name == "n4" else side[1]
         # A holder solicits from the virtual address, and an entry set by hand would not follow it.
-        for address, node in ((VIP, side[1]), (VIP6, next(each for each in side if each.holds_vip()))):
+        for address, node in ((VIP, receiver), (VIP6, holder)):
             mac = node.run("ip", "-br", "link", "show", "br0" if node.name == "n3" else "eth0").stdout.split()[2]
             cluster.ip(cluster.client, f"neigh replace {address} lladdr {mac} dev eth0")
         seen = count(cluster, VIP, 100) + count(cluster, VIP6, 100)
