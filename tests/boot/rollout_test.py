@@ -12,12 +12,13 @@ import time
 
 import pytest
 
-from registry_client import Command, digest, make_image
+from registry_client import Command, RegistryClient, digest, make_image
 from resources import server_mib
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
 CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
+READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
 SLOW_CLIENT_PAUSE_S = 20
 
 
@@ -27,6 +28,13 @@ def cluster(open_cluster):
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     with open_cluster(memory_mib=2048) as cluster:
         yield cluster.create()
+
+
+class PullingClient(RegistryClient):
+    def connect(self, host):
+        connection = super().connect(host)
+        connection.sock.settimeout(READ_TIMEOUT_S)
+        return connection
 
 
 def push_layers(cluster):
@@ -61,7 +69,8 @@ class Rollout:
 
 
 def roll_out(cluster, client_count, pause_s):
-    layers, client = push_layers(cluster) * client_count, cluster.client.using(timeout_s=CONNECT_TIMEOUT_S)
+    layers = push_layers(cluster) * client_count
+    client = PullingClient(**vars(cluster.client)).using(timeout_s=CONNECT_TIMEOUT_S)
     before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
     with concurrent.futures.ThreadPoolExecutor(len(layers)) as pool:
         downloads = [pool.submit(download, client, layer, pause_s) for layer in layers]
