@@ -28,8 +28,6 @@ def installed_stores():
     """The stores that need no download or build, in the order of preference."""
     if shutil.which("minio") or golang.cached("minio"):
         yield "minio"
-    if garage.find_installed():
-        yield "garage"
     yield "folder"
 
 
@@ -139,10 +137,10 @@ class Demo:
 def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--store", choices=STORES, default=next(installed_stores()),
-                        help="default: MinIO or Garage if installed, otherwise a shared directory")
+                        help="default: MinIO if installed, otherwise a shared directory")
     store, started = parser.parse_args().store, time.monotonic()
     if store == "minio" and not minio.find():
-        raise LabError("MinIO is not in PATH, and building it needs Go 1.24; try --store folder")
+        raise LabError("MinIO is not in PATH, and could not be built; try --store folder")
     with STORES[store]() as cluster:
         demo = Demo(cluster, started)
         demo.start()

@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Boots the recommended cluster on this machine, injects faults, and prints what the clients see."""
+
+import argparse
+import concurrent.futures
+import contextlib
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import textwrap
+import time
+
+from client_machine import DOCKERD, ClientMachine, printed_commands
+from machine import MachineError, run, wait_for
+from recommended import VIP, RecommendedCluster
+from run import from_lab
+from takeover import seconds_until_served
+from traffic import Traffic
+
+MB = 1000 * 1000
+LAYER_MB, LINK_LIMIT = 50, "tbf rate 100mbit burst 128kb latency 50ms"
+IMAGE = f"{VIP}:5000/demo"
+
+
+def sent_bytes(node):
+    return int(run("ip", "netns", "exec", node.name, "cat", "/sys/class/net/eth0/statistics/tx_bytes"))
+
+
+class Demo:
+    def __init__(self, cluster):
+        self.cluster, self.started = cluster, time.monotonic()
+
+    def log(self, text):
+        print(f"[{time.monotonic() - self.started:5.1f} s] {text}", flush=True)
+
+    def reghactl(self, node, arguments):
+        self.log(f"{node.node_name}# reghactl {arguments}")
+        print(textwrap.indent(node.shell(f"reghactl {arguments}"), " " * 10), end="", flush=True)
+
+    def other_than(self, node):
+        return next(member for member in self.cluster.members if member is not node)
+
+    def set_up(self):
+        print("\n== Three machines get Garage, TLS and a login")
+        self.log(f"n1# {self.cluster.setup_command()}")
+        first = self.cluster.create().members[0]
+        self.reghactl(first, "show cluster")
+        self.client = ClientMachine(from_lab("real_clients.search_path('docker')", "real_clients"))
+        self.cluster.enter_context(self.client).start(self.cluster.lan, "10.0.0.201")
+        self.client.start_daemon(DOCKERD, "docker version")
+        self.client.paste(printed_commands(first), self.cluster.client.login[1])
+        self.log("a fourth machine has pasted the client commands that setup prints")
+        self.client.shell(f"cd /opt; head -c {LAYER_MB}MB /dev/urandom >data; tar -c data | docker import - {IMAGE}")
+        self.client.shell(f"docker push {IMAGE}; docker rmi {IMAGE}")
+        self.log(f"docker has pushed {IMAGE}, {LAYER_MB} MB")
+
+    def wait_for_return(self, node):
+        self.cluster.wait_healthy()
+        self.log(f"{node.node_name} has power again, and its storage has caught up")
+
+    def power_off_during_pull(self):
+        print("\n== The node that sends a pull loses power")
+        before = {node: sent_bytes(node) for node in self.cluster.members}
+        for node in before:
+            run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
+
+        def find_sender():
+            return next((node for node in before if sent_bytes(node) - before[node] > LAYER_MB * MB / 2), None)
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pull = pool.submit(self.client.shell, f"docker pull {IMAGE}")
+            sender = wait_for("half of the layer", find_sender, 120, 0.1)
+            sender.cut_power()
+            self.log(f"{sender.node_name} had sent half of the image, and is now off, with its registry and storage")
+            pull.result()
+        self.log("docker has finished the pull from another node")
+        self.reghactl(self.other_than(sender), "show cluster")
+        sender.power_on()
+        self.wait_for_return(sender)
+
+    def power_off_active_node(self):
+        print("\n== The Active node loses power")
+        active = self.cluster.active()
+        self.cluster.push("small", "1")
+        seconds = seconds_until_served(self.cluster, "small", "1")
+        self.log(f"{seconds:.2f} s after the loss of {active.node_name}, a client had logged in and read a manifest")
+        self.wait_for_return(active)
+
+    def planned_maintenance(self):
+        print("\n== The Active node is drained")
+        active = self.cluster.active()
+        with contextlib.closing(Traffic(self.cluster)) as traffic:
+            self.reghactl(active, "drain")
+            self.reghactl(active, "ready")
+            failures = traffic.take_failures()
+        self.log(f"a client without retries has pushed and pulled {traffic.count} images, and {len(failures)} failed")
+
+    def save_status_page(self, path):
+        url = f"http://{self.cluster.active().address}:9651/"
+        options = "--headless --no-sandbox --no-proxy-server --disable-background-networking --disable-component-update"
+        with tempfile.TemporaryDirectory() as profile:
+            browser = f"ip netns exec {self.cluster.lan.name} chromium {options} --user-data-dir={profile}"
+            run(*browser.split(), "--hide-scrollbars", "--window-size=1100,760", f"--screenshot={path}", url)
+        self.log(f"{path} shows the status page")
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
+    parser.epilog = "--store minio|garage|folder runs a lighter cluster, without systemd, TLS or a login."
+    parser.add_argument("--picture", type=pathlib.Path, metavar="PNG", help="save the status page; needs Chromium")
+    options = parser.parse_args()
+    if options.picture and not shutil.which("chromium"):
+        parser.error("--picture needs the package chromium")
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    with RecommendedCluster() as cluster:
+        demo = Demo(cluster)
+        demo.set_up()
+        if options.picture:
+            demo.save_status_page(options.picture.resolve())
+        demo.power_off_during_pull()
+        demo.power_off_active_node()
+        demo.planned_maintenance()
+    print("\nAll machines have been removed.")
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except MachineError as error:
+        sys.exit(f"demo: {error}")
+    except KeyboardInterrupt:
+        sys.exit("demo: interrupted; all machines have been removed")
