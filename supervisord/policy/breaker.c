@@ -42,8 +42,7 @@ int64_t breaker_max_recent_latency_ns(const struct breaker_latency_history *hist
     return MAX(history->window_max_latency_ns, history->previous_window_max_latency_ns);
 }
 
-/* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
-static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs)
+static int64_t get_adaptive_timeout_ns(const struct breaker_inputs *inputs)
 {
     const int64_t min_timeout_ns = inputs->params.answer_timeout_ns;
     int64_t slowest_ns = 0;
@@ -54,6 +53,15 @@ static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs)
     if (slowest_ns >= min_timeout_ns * REPLY_TIMEOUT_MAX_FACTOR / REPLY_TIMEOUT_LATENCY_FACTOR)
         return min_timeout_ns * REPLY_TIMEOUT_MAX_FACTOR;
     return MAX(min_timeout_ns, slowest_ns * REPLY_TIMEOUT_LATENCY_FACTOR);
+}
+
+/* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
+static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs, size_t i)
+{
+    const int64_t timeout_ns = get_adaptive_timeout_ns(inputs);
+    const bool accepts_connections = inputs->peers[i].connected_at.ns != 0;
+
+    return accepts_connections ? MAX(timeout_ns, inputs->params.scan_pause_ns) : timeout_ns;
 }
 
 /*
@@ -328,7 +336,7 @@ static enum breaker_reason classify_peer_failure(const struct breaker *breaker,
          reply_age_ns >= REPLY_MAX_AGE_IN_PROBE_INTERVALS * params->suspect_probe_interval_ns) &&
         is_host_dead(breaker, inputs, i, now))
         return peer->connected_at.ns == 0 ? BREAKER_REASON_HOST_SILENT : BREAKER_REASON_HOST_FROZEN;
-    if (unanswered_ns >= get_reply_timeout_ns(inputs) &&
+    if (unanswered_ns >= get_reply_timeout_ns(inputs, i) &&
         (!has_ever_answered ||
          reply_age_ns >= REPLY_MAX_AGE_IN_PROBE_INTERVALS * params->probe_interval_ns))
         return BREAKER_REASON_NO_ANSWER;
@@ -584,7 +592,7 @@ static struct monotime get_next_evaluation_time(const struct breaker *breaker,
     if (decision->state == BREAKER_OPEN || decision->reason != BREAKER_REASON_TIMEOUT_NOT_EXPIRED)
         return next_check_at;
     next_check_at = pick_earlier_future_time(
-        next_check_at, monotime_add(now, get_reply_timeout_ns(inputs) - unanswered_ns), now);
+        next_check_at, monotime_add(now, get_reply_timeout_ns(inputs, i) - unanswered_ns), now);
     if (!monotime_is_deadline_reached(heartbeat_deadline, now))
         return next_check_at;
     const struct monotime second_probe_at =

@@ -57,6 +57,8 @@ struct breaker_params {
     int64_t connect_timeout_ns;        /* A connection attempt counts as failed after this time. */
     /* A peer on a reachable host is given at least this long to reply before it is cut off. */
     int64_t answer_timeout_ns;
+    /* How long a working server may accept connections without answering. */
+    int64_t scan_pause_ns;
     /* How long a host's heartbeats and adverts must be overdue before the host counts as failed. */
     int64_t host_silence_timeout_ns;
     unsigned max_open_breakers;

@@ -50,6 +50,7 @@ struct row {
     int64_t all_silent_ago;             /* When all peers were last silent at once. */
     int64_t evaluated_ago;              /* Age of the previous evaluation, if this one is late. */
     int64_t slow, others_slow;          /* Longest recent response time. */
+    int64_t scan_pause;
     unsigned max_open, drives_per_node, drives_per_set, quorum;
     /* Expected result. */
     enum breaker_state expected_state;
@@ -82,6 +83,14 @@ static const struct row rows[] = {
     {"the first missed frame starts a probe at once", HEALTHY_PEER, .missed_ago = 20 * MS},
     {"a missed frame whose host has answered since says nothing", HEALTHY_PEER,
      .missed_ago = 420 * MS, .is_trusted = true},
+
+    {"a large store may pause", HUNG_SERVER, .scan_pause = 14000 * MS,
+     .reason = BREAKER_REASON_TIMEOUT_NOT_EXPIRED},
+    {"a pausing server would accept connections", HUNG_SERVER, .scan_pause = 14000 * MS,
+     .connected_ago = 0, .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
+    {"slow responses do not multiply the pause", HUNG_SERVER, .scan_pause = 14000 * MS,
+     .others_slow = 11000 * MS, .first_probe_ago = 14010 * MS, .answered_ago = 15000 * MS,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_NO_ANSWER},
 
     {"fast: host silent and no SYN-ACK", SILENT_HOST, .expected_state = BREAKER_OPEN,
      .reason = BREAKER_REASON_HOST_SILENT},
@@ -264,6 +273,7 @@ static struct breaker_inputs make_inputs(const struct row *row)
                                     .peers[1] = other,
                                     .peers[2] = other};
 
+    inputs.params.scan_pause_ns = row->scan_pause;
     inputs.params.max_open_breakers = row->max_open;
     inputs.params.drives_per_node = row->drives_per_node;
     inputs.params.drives_per_erasure_set = row->drives_per_set;
