@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/garage/block_errors.h"
 #include "supervisord/tools/admin/garage/reader.h"
 
@@ -252,6 +253,8 @@ static uint32_t scale_to_largest_server(const struct admin_layout_status *status
     }
     if (own_bytes == 0)
         return UINT32_MAX;
+    if (select_roles(status, NULL).count <= MANAGED_STORE_COPIES)
+        return own_block_count; /* Each server has all blocks. */
     const double count = own_block_count * ((double)largest_bytes / (double)own_bytes);
     return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
 }

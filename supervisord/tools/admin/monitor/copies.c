@@ -83,8 +83,7 @@ static int fetch_blocks(const struct admin_resync *resync, const struct admin_la
         return r;
     const enum admin_workers_method fastest = admin_workers_choose_method(server);
     const enum admin_workers_method method = admin_workers_restrict_method(
-        fastest, task.is_layout_pending,
-        admin_workers_is_clearable(server) && task.is_rescan_scheduled);
+        fastest, task.is_layout_pending, admin_workers_is_clearable(server) && task.may_be_cleared);
     counts->fastest_method = (uint8_t)fastest;
     /* This step follows each start of the server. */
     find_untested_version(counts->untested_version);

@@ -10,7 +10,7 @@ struct admin_monitor_copies_task {
     enum replica_step step;
     bool is_layout_pending;
     /* See ADMIN_WORKERS_CLEAR_AND_SCAN: */
-    bool is_rescan_scheduled, must_rescan;
+    bool may_be_cleared, must_rescan;
 };
 
 struct admin_monitor_copies {

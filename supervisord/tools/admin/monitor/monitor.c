@@ -225,7 +225,8 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     monitor->task = (struct admin_monitor_copies_task){
         .step = step,
         .is_layout_pending = monitor->request.is_layout_pending,
-        .is_rescan_scheduled = report->rescan_at.ns != 0,
+        /* A reboot loses the report. */
+        .may_be_cleared = report->rescan_at.ns != 0 || report->progress.has_blocks_of.ns == 0,
         .must_rescan = step == REPLICA_STEP_COUNT_ERRORS && is_rescan_due(report, now)};
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
