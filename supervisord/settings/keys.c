@@ -363,7 +363,7 @@ static const struct config_key store_config_keys[] = {
      CONFIG_KEY_HELP(
          "the directory on each node of the Garage that regha has created and operates")},
     {"download_mib", CONFIG_KEY_INT(settings_store, download_mib), CONFIG_KEY_RANGE(0, 1024),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("48 with store.managed_directory, otherwise 0"),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("56 with store.managed_directory, otherwise 0"),
      CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the memory in MiB that a download needs on a node")},
     {"disks", CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_store, disks, disks_bytes),

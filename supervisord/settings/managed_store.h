@@ -32,8 +32,11 @@
 
 /* A server looks for a block that it has missed after twice this time. */
 #define MANAGED_STORE_RPC_TIMEOUT_MS 60000
-/* The memory of a download with blocks of 1 MiB, and with the 10 MiB of regha 0.2.0. */
-#define MANAGED_STORE_DOWNLOAD_MIB             12
-#define MANAGED_STORE_LARGE_BLOCK_DOWNLOAD_MIB 48
+/*
+ * The memory of a download with blocks of 1 MiB, and with the 10 MiB of regha 0.2.0. It includes the
+ * buffers of finished downloads, which the registry and Garage free late.
+ */
+#define MANAGED_STORE_DOWNLOAD_MIB             14
+#define MANAGED_STORE_LARGE_BLOCK_DOWNLOAD_MIB 56
 
 #endif

@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from registry_client import Command, RegistryClient, digest, make_image
+from registry_client import Command, ContentError, RegistryClient, digest, make_image
 from resources import server_mib
 
 pytestmark = pytest.mark.long
@@ -54,7 +54,8 @@ def download(client, layer, pause_s):
                 continue
             response = command.begin_download(layer)
             time.sleep(pause_s)
-            assert layer == "sha256:" + hashlib.file_digest(response, "sha256").hexdigest()
+            if layer != "sha256:" + hashlib.file_digest(response, "sha256").hexdigest():
+                raise ContentError("the download was cut")
             return retry_count
     raise AssertionError("the client was never admitted")
 
@@ -104,7 +105,7 @@ def test_three_hundred_clients_take_turns(cluster):
 
 def test_clients_of_layers_in_large_blocks_take_turns(cluster):
     """With the settings that regha 0.2.0 wrote."""
-    cluster.members[0].shell("sed -i 's/download_mib = 12;//' /etc/regha/regha.conf; reghactl apply")
+    cluster.members[0].shell("sed -i 's/download_mib = [0-9]*;//' /etc/regha/regha.conf; reghactl apply")
     for node in cluster.members:
         node.shell("sed -i '/^block_size/s/1MiB/10MiB/' /etc/garage.toml; systemctl restart garage")
     cluster.members[0].shell("reghactl wait 4m redundant")

@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 struct memory_amount {
-    uint32_t total_mib;     /* At most the limit of the container. */
-    uint32_t available_mib; /* Of the machine, including the caches that the kernel can drop. */
+    uint32_t total_mib;
+    uint32_t available_mib; /* Including the caches that the kernel can drop. */
 };
 
 /* Returns 0 or a negative errno. */

@@ -36,10 +36,22 @@ static void stalled_download_is_busy_and_idle_connection_is_not(void **unused)
     const struct tcp_statistics answered = {.idle_ms = 10000, .awaits_response = true};
 
     (void)unused;
-    assert_false(net_lb_capacity_is_busy(&answered, 0));
-    assert_true(net_lb_capacity_is_busy(&answered, 1));
-    assert_true(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 10000}, 0));
-    assert_false(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 60000}, 0));
+    assert_false(net_lb_capacity_is_busy(&answered, 0, false));
+    assert_true(net_lb_capacity_is_busy(&answered, 1, false));
+    assert_true(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 10000}, 0, false));
+    assert_false(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 60000}, 0, false));
+}
+
+static void slow_login_keeps_its_place_during_an_overload(void **unused)
+{
+    struct tcp_statistics paused = {.acked_bytes = 2000, .idle_ms = 20000, .awaits_response = true};
+
+    (void)unused;
+    assert_true(net_lb_capacity_is_busy(&paused, 0, true));
+    assert_false(net_lb_capacity_is_busy(&paused, 0, false));
+    paused.acked_bytes = 40000000;
+    assert_false(net_lb_capacity_is_busy(&paused, 0, true));
+    assert_false(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 60000}, 0, true));
 }
 
 static void allowance_fills_but_never_exceeds_the_limit(void **unused)
@@ -76,6 +88,7 @@ int main(void)
         cmocka_unit_test(downloads_are_charged_before_they_use_memory),
         cmocka_unit_test(other_programs_lower_the_limit_but_never_to_zero),
         cmocka_unit_test(stalled_download_is_busy_and_idle_connection_is_not),
+        cmocka_unit_test(slow_login_keeps_its_place_during_an_overload),
         cmocka_unit_test(allowance_fills_but_never_exceeds_the_limit),
         cmocka_unit_test(only_a_quiet_node_keeps_its_allowance),
     };

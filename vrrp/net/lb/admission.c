@@ -15,6 +15,8 @@
 #define COUNTER_NAME "delayed"
 
 #define RETRY_DELAY_NS NS_PER_MINUTE
+/* Counted from the last dropped SYN. A waiting client repeats its SYN within this time. */
+#define OVERLOAD_DURATION_NS (2 * NS_PER_MINUTE)
 
 static const struct net_nft_params nft_params = {
     .family = NFPROTO_INET,
@@ -116,7 +118,8 @@ static void count_connection(void *owner, const struct net_socket *socket)
         if (port->download_mib == 0 || port->port != socket->local_port)
             continue;
         admission->capacity.open_count++;
-        if (net_lb_capacity_is_busy(&socket->statistics, socket->unacked_bytes))
+        if (net_lb_capacity_is_busy(&socket->statistics, socket->unacked_bytes,
+                                    admission->is_overloaded))
             admission->capacity.busy_count++;
         return;
     }
@@ -154,6 +157,9 @@ bool net_lb_admission_update(struct net_lb_admission *admission, bool has_traffi
         return false;
     }
     const bool has_delayed = has_dropped_syns(admission);
+    if (has_delayed)
+        admission->overload_ends_at = monotime_add(now, OVERLOAD_DURATION_NS);
+    admission->is_overloaded = !monotime_is_deadline_reached(admission->overload_ends_at, now);
     const bool needs_rules = has_delayed || !are_rules_current(admission);
     if (has_traffic || needs_rules ||
         !net_lb_capacity_can_keep_allowance(capacity, admission->allowance)) {

@@ -29,6 +29,8 @@ struct net_lb_admission {
     struct net_lb_capacity capacity;
     uint32_t allowance; /* Of `installed_rules`. */
     uint64_t dropped_count;
+    bool is_overloaded;
+    struct monotime overload_ends_at;
 };
 
 /*

@@ -11,13 +11,24 @@
 #define CLIENT_PAUSE_MAX_MS 5000U
 /* This wait is bounded too, because an idle client of HTTP/2 has often sent the last frame. */
 #define RESPONSE_DELAY_MAX_MS 15000U
+/* An overload delays logins, and clients wait this long for a token. */
+#define LOGIN_DELAY_MAX_MS 30000U
+/* A connection that has carried less has not begun a download. */
+#define DOWNLOAD_BYTES_MIN (64U * 1024U)
 
-bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes)
+static uint32_t get_pause_max_ms(const struct tcp_statistics *statistics, bool is_overloaded)
 {
     const bool has_responded = statistics->awaits_response;
 
-    return unacked_bytes > 0 ||
-           statistics->idle_ms < (has_responded ? CLIENT_PAUSE_MAX_MS : RESPONSE_DELAY_MAX_MS);
+    if (is_overloaded && statistics->acked_bytes < DOWNLOAD_BYTES_MIN)
+        return LOGIN_DELAY_MAX_MS;
+    return has_responded ? CLIENT_PAUSE_MAX_MS : RESPONSE_DELAY_MAX_MS;
+}
+
+bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
+                             bool is_overloaded)
+{
+    return unacked_bytes > 0 || statistics->idle_ms < get_pause_max_ms(statistics, is_overloaded);
 }
 
 static uint32_t subtract(uint32_t value, uint32_t amount)

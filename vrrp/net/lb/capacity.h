@@ -21,7 +21,8 @@ struct net_lb_capacity {
 };
 
 /* Whether a connection has a transfer, or may be about to start one. */
-bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes);
+bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
+                             bool is_overloaded);
 
 uint32_t net_lb_capacity_compute_limit(struct memory_amount memory, uint32_t download_mib,
                                        uint32_t busy_count);
