@@ -133,6 +133,20 @@ def make_root(say):
     return cached(f"boot-{codename()}", [BASE, PACKAGES, MASKED], say, fill)
 
 
+def root_with(say, *packages):
+    """The root of make_root() with more packages, whose services are disabled."""
+    def fill(folder):
+        run("cp", "-a", make_root(say), folder, seconds=600)
+        shutil.copy("/etc/resolv.conf", folder / "etc")
+        with without_services(folder):
+            in_root(folder, "apt-get", "update", "-q")
+            in_root(folder, "apt-get", "install", "-q", "-y", "--no-install-recommends", *packages)
+        for package in packages:
+            (folder / f"etc/systemd/system/multi-user.target.wants/{package}.service").unlink(missing_ok=True)
+        (folder / "etc/resolv.conf").unlink()
+    return cached(f"{packages[0]}-{codename()}", [BASE, PACKAGES, MASKED, packages], say, fill)
+
+
 def own_cgroups(name):
     """A cgroup of our own in each hierarchy that systemd uses for its processes."""
     folders = []

@@ -12,8 +12,16 @@ ATTEMPT_INTERVAL_S = 0.05
 
 
 def seconds_until_served(cluster, repository, tag):
-    """From the loss of the Active node to the first login and manifest of a client that starts after it."""
-    active, client, served = cluster.active(), cluster.client.using(timeout_s=3), []
+    """Powers the Active node off and on again, and returns the result of time_power_off()."""
+    active = cluster.active()
+    seconds = time_power_off(active, cluster.client, repository, tag)
+    active.power_on()
+    return seconds
+
+
+def time_power_off(node, client, repository, tag):
+    """From the loss of the node to the first login and manifest of a client that starts after it."""
+    client, served = client.using(timeout_s=3), []
 
     def attempt():
         with contextlib.suppress(*REQUEST_ERRORS):
@@ -25,10 +33,9 @@ def seconds_until_served(cluster, repository, tag):
         return served
 
     with concurrent.futures.ThreadPoolExecutor(100) as pool:
-        active.unplug()
+        node.unplug()
         start = time.monotonic()
-        power_off = pool.submit(active.cut_power)
+        power_off = pool.submit(node.cut_power)
         wait_for("a served client", start_attempt, every=ATTEMPT_INTERVAL_S)
     power_off.result()
-    active.power_on()
     return min(served) - start

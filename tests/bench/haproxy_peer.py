@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Compares the recommended cluster with keepalived and HAProxy on the same machines and the same Garage. Needs root.
+
+The peer has the same registries, TLS and VRRP interval. HAProxy checks each registry every 100 ms, and retries a
+connection on another one. The peer has no login, which saves its clients a connection and a request.
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import pathlib
+import re
+import statistics
+import sys
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+from faults import process_ids
+from machine import root_with, wait_for
+from operate import CONFIG_YML
+from recommended import VIP, RecommendedCluster
+from registry_client import REQUEST_ERRORS, Command, digest
+from resources import cpu_seconds
+from run import say
+from single_registry import IMAGES, LINK_MBIT, Side
+from takeover import time_power_off
+
+KEEPALIVED_CONF = """\
+vrrp_instance registry {{
+    version 3
+    nopreempt
+    interface eth0
+    virtual_router_id 51
+    priority {priority}
+    advert_int 0.1
+    virtual_ipaddress {{
+        {vip}/32
+    }}
+}}
+"""
+HAPROXY_CFG = """\
+global
+    maxconn 2000
+listen registry
+    bind :5000
+    mode tcp
+    balance leastconn
+    option redispatch 1
+    timeout connect 300ms
+    timeout client 5m
+    timeout server 5m
+    default-server check inter 100ms fall 3 rise 2
+"""
+BACKEND_PORT = 5001
+IDLE_S, DOWNLOAD_COUNT = 20, 30
+PULL_COUNT, PULL_INTERVAL_S, PULL_LIMIT_S = 50, 0.2, 3
+
+
+class Regha:
+    NAME, PROGRAMS, MOVE_VIP = "regha", "regha", "reghactl switchover"
+
+    @staticmethod
+    def wait_ready(cluster):
+        cluster.wait_healthy()
+        cluster.members[0].shell("reghactl wait 4m redundant")
+
+
+class Peer:
+    NAME, PROGRAMS, MOVE_VIP = "keepalived and HAProxy", ("keepalived", "haproxy"), "systemctl restart keepalived"
+
+    @staticmethod
+    def wait_ready(cluster):
+        script = f"exec 3<>/dev/tcp/127.0.0.1/{BACKEND_PORT}; garage json-api GetClusterHealth"
+
+        def is_ready(node):
+            status, output = node.try_shell(script)
+            return status == 0 and '"healthy"' in output
+
+        wait_for("all registries and Garage servers", lambda: all(cluster.on_all(is_ready)), 300, 1)
+        wait_for("quick pulls", lambda: count_quick_pulls(cluster.client) == PULL_COUNT, 300)
+
+
+def replace_regha(cluster):
+    """The reboot leaves none of regha's addresses and firewall rules."""
+    servers = "".join(f"    server {node.node_name} {node.address}:{BACKEND_PORT}\n" for node in cluster.members)
+    for number, node in enumerate(cluster.members):
+        node.write("/etc/keepalived/keepalived.conf", KEEPALIVED_CONF.format(priority=250 - 10 * number, vip=VIP))
+        node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG + servers)
+        node.shell("""systemctl disable reghad regha-drain; systemctl mask reghad regha-monitor regha-sync
+            systemctl unmask docker-registry; systemctl enable docker-registry keepalived haproxy""")
+    cluster.on_all(lambda node: node.cut_power())
+    for node in cluster.members:
+        config = re.sub(r"^auth:\n(?: .*\n)*", "", node.read(CONFIG_YML), flags=re.M)
+        node.path(CONFIG_YML).write_text(config.replace("addr: :5000", f"addr: :{BACKEND_PORT}\n  secret: shared"))
+    cluster.on_all(lambda node: node.power_on())
+
+
+def count_quick_pulls(client):
+    def is_quick(number):
+        time.sleep(number * PULL_INTERVAL_S)
+        started = time.monotonic()
+        try:
+            client.using(timeout_s=PULL_LIMIT_S).pull("app", "small")
+        except REQUEST_ERRORS:
+            return False
+        return time.monotonic() - started < PULL_LIMIT_S
+
+    with concurrent.futures.ThreadPoolExecutor(PULL_COUNT) as pool:
+        return sum(pool.map(is_quick, range(PULL_COUNT)))
+
+
+def measure_power_offs(cluster, manager, round_count):
+    """The pulls start when the VIP has answered again."""
+    times, quick_counts = [], []
+    for _ in range(round_count):
+        active = cluster.active()
+        times.append(time_power_off(active, cluster.client, "app", "small"))
+        quick_counts.append(count_quick_pulls(cluster.client))
+        active.power_on()
+        manager.wait_ready(cluster)
+    return (
+        f"served after {statistics.median(times):.2f} s ({min(times):.2f} to {max(times):.2f}); "
+        f"{sum(quick_counts)} of {round_count * PULL_COUNT} pulls finish within {PULL_LIMIT_S} s {quick_counts}"
+    )
+
+
+def measure_move(cluster, manager):
+    """The clients read their layers only after the VIP has moved."""
+    layer, active = digest(IMAGES["large"].blobs[-1]), cluster.active()
+
+    def is_complete(response):
+        try:
+            return digest(response.read()) == layer
+        except REQUEST_ERRORS:
+            return False
+
+    with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(DOWNLOAD_COUNT) as pool:
+        responses = []
+        for _ in range(DOWNLOAD_COUNT):
+            command = stack.enter_context(contextlib.closing(Command(cluster.client, "app")))
+            responses.append(command.begin_download(layer))
+        active.shell(manager.MOVE_VIP)
+        wait_for("another Active node", lambda: cluster.active() is not active)
+        return f"{sum(pool.map(is_complete, responses))} of {DOWNLOAD_COUNT} downloads finish"
+
+
+def measure_idle(node, programs):
+    """Anonymous memory, because the machines share the pages of their libraries."""
+    before = cpu_seconds([node])
+    time.sleep(IDLE_S)
+    used_s = sum(seconds for name, seconds in (cpu_seconds([node]) - before).items() if name.startswith(programs))
+    kib = 0
+    for pid in process_ids(node):
+        with contextlib.suppress(OSError):
+            if pathlib.Path(f"/proc/{pid}/comm").read_text().startswith(programs):
+                kib += int(re.search(r"Pss_Anon: +(\d+)", pathlib.Path(f"/proc/{pid}/smaps_rollup").read_text())[1])
+    return f"{kib / 1024:.0f} MiB and {100 * used_s / IDLE_S:.1f} % of a CPU"
+
+
+def measure(cluster, side, manager, round_count):
+    manager.wait_ready(cluster)
+    say(manager.NAME)
+    say(f"  idle Active node: {measure_idle(cluster.active(), manager.PROGRAMS)}")
+    say(f"  rollout at {LINK_MBIT} Mbit/s: {side.rollout_s():.0f} s")
+    say(f"  the VIP is moved: {measure_move(cluster, manager)}")
+    manager.wait_ready(cluster)
+    say(f"  the Active node loses power: {measure_power_offs(cluster, manager, round_count)}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rounds", type=int, default=5, help="number of power failures")
+    options = parser.parse_args()
+    with RecommendedCluster(root=root_with(say, "haproxy", "keepalived")) as cluster:
+        side = Side(cluster.create().members, cluster.client)
+        measure(cluster, side, Regha, options.rounds)
+        replace_regha(cluster)
+        measure(cluster, side, Peer, options.rounds)
+
+
+if __name__ == "__main__":
+    main()
