@@ -7,6 +7,71 @@
 #
 # A second run changes nothing, and a run with other S3 keys or another password changes only those. The first
 # host creates the cluster, so it must stay a member. Later changes of the nodes need `reghactl node`.
+#
+# A run with a newer package upgrades one node at a time, the Active node last, and stops unless the cluster can
+# lose a node. `--skip-tags redundancy` omits that check, for a cluster that is unfinished or already degraded.
+- name: Inspect the hosts
+  hosts: regha
+  gather_facts: false
+  any_errors_fatal: true
+
+  tasks:
+    - name: Find out whether the host is a member
+      ansible.builtin.stat:
+        path: /etc/regha/shared
+      register: membership
+
+    - name: Find out whether the host is Active
+      ansible.builtin.shell: reghactl wait 0s active
+      register: active
+      check_mode: false
+      changed_when: false
+      failed_when: false
+
+    - name: Put the Active node last
+      ansible.builtin.add_host:
+        name: "{{ item }}"
+        groups: regha_in_order
+      loop: >-
+        {{ ansible_play_hosts | map('extract', hostvars) | sort(attribute='active.rc', reverse=true)
+           | map(attribute='inventory_hostname') | list }}
+      changed_when: false
+
+- name: Install or upgrade regha
+  hosts: regha_in_order
+  gather_facts: false
+  serial: 1
+
+  tasks:
+    - name: Copy the package
+      ansible.builtin.copy:
+        src: "{{ regha_package }}"
+        dest: /var/cache/regha.deb
+        mode: "0644"
+      register: package_file
+      when: regha_package is defined
+
+    - name: Find out whether the package is new
+      ansible.builtin.apt:
+        deb: /var/cache/regha.deb
+      register: new_package
+      check_mode: true
+      when: regha_package is defined and not (ansible_check_mode and package_file is changed)
+
+    - &wait_redundant
+      name: Wait until the cluster can lose a node
+      ansible.builtin.command: reghactl wait 10m redundant # the longest wait that 0.2.0 accepts
+      changed_when: false
+      when: new_package is changed and membership.stat.exists and groups.regha | length > 2
+      tags: redundancy
+
+    - name: Install the package
+      ansible.builtin.apt:
+        deb: /var/cache/regha.deb
+      when: new_package is changed
+
+    - *wait_redundant
+
 - name: Set up regha
   hosts: regha
   gather_facts: false
@@ -18,19 +83,6 @@
     dry_run: "{{ ['--dry-run'] if ansible_check_mode else [] }}"
 
   tasks:
-    - name: Copy the package
-      ansible.builtin.copy:
-        src: "{{ regha_package }}"
-        dest: /var/cache/regha.deb
-        mode: "0644"
-      register: package_file
-      when: regha_package is defined
-
-    - name: Install the package
-      ansible.builtin.apt:
-        deb: /var/cache/regha.deb
-      when: regha_package is defined and not (ansible_check_mode and package_file is changed)
-
     - name: Copy Garage's package
       ansible.builtin.copy:
         src: "{{ regha_garage_package }}"
@@ -55,11 +107,6 @@
     - name: End the check on a host that lacks a package
       ansible.builtin.meta: end_host
       when: reghactl.rc != 0 or (ansible_check_mode and garage_file is changed)
-
-    - name: Find out whether the host is a member
-      ansible.builtin.stat:
-        path: /etc/regha/shared
-      register: membership
 
     # Secrets go through standard input, because every user can read a command line.
     - name: Set up the cluster on the first node

@@ -27,10 +27,17 @@ def package(work):
 
 
 @pytest.fixture(scope="session")
+def former(work):
+    """The previous release. REGHA_FORMER names its package, its build directory or its commit."""
+    name = os.environ.get("REGHA_FORMER", "5e29ecbc")
+    return pathlib.Path(name).resolve() if os.path.exists(name) else make_package(work, name)
+
+
+@pytest.fixture(scope="session")
 def open_cluster(request):
     """A context manager for a RecommendedCluster without machines. It prints their journals after a failure."""
     if not from_lab("garage.find()"):
-        pytest.skip("Garage is not in PATH, and could not be downloaded")
+        pytest.skip(from_lab("garage.MISSING"))
 
     @contextlib.contextmanager
     def open_cluster(**options):

@@ -72,6 +72,10 @@ def under_load(cluster):
     expect(not (paths := differing_files(cluster)), f"the nodes differ in {paths}")
 
 
+def running_version(node):
+    return next(row["version"] for row in node.show_json("nodes") if row["self"])
+
+
 def printed_password(output):
     return re.search(r"^Password of .*: (\S+)$", output, re.M)[1]
 

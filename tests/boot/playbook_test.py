@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The example playbook builds the recommended cluster."""
+"""The example playbook builds and upgrades the recommended cluster."""
 
 import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 
 import pytest
 
-from machine import PACKAGES, cached, codename, in_root, make_root, run
+from machine import root_with, run
+from operate import running_version, under_load
 from recommended import FIRST_NODES, garage_package
 from run import ROOT, say
 
@@ -19,20 +19,13 @@ PASSWORD = "a long password"
 
 def root_with_python():
     """Ansible needs Python on the hosts."""
-
-    def fill(directory):
-        run("cp", "-a", make_root(say), directory, seconds=600)
-        shutil.copy("/etc/resolv.conf", directory / "etc")
-        in_root(directory, "apt-get", "update", "-q")
-        in_root(directory, "apt-get", "install", "-q", "-y", "--no-install-recommends", "python3-apt")
-        (directory / "etc/resolv.conf").unlink()
-
-    return cached(f"ansible-{codename()}", [PACKAGES], say, fill)
+    return root_with(say, "python3-apt")
 
 
-def run_playbook(cluster, directory):
+def run_playbook(cluster, directory, *options, package=None, password=PASSWORD):
     """Returns the number of changed tasks for each host. The variables are those of the example inventory."""
-    inventory = re.sub(r" +regha_package:.*\n", "", (ROOT / "etc/ansible/inventory.yml").read_text())
+    inventory = (ROOT / "etc/ansible/inventory.yml").read_text()
+    inventory = re.sub(r"regha_package:.*", f"regha_package: {package}" if package else "", inventory)
     (directory / "inventory.yml").write_text(inventory.replace("garage.deb", str(garage_package())))
     hosts = {}
     for name, node in cluster.nodes.items():
@@ -41,12 +34,12 @@ def run_playbook(cluster, directory):
         )
         (directory / name).chmod(0o755)
         hosts[name] = {"ansible_ssh_executable": str(directory / name), "ansible_become": False}
-    variables = {"vault_regha_password": PASSWORD, "ansible_python_interpreter": "/usr/bin/python3"}
+    variables = {"vault_regha_password": password, "ansible_python_interpreter": "/usr/bin/python3"}
     (directory / "lab.json").write_text(json.dumps({"regha": {"hosts": hosts, "vars": variables}}))
     environment = {"PATH": os.environ["PATH"], "HOME": str(directory), "LC_ALL": "C.UTF-8"}
     environment |= {"ANSIBLE_PIPELINING": "1", "ANSIBLE_SSH_TRANSFER_METHOD": "piped"}
     words = ["ip", "netns", "exec", cluster.lan.name, "ansible-playbook", "-i", "inventory.yml", "-i", "lab.json"]
-    words.append(ROOT / "etc/ansible/regha.yml")
+    words += [*options, ROOT / "etc/ansible/regha.yml"]
     done = subprocess.run(
         words, cwd=directory, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
     )
@@ -81,3 +74,24 @@ def test_corrected_inventory_joins_a_member_again(open_cluster, tmp_path):
         cluster.log_in(PASSWORD)
         cluster.wait_healthy()
         cluster.push("team/app", "v1")
+
+
+@pytest.mark.long
+def test_newer_package_upgrades_node_by_node(open_cluster, former, package, tmp_path):
+    with open_cluster(regha=former, root=root_with_python()) as cluster:
+        n1, n2, n3 = cluster.create().members
+        if cluster.active() is not n1:
+            n1.shell("reghactl switchover to n1")
+        inventory = {"package": package, "password": cluster.client.login[1]}
+        versions = cluster.on_all(running_version)
+        assert all(run_playbook(cluster, tmp_path, "--check", **inventory))
+        assert cluster.on_all(running_version) == versions
+
+        with under_load(cluster) as traffic:
+            assert all(run_playbook(cluster, tmp_path, **inventory))
+        assert set(cluster.on_all(running_version)) == {run("dpkg-deb", "--field", package, "Version").strip()}
+        for earlier, later in ((n2, n3), (n3, n1)):
+            assert earlier.path("/var/lib/dpkg/status").stat().st_ctime < later.path("/usr/sbin/reghad").stat().st_ctime
+        assert "[gc-unscheduled]" in n1.shell("reghactl show health")
+        assert run_playbook(cluster, tmp_path, **inventory) == [0, 0, 0]
+    return f"{traffic.count} images pushed and pulled without a failure"

@@ -1,29 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """An earlier release creates the recommended cluster, which is upgraded and downgraded node by node under load.
 
-REGHA_FORMER names that release's commit; the default is 5e29ecbc. If it names a build directory instead, the nodes
-install both releases from source, and no package is built.
+If REGHA_FORMER names a build directory, the nodes install both releases from source, and no package is built.
 """
 
-import os
-import pathlib
 import re
 import shutil
 
 import pytest
 
-from operate import CLUSTER_KEY, blocks, follow, guide, printed_password, under_load
-from package import make_package
+from operate import CLUSTER_KEY, blocks, follow, guide, printed_password, running_version, under_load
 from run import BUILD
 
-FORMER = os.environ.get("REGHA_FORMER", "5e29ecbc")
-
 pytestmark = [pytest.mark.long, pytest.mark.steps]
-
-
-@pytest.fixture(scope="module")
-def former(work):
-    return pathlib.Path(FORMER).resolve() if os.path.isdir(FORMER) else make_package(work, FORMER)
 
 
 @pytest.fixture(scope="module")
@@ -36,10 +25,6 @@ def cluster(open_cluster, former):
     with open_cluster(regha=former) as cluster:
         cluster.create().push("team/app", "before")
         yield cluster
-
-
-def running_version(node):
-    return next(row["version"] for row in node.show_json("nodes") if row["self"])
 
 
 def install(node, regha, heading, file_name):
@@ -116,7 +101,6 @@ def test_upgrade_node_by_node(cluster, current):
     return f"{traffic.count} images pushed and pulled without a failure"
 
 
-@pytest.mark.skipif("REGHA_FORMER" in os.environ, reason="another release may lack other settings")
 def test_health_names_the_new_recommended_settings(cluster):
     expected = {"gc-unscheduled", "backup-missing", "name-missing", "garage-settings-outdated"}
     for node in cluster.members:
