@@ -7,9 +7,8 @@ from check_run import Aside, run
 # The statements of a list run one after the other. tests/lab/kit and tests/boot both have a module `machine`.
 GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
              ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
-MAIN_DOWNLOADS = (("tests/lab/kit", "import garage; garage.find()"),
-                  ("tests/boot", "import client_machine; client_machine.find_basic_programs()"),
-                  ("tests/boot", "import machine; machine.make_root(print)"))
+MAIN_DOWNLOADS = (("tests/boot", "import machine; machine.make_root(print)"),
+                  ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
              ("tests/lab/kit", "import ceph; ceph.find()"))
@@ -20,12 +19,14 @@ def run_all(summary, statements):
     for directory, statement in statements:
         name = statement.partition("; ")[2]
         with summary.timed(name):
-            status, output = run([sys.executable, "-c", statement], 1200, PYTHONPATH=directory)
+            status, output = run([sys.executable, "-c", statement], 3600, PYTHONPATH=directory)
         summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
 
 
 def start(is_full):
+    statement = f"import garage; garage.prepare({'crate' if is_full else 'unoptimized'!r})"
+    garage = Aside("Garage", lambda summary: run_all(summary, [("tests/lab/kit", statement)]))
     if not is_full:
-        return [Aside("downloads", lambda summary: run_all(summary, MAIN_DOWNLOADS))]
-    return [Aside("Go builds", lambda summary: run_all(summary, GO_BUILDS)),
+        return [garage, Aside("downloads", lambda summary: run_all(summary, MAIN_DOWNLOADS))]
+    return [garage, Aside("Go builds", lambda summary: run_all(summary, GO_BUILDS)),
             Aside("downloads", lambda summary: run_all(summary, DOWNLOADS))]

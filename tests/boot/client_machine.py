@@ -54,7 +54,8 @@ def fetch(package, program):
 @functools.cache
 def find_basic_programs():
     """The search path for docker and crane."""
-    return from_lab("real_clients.search_path('docker')", "real_clients") + ":" + fetch("crane", "crane")
+    crane = from_lab("str(client_programs.find_crane())", "client_programs")
+    return from_lab("real_clients.search_path('docker')", "real_clients") + ":" + crane
 
 
 @functools.cache

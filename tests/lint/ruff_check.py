@@ -1,24 +1,35 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs ruff on the files that ruff.toml covers. Debian 12 has no ruff, so it comes from conda-forge or from PATH.
+"""Runs ruff on the files that ruff.toml covers. Debian 12 has no ruff, so it comes from pip or from PATH.
 
 Further arguments, such as --fix, are passed to ruff. Without ruff the exit status is 77, or 1 with CI=true.
 """
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/lab/kit"))
-import conda_forge  # noqa: E402
 from garage import SKIPPED  # noqa: E402
+from unpacked import CACHE  # noqa: E402
+
+VERSION = "0.16.9"
+
+
+def find_ruff():
+    prefix = CACHE / f"ruff-{VERSION}"
+    if not (prefix / "bin/ruff").exists() and os.geteuid() == 0:
+        options = ["--quiet", "--no-cache-dir", "--only-binary=:all:", "--upgrade", f"--target={prefix}"]
+        subprocess.run([sys.executable, "-m", "pip", "install", *options, f"ruff=={VERSION}"], check=False)
+    return shutil.which("ruff", path=prefix / "bin") or shutil.which("ruff")
 
 
 def main():
-    ruff = conda_forge.find("ruff", "ruff")
+    ruff = find_ruff()
     if not ruff:
-        print("ruff is not in PATH, and micromamba could not install it from conda-forge")
+        print("ruff is not in PATH, and installing it needs root and pip")
         return 1 if os.environ.get("CI") == "true" else SKIPPED
     return subprocess.run([ruff, "check", "--no-cache", *sys.argv[1:]], cwd=ROOT, check=False).returncode
 

@@ -28,6 +28,15 @@ def build(module, version, programs, tags, parent="cmd"):
     return directory
 
 
+def find_crane():
+    """The directory of crane. tests/check needs it, also without micromamba."""
+    source = f"github.com/google/go-containerregistry/cmd/crane@v{conda_forge.VERSIONS['crane']}"
+    path = conda_forge.find("crane", "crane") or golang.build("crane", source)
+    if not path:
+        raise unittest.SkipTest("crane is not in PATH, and could be neither fetched nor built")
+    return pathlib.Path(path).parent
+
+
 def fetch(package, program):
     """The directory of a program from conda-forge."""
     path = conda_forge.find(package, program)

@@ -16,7 +16,6 @@ VERSIONS = {
     "kubernetes-helm": "4.2.0",
     "kubernetes-node": "1.34.3",
     "oras": "1.2.3",
-    "ruff": "0.16.9",
     "seaweedfs": "4.18",
     "syft": "1.44.0",
 }

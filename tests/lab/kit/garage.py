@@ -24,60 +24,84 @@ from machine import LabError, wait_for
 ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
-MISSING = "Garage is not in PATH, and etc/garage-package could not fetch it with micromamba"
+MISSING = "Garage is not in PATH, and was neither fetched with micromamba nor compiled by tests/check"
 PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
+# Name: the source for etc/garage-package, and its environment. Optimizing takes three quarters of the compile time.
+BUILDS = {"prebuilt": ("prebuilt", {}), "crate": ("crate", {}),
+          "unoptimized": ("crate", {"CARGO_PROFILE_RELEASE_OPT_LEVEL": "0"})}
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
-def cache_directory(source):
-    """For a source of etc/garage-package, "prebuilt" or "crate". Another pin gets another directory."""
+def cache_directory(build):
+    """For a key of BUILDS. Another pin in etc/garage-package gets another directory."""
+    source, _ = BUILDS[build]
     sha256 = re.search(rf"^{source.upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
-    return golang.FOLDER / f"garage-{sha256[:12]}"
+    return golang.FOLDER / f"garage-{build}-{sha256[:12]}"
 
 
-def find_installed():
-    """Path of the program REGHA_GARAGE, or of Garage in PATH or in the lab's cache, or None."""
-    selected = os.environ.get("REGHA_GARAGE")
-    if selected == "crate":
-        return find_compiled()
-    if selected:
-        if not (os.path.isabs(selected) and selected.endswith("/garage") and shutil.which(selected)):
-            raise LabError(f"REGHA_GARAGE={selected} is not the absolute path of a program named garage")
-        return selected
-    return shutil.which("garage") or shutil.which("garage", path=cache_directory("prebuilt") / "bin")
+def find_cached(build):
+    return shutil.which("garage", path=cache_directory(build) / "bin")
+
+
+def fill_cache(build):
+    """Takes the program from the package that users get."""
+    source, variables = BUILDS[build]
+    golang.FOLDER.mkdir(parents=True, exist_ok=True)
+    with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if cache_directory(build).exists():
+            return
+        say(f"packaging Garage with --{source}, once")
+        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, env={**os.environ, **variables},
+                              capture_output=True, text=True)
+        if done.returncode != 0:
+            say(done.stderr.strip()[-400:])
+            return
+        subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=work, check=True)
+        pathlib.Path(work, "root/usr").rename(cache_directory(build))
+
+
+def find_or_make(build):
+    if not find_cached(build) and os.geteuid() == 0:
+        fill_cache(build)
+    return find_cached(build)
 
 
 def find_compiled():
     """Path of the newest supported Garage, which is compiled once."""
-    fill_cache("crate")
-    path = shutil.which("garage", path=cache_directory("crate") / "bin")
+    path = find_or_make("crate")
     if not path:
         raise LabError("etc/garage-package could not compile Garage")
     return path
 
 
-def fill_cache(source):
-    """Takes the program from the package that users get."""
-    golang.FOLDER.mkdir(parents=True, exist_ok=True)
-    with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if cache_directory(source).exists():
-            return
-        say(f"packaging Garage with --{source}, once")
-        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, capture_output=True, text=True)
-        if done.returncode != 0:
-            say(done.stderr.strip()[-400:])
-            return
-        subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=work, check=True)
-        pathlib.Path(work, "root/usr").rename(cache_directory(source))
+def find_without_compiling():
+    find_prebuilt = find_or_make if shutil.which("micromamba") else find_cached
+    return shutil.which("garage") or find_prebuilt("prebuilt") or find_cached("crate")
+
+
+def prepare(build):
+    """Compiles Garage unless there is another one."""
+    if not os.path.isabs(os.environ.get("REGHA_GARAGE", "")) and not find_without_compiling():
+        find_or_make(build)
+    if not find():
+        raise LabError(MISSING)
 
 
 def find():
-    """Path of Garage, or None if it is not available. With CI=true that is an error."""
-    if not find_installed() and os.geteuid() == 0:
-        fill_cache("prebuilt")
-    path = find_installed()
+    """Path of the Garage that REGHA_GARAGE selects, or None if it is not available. With CI=true that is an error."""
+    selected = os.environ.get("REGHA_GARAGE")
+    if not selected:
+        path = find_without_compiling()
+    elif selected == "any":
+        path = find_without_compiling() or find_cached("unoptimized")
+    elif selected == "crate":
+        path = find_compiled()
+    elif os.path.isabs(selected) and selected.endswith("/garage") and shutil.which(selected):
+        path = selected
+    else:
+        raise LabError(f"REGHA_GARAGE={selected} is not any, crate, or the absolute path of a program named garage")
     if not path and os.environ.get("CI") == "true":
         raise LabError(MISSING)
     return path

@@ -49,7 +49,7 @@ def search_path(name):
         return f"{client_programs.build(*client_programs.BUILDKIT)}:{search_path('docker')}"
     if name == "containerd":
         return f"{client_programs.build(*client_programs.CONTAINERD)}:{PATH}"
-    return f"{client_programs.fetch('crane', 'crane')}:{PATH}" if name == "crane" else PATH
+    return f"{client_programs.find_crane()}:{PATH}" if name == "crane" else PATH
 
 
 class ClientMachine(engines.Engine):
