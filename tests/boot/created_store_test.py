@@ -130,7 +130,7 @@ def test_full_disk_loses_no_acknowledged_push(cluster):
 def test_untested_version_is_named(cluster):
     node = cluster.nodes["n3"]
     program = node.path("/usr/bin/garage").read_bytes()
-    node.path("/opt/garage").write_bytes(re.sub(rb"v2\.\d(?=\.\d)", b"v2.9", program))
+    node.path("/opt/garage").write_bytes(re.sub(rb"v2\.\d", b"v2.9", program))
     assert "is Garage 2.9" in node.shell("chmod 755 /opt/garage; reghactl setup --yes --garage /opt/garage")
     wait_for("the notice", lambda: "is Garage 2.9" in node.output("reghactl", "show", "health")[1], 120, 1)
     node.shell("reghactl setup --yes --garage /usr/bin/garage")
