@@ -70,10 +70,12 @@ def list_operations(cluster):
     yield f"{PARALLEL_PUSHES} pushes at once", 1, push_in_parallel
 
 
-def measure(cluster):
+def measure(cluster, skipped):
     """Returns the number of failed operations."""
     meter, failure_count = CpuMeter(cluster.nodes.values()), 0
     for name, count, operation in list_operations(cluster):
+        if name in skipped:
+            continue
         try:
             elapsed_s, used = meter.measure(lambda: [operation() for _ in range(count)])
         except (*REQUEST_ERRORS, MachineError) as error:
@@ -90,6 +92,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("store", choices=CLUSTERS)
     parser.add_argument("images", type=int, nargs="+", help="in ascending order")
+    parser.add_argument("--skip", nargs="+", default=(), choices=("usage", "verify", "gc"), help="each reads all keys")
     options, failure_count = parser.parse_args(), 0
     with CLUSTERS[options.store]() as cluster:
         cluster.create().configure_gc('settle = "10s";')
@@ -98,7 +101,7 @@ def main():
             cluster.wait_healthy()
             cluster.members[0].shell("reghactl wait 4m redundant")
             print(f"{end} images", flush=True)
-            failure_count += measure(cluster)
+            failure_count += measure(cluster, options.skip)
         if failure_count:
             cluster.print_journals()
     return 1 if failure_count else 0
