@@ -8,6 +8,7 @@ import os
 import shutil
 import subprocess
 import time
+import uuid
 
 import pytest
 
@@ -33,6 +34,7 @@ def root(tmp_path):
     root = tmp_path / "root"
     run("cp", "-a", fresh_root(say, codename()), root, seconds=600)
     add_security_updates(root, codename())
+    (root / "etc/machine-id").write_text(f"{uuid.uuid4().hex}\n")  # as after the first boot
     run("cp", "--remove-destination", "/etc/resolv.conf", "/etc/hosts", root / "etc")
     shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / HOST_CA_BUNDLE[1:])
     run("git", "clone", "--quiet", "--no-local", ROOT, root / "srv/regha", seconds=600)
