@@ -55,13 +55,16 @@ static int64_t get_adaptive_timeout_ns(const struct breaker_inputs *inputs)
     return MAX(min_timeout_ns, slowest_ns * REPLY_TIMEOUT_LATENCY_FACTOR);
 }
 
+/* A server that is busy with a scan still accepts connections. */
+static int64_t get_scan_pause_ns(const struct breaker_inputs *inputs, size_t i)
+{
+    return inputs->peers[i].connected_at.ns != 0 ? inputs->params.scan_pause_ns : 0;
+}
+
 /* Returns how long a peer with a reachable host may fail to reply before it is cut off. */
 static int64_t get_reply_timeout_ns(const struct breaker_inputs *inputs, size_t i)
 {
-    const int64_t timeout_ns = get_adaptive_timeout_ns(inputs);
-    const bool accepts_connections = inputs->peers[i].connected_at.ns != 0;
-
-    return accepts_connections ? MAX(timeout_ns, inputs->params.scan_pause_ns) : timeout_ns;
+    return MAX(get_adaptive_timeout_ns(inputs), get_scan_pause_ns(inputs, i));
 }
 
 /*
@@ -346,7 +349,8 @@ static enum breaker_reason classify_peer_failure(const struct breaker *breaker,
 static bool has_reply_timed_out(const struct breaker *breaker, const struct breaker_inputs *inputs,
                                 size_t i, struct monotime now)
 {
-    return get_unanswered_duration_ns(breaker, inputs, i, now) >= inputs->params.answer_timeout_ns;
+    return get_unanswered_duration_ns(breaker, inputs, i, now) >=
+           MAX(inputs->params.answer_timeout_ns, get_scan_pause_ns(inputs, i));
 }
 
 static bool is_same_host(const struct breaker_inputs *inputs, size_t a, size_t b)
