@@ -9,7 +9,8 @@
 # host creates the cluster, so it must stay a member. Later changes of the nodes need `reghactl node`.
 #
 # A run with a newer package upgrades one node at a time, the Active node last, and stops unless the cluster can
-# lose a node. `--skip-tags redundancy` omits that check, for a cluster that is unfinished or already degraded.
+# lose a node. That check is omitted with fewer than three hosts, or with `--skip-tags redundancy`, which suits a
+# cluster that is unfinished or already degraded.
 - name: Inspect the hosts
   hosts: regha
   gather_facts: false
@@ -61,6 +62,9 @@
     - &wait_redundant
       name: Wait until the cluster can lose a node
       ansible.builtin.command: reghactl wait 10m redundant # the longest wait that 0.2.0 accepts
+      register: wait
+      until: wait.rc | default(0) != 5 # a timeout; a large store needs longer to check its copies
+      retries: 5
       changed_when: false
       when: new_package is changed and membership.stat.exists and groups.regha | length > 2
       tags: redundancy
