@@ -300,7 +300,7 @@ def some(summary, word):
 
 def steps(summary, options):
     needs_cache = not options.quick and not options.only
-    if needs_cache and not options.full:
+    if not options.quick and not options.full:
         os.environ.setdefault("REGHA_GARAGE", "any")
     preparations = check_prepare.start(options.full) if needs_cache and os.geteuid() == 0 else []
     print("== build", flush=True)

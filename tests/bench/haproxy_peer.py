@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Compares the recommended cluster with keepalived and HAProxy on the same machines and the same Garage. Needs root.
 
-The peer has the same registries, TLS and VRRP interval. HAProxy checks each registry every 100 ms, and retries a
-connection on another one. The peer has no login, which saves its clients a connection and a request.
+The peer has the same registries, TLS and VRRP interval. HAProxy checks each registry's TCP port every 100 ms, and
+retries a connection on another one. The peer has no login, which saves its clients a connection and a request.
+Neither side waits for its transfers before the VIP is moved.
 """
 
 import argparse

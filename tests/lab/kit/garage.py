@@ -24,7 +24,7 @@ from machine import LabError, wait_for
 ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
-MISSING = "Garage is not in PATH, and was neither fetched with micromamba nor compiled by tests/check"
+MISSING = "Garage is not in PATH, and micromamba did not fetch it; REGHA_GARAGE=any accepts the one of tests/check"
 PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
 # Name: the source for etc/garage-package, and its environment. Optimizing takes three quarters of the compile time.
 BUILDS = {"prebuilt": ("prebuilt", {}), "crate": ("crate", {}),
@@ -83,7 +83,7 @@ def find_without_compiling():
 
 def prepare(build):
     """Compiles Garage unless there is another one."""
-    if not os.path.isabs(os.environ.get("REGHA_GARAGE", "")) and not find_without_compiling():
+    if os.environ.get("REGHA_GARAGE", "") in ("", "any") and not find_without_compiling():
         find_or_make(build)
     if not find():
         raise LabError(MISSING)
