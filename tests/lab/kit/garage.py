@@ -26,9 +26,18 @@ REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
 MISSING = "Garage is not in PATH, and micromamba did not fetch it; REGHA_GARAGE=any accepts the one of tests/check"
 PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
-# Name: the source for etc/garage-package, and its environment. Optimizing takes three quarters of the compile time.
-BUILDS = {"prebuilt": ("prebuilt", {}), "crate": ("crate", {}),
-          "unoptimized": ("crate", {"CARGO_PROFILE_RELEASE_OPT_LEVEL": "0"})}
+# Optimizing takes three quarters of the compile time. The hashes need it: each admin request computes Argon2.
+UNOPTIMIZED_PROFILE = """\
+[profile.release]
+opt-level = 0
+[profile.release.package]
+argon2.opt-level = 3
+blake2.opt-level = 3
+md-5.opt-level = 3
+sha2.opt-level = 3
+"""
+# Name: the source for etc/garage-package, and Cargo's configuration.
+BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "unoptimized": ("crate", UNOPTIMIZED_PROFILE)}
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
@@ -46,15 +55,16 @@ def find_cached(build):
 
 def fill_cache(build):
     """Takes the program from the package that users get."""
-    source, variables = BUILDS[build]
+    source, cargo_config = BUILDS[build]
     golang.FOLDER.mkdir(parents=True, exist_ok=True)
     with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if cache_directory(build).exists():
             return
         say(f"packaging Garage with --{source}, once")
-        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, env={**os.environ, **variables},
-                              capture_output=True, text=True)
+        pathlib.Path(work, ".cargo").mkdir()
+        pathlib.Path(work, ".cargo/config.toml").write_text(cargo_config)
+        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, capture_output=True, text=True)
         if done.returncode != 0:
             say(done.stderr.strip()[-400:])
             return
