@@ -53,6 +53,7 @@ listen registry
     default-server check inter 100ms fall 3 rise 2
 """
 BACKEND_PORT = 5001
+OUTAGE_LIMIT_S = 400  # without a circuit breaker, Garage waits for a silent node
 IDLE_S, DOWNLOAD_COUNT = 20, 30
 PULL_COUNT, PULL_INTERVAL_S, PULL_LIMIT_S = 50, 0.2, 3
 
@@ -115,7 +116,7 @@ def measure_power_offs(cluster, manager, round_count):
     times, quick_counts = [], []
     for _ in range(round_count):
         active = cluster.active()
-        times.append(time_power_off(active, cluster.client, "app", "small"))
+        times.append(time_power_off(active, cluster.client, "app", "small", OUTAGE_LIMIT_S))
         quick_counts.append(count_quick_pulls(cluster.client))
         active.power_on()
         manager.wait_ready(cluster)

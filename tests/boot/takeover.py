@@ -19,7 +19,7 @@ def seconds_until_served(cluster, repository, tag):
     return seconds
 
 
-def time_power_off(node, client, repository, tag):
+def time_power_off(node, client, repository, tag, limit_s=30):
     """From the loss of the node to the first login and manifest of a client that starts after it."""
     client, served = client.using(timeout_s=3), []
 
@@ -36,6 +36,6 @@ def time_power_off(node, client, repository, tag):
         node.unplug()
         start = time.monotonic()
         power_off = pool.submit(node.cut_power)
-        wait_for("a served client", start_attempt, every=ATTEMPT_INTERVAL_S)
+        wait_for("a served client", start_attempt, limit_s, every=ATTEMPT_INTERVAL_S)
     power_off.result()
     return min(served) - start
