@@ -21,37 +21,86 @@
 
 _Static_assert(ISSUER_SERVICES_MAX == SETTINGS_REGISTRIES_MAX, "every registry can have roles");
 
+/* reghad's copy of a listening socket. */
+struct held_socket {
+    struct issuer_socket message;
+    int fd;
+    bool is_served; /* The connected issuer has listed it. */
+    struct monotime unserved_since;
+};
+
 struct issuer_link {
     struct core *core;
     struct channel_client *client;
     uint64_t sent_inputs_hash; /* 0 if nothing was sent on this connection. */
-    struct monotime sent_at, disconnected_at;
-    size_t service_count, socket_count;
-    struct {
-        struct issuer_socket message;
-        int fd;
-    } sockets[ISSUER_SERVICES_MAX];
+    struct monotime sent_at;
+    size_t service_count, socket_count, desired_port_count;
+    struct held_socket sockets[ISSUER_SERVICES_MAX];
+    uint16_t desired_ports[ISSUER_SERVICES_MAX]; /* 0 while a port is not yet known. */
 };
 
-static void close_sockets(struct issuer_link *link)
+/* Moves the last socket to `index`. */
+static void close_socket(struct issuer_link *link, size_t index)
 {
-    while (link->socket_count > 0)
-        close(link->sockets[--link->socket_count].fd);
+    close(link->sockets[index].fd);
+    link->sockets[index] = link->sockets[--link->socket_count];
 }
 
-static void handle_socket(struct issuer_link *link, struct channel_message *message)
+static void mark_sockets_unserved(struct issuer_link *link, struct monotime now)
+{
+    for (size_t i = 0; i < link->socket_count; i++) {
+        if (link->sockets[i].is_served)
+            link->sockets[i].unserved_since = now;
+        link->sockets[i].is_served = false;
+    }
+}
+
+static void close_expired_sockets(struct issuer_link *link, struct monotime now)
+{
+    for (size_t i = link->socket_count; i-- > 0;)
+        if (!link->sockets[i].is_served &&
+            monotime_since(link->sockets[i].unserved_since, now) > SOCKET_HOLD_NS)
+            close_socket(link, i);
+}
+
+static bool may_port_be_desired(const struct issuer_link *link, uint16_t port)
+{
+    for (size_t i = 0; i < link->desired_port_count; i++)
+        if (link->desired_ports[i] == port || link->desired_ports[i] == 0)
+            return true;
+    return false;
+}
+
+/*
+ * The copy of a desired socket stays open, because it can be the last one: the issuer may die in
+ * the middle of its list, and a new issuer lists nothing until reghad knows the files.
+ */
+static void start_socket_list(struct issuer_link *link, struct monotime now)
+{
+    mark_sockets_unserved(link, now);
+    for (size_t i = link->socket_count; i-- > 0;)
+        if (!may_port_be_desired(link, link->sockets[i].message.port))
+            close_socket(link, i);
+}
+
+static void handle_socket(struct issuer_link *link, struct channel_message *message,
+                          struct monotime now)
 {
     const struct issuer_socket *socket = message->value;
 
-    for (size_t i = 0; i < link->socket_count; i++)
-        if (link->sockets[i].message.port == socket->port)
-            return;
     if (socket->port == 0) {
-        close_sockets(link);
-    } else if (message->fd >= 0 && link->socket_count < ISSUER_SERVICES_MAX) {
-        link->sockets[link->socket_count].message = *socket;
-        link->sockets[link->socket_count++].fd = channel_take_fd(message);
+        start_socket_list(link, now);
+        return;
     }
+    for (size_t i = 0; i < link->socket_count; i++) {
+        if (link->sockets[i].message.port == socket->port) {
+            link->sockets[i].is_served = true;
+            return;
+        }
+    }
+    if (message->fd >= 0 && link->socket_count < ISSUER_SERVICES_MAX)
+        link->sockets[link->socket_count++] = (struct held_socket){
+            .message = *socket, .fd = channel_take_fd(message), .is_served = true};
 }
 
 /* Tokens stay valid when the issuer restarts and forgets them. */
@@ -72,21 +121,20 @@ static void handle_message(void *owner, struct channel_message *message, struct 
 {
     struct issuer_link *link = owner;
 
-    (void)now;
     if (message->layout == &issuer_message_push_report_layout)
         handle_push_report(link->core, message->value);
     else if (message->layout == &issuer_message_counters_layout)
         handle_counters(link, message->value);
     else
-        handle_socket(link, message);
+        handle_socket(link, message, now);
 }
 
 static void handle_connection_change(void *owner, struct monotime now)
 {
     struct issuer_link *link = owner;
 
+    (void)now;
     link->sent_inputs_hash = 0;
-    link->disconnected_at = now;
     link->core->has_push_report = false;
     link->core->needs_reconcile = true;
 }
@@ -203,6 +251,8 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
     } else if (buffer && registry->settings.issuer_port == 0) {
         return 0;
     }
+    link->desired_ports[link->desired_port_count++] =
+        state.port != 0 ? state.port : registry->settings.issuer_port;
     snprintf(state.name, sizeof(state.name), "%s", registry->settings.params.name);
     list_probe_repositories(link->core->world.settings, &state);
     list_anonymous_repositories(&registry->settings, &state);
@@ -226,21 +276,17 @@ static uint64_t hash_inputs(const struct world *world)
     return fnv64_add_value(hash, world->registry_count);
 }
 
-void issuer_link_reconcile(struct core *core, struct monotime now)
+static void send_desired_state(struct issuer_link *link, struct monotime now)
 {
-    struct issuer_link *link = core->issuer_link;
+    const struct core *core = link->core;
+    const uint64_t hash = hash_inputs(&core->world);
     int r = 0;
 
-    if (!issuer_link_is_connected(core)) {
-        if (link && monotime_since(link->disconnected_at, now) > SOCKET_HOLD_NS)
-            close_sockets(link);
-        return;
-    }
-    const uint64_t hash = hash_inputs(&core->world);
     if (hash == link->sent_inputs_hash && (link->socket_count >= link->service_count ||
                                            monotime_since(link->sent_at, now) < RETRY_DELAY_NS))
         return;
     link->service_count = 0;
+    link->desired_port_count = 0;
     for (size_t i = 0; r >= 0 && i < link->socket_count; i++)
         r = channel_client_send_desired_state_with_fd(link->client, &issuer_message_socket_layout,
                                                       &link->sockets[i].message,
@@ -251,6 +297,19 @@ void issuer_link_reconcile(struct core *core, struct monotime now)
     if (r >= 0 && channel_client_commit_desired_states(link->client, false) >= 0)
         link->sent_inputs_hash = hash;
     link->sent_at = now;
+}
+
+void issuer_link_reconcile(struct core *core, struct monotime now)
+{
+    struct issuer_link *link = core->issuer_link;
+
+    if (!link)
+        return;
+    if (issuer_link_is_connected(core))
+        send_desired_state(link, now);
+    else
+        mark_sockets_unserved(link, now);
+    close_expired_sockets(link, now);
 }
 
 bool issuer_link_is_connected(const struct core *core)
@@ -285,6 +344,7 @@ void issuer_link_free(struct core *core)
     if (!core->issuer_link)
         return;
     channel_client_close(core->issuer_link->client);
-    close_sockets(core->issuer_link);
+    while (core->issuer_link->socket_count > 0)
+        close_socket(core->issuer_link, 0);
     free(core->issuer_link);
 }

@@ -266,6 +266,11 @@ def test_odd_requests(cluster):
     assert client.ask().status == 200
 
 
+def kill_and_wait_for_issuer(node, process):
+    node.wait_pid(process, 30, other_than=node.kill(process)[1])
+    wait_for("the issuer", lambda: node.ctl("bundle", "admin", "no-issuer", check=False).stdout == "-\n", 30)
+
+
 @steps
 def test_killed_issuer_fails_no_client_that_retries_once(cluster):
     def ask(client):
@@ -274,9 +279,9 @@ def test_killed_issuer_fails_no_client_that_retries_once(cluster):
         return client.ask("repository:base:pull").status, "second"
 
     def kill(node, process):
-        node.wait_pid(process, 30, other_than=node.kill(process)[1])
-        wait_for("the issuer", lambda: node.ctl("bundle", "admin", "no-issuer", check=False).stdout == "-\n", 30)
+        kill_and_wait_for_issuer(node, process)
         assert cluster.user("alice").ask(address=node.address).status == 200
+        wait_healthy(cluster)
 
     active = cluster.primary()
     with load(cluster, ask, 4) as results:
@@ -285,8 +290,27 @@ def test_killed_issuer_fails_no_client_that_retries_once(cluster):
         kill(active, "reghad")  # The new one gets the socket from the issuer.
         kill(active, ISSUER)
     assert {status for status, _ in results} == {200}
-    wait_healthy(cluster)
     return f"{len(results)} tokens, {results.count((200, 'second'))} at the second attempt"
+
+
+@steps
+@pytest.mark.long
+def test_socket_survives_while_reghad_waits_for_a_majority(cluster):
+    """The new issuer gets no files in that time, so only reghad has the socket. That time must stay below 3 s."""
+
+    def socket_inodes():
+        return re.findall(r"ino:(\d+)", node.run("ss", "-Hltne", "sport = :5002").stdout)
+
+    node = cluster.primary()
+    (inode,) = socket_inodes()
+    with contextlib.ExitStack() as stack:
+        for other in cluster.nodes:
+            if other is not node:
+                stack.callback(os.kill, other.kill("reghad", signal.SIGSTOP)[1], signal.SIGCONT)
+        kill_and_wait_for_issuer(node, "reghad")
+        kill_and_wait_for_issuer(node, ISSUER)
+    wait_healthy(cluster)
+    assert socket_inodes() == [inode]
 
 
 @steps
