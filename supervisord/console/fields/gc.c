@@ -72,7 +72,7 @@ static const struct field gc_fields[] = {
     {"closed", "PAUSED", FIELD_FROM_GETTER(FLAG, is_registry_paused_for_gc),
      FIELD_GAUGE_METRIC("regha_gc_closed"),
      .help =
-         "Whether this node's registry is read-only because a garbage collection of an older release was interrupted."},
+         "Whether this node's registry is read-only because a garbage collection of regha up to early 0.2.0 was interrupted."},
     {"unfinished", NULL, FIELD_FROM_GETTER(FLAG, is_removal_unfinished),
      FIELD_GAUGE_METRIC("regha_gc_unfinished"),
      .help = "Whether an interrupted garbage collection on any node has yet to be finished."},
