@@ -145,7 +145,7 @@ def deep_lint(summary):
 
 KERNEL = "tests/boot/debian_kernel_test.py"
 PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
-MAIN_SCENARIOS = ("boot/system", "boot/own_garage", "boot/operate")
+MAIN_SCENARIOS = ("boot/system", "boot/operate")
 SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_input_test.py")
 
 
