@@ -144,6 +144,7 @@ def answer_prompts(node, script, answers):
             while True:
                 output += file.read(4096).decode()
                 if (prompt := output.rpartition("\n")[2]).endswith((": ", "] ")):
+                    assert output.count(prompt) == 1, f"an answer was rejected: {output}"
                     file.write(next((text for key, text in answers.items() if key in prompt), "").encode() + b"\n")
                     output += "\n"
         except OSError:  # The terminal has closed.
@@ -165,7 +166,7 @@ def test_other_s3_storage(current_cluster):
         wait_for("the store", lambda: node.run("curl", "-sf", "https://s3.example.org/minio/health/cluster",
                                                check=False).returncode == 0, 90, 0.2)
         answer_prompts(node, guide.blocks("Other S3 storage")[0], {
-            "all nodes": node.address, "Address that": VIP, "Access key": minio.USER, "secret key": minio.PASSWORD,
+            "Addresses of": node.address, "Address that": VIP, "Access key": minio.USER, "secret key": minio.PASSWORD,
             "TLS": "n", "login": "n", "these changes": "y"})
         node.start()
         node.ctl("wait", "2m", "ready", "registry", seconds=150)

@@ -9,7 +9,7 @@ from cluster import REGISTRY
 from default_cluster import USER, RolesCluster
 from machine import wait_for
 from real_clients import AUTH_FILE, CLIENTS, PODMAN, REFUSAL, RealClient
-from shared_config import REGHA_CONF, edit, run
+from shared_config import REGHA_CONF, edit, path_of, run
 
 LAYER_BYTES = 100_000
 # ctr takes the login with each command, and BuildKit reads the file that skopeo writes.
@@ -79,14 +79,16 @@ def test_login_pull_and_push(cluster, person, name):
     person.succeeds(push)
 
 
-def test_allow_anonymous_pull(cluster):
+def allow_anonymous_pull(cluster):
     edit(cluster.nodes[0], REGHA_CONF, 'mode = "active-active";', 'mode = "active-active"; anonymous_pull = true;')
     run(cluster.nodes[0], "apply")
     wait_for("health", lambda: cluster.nodes[0].ctl("nagios", check=False).returncode == 0, 60, every=0.3)
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_anonymous_pull(person, name):
+def test_anonymous_pull(cluster, person, name):
+    if "anonymous_pull = true" not in path_of(cluster.nodes[0], REGHA_CONF).read_text():
+        allow_anonymous_pull(cluster)
     pull, push = person.prepare()
     person.is_refused(push)
     person.succeeds(pull)
