@@ -19,7 +19,8 @@ from registry_client import REQUEST_ERRORS, make_image
 
 pytestmark = pytest.mark.long
 LAYER_BYTES = 150_000  # More than the blocks of the base layers and the write probe.
-DELETE_REPOSITORY = "reghactl gc --grace 1s --keep-deleted 0 --confirm --delete-repository"
+COLLECT = "reghactl gc --grace 1s --keep-deleted 0 --confirm"
+DELETE_REPOSITORY = f"{COLLECT} --delete-repository"
 
 
 @pytest.fixture
@@ -71,8 +72,10 @@ def layer_blocks(node):
 
 
 def collect(node, repository, block):
+    """The run that deletes the repository keeps blobs that are younger than the grace period."""
+
     def is_unreferenced():
-        node.try_shell(f"{DELETE_REPOSITORY} {repository}")
+        node.try_shell(f"{DELETE_REPOSITORY} {repository} || {COLLECT}")
         return re.search(r"Refcount:\s+0", node.shell(f"garage block info {block.stem}"))
 
     wait_for(f"the collection of {repository}", is_unreferenced, 300, 1)
