@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 from faults import process_ids
-from machine import root_with, wait_for
+from machine import MachineError, root_with, wait_for
 from operate import CONFIG_YML
 from recommended import VIP, RecommendedCluster
 from registry_client import REQUEST_ERRORS, Command, digest
@@ -52,6 +52,7 @@ listen registry
     timeout server 5m
     default-server check inter 100ms fall 3 rise 2
 """
+DIAGNOSIS = "set +e; systemctl status garage docker-registry; garage status; ss -tno"
 BACKEND_PORT = 5001
 OUTAGE_LIMIT_S = 400  # without a circuit breaker, Garage waits for a silent node
 IDLE_S, DOWNLOAD_COUNT = 20, 30
@@ -78,7 +79,12 @@ class Peer:
             status, output = node.try_shell(script)
             return status == 0 and '"healthy"' in output
 
-        wait_for("all registries and Garage servers", lambda: all(cluster.on_all(is_ready)), 300, 1)
+        try:
+            wait_for("all registries and Garage servers", lambda: all(cluster.on_all(is_ready)), 300, 1)
+        except MachineError:
+            for node in cluster.members:
+                say(f"{node.node_name}: {node.try_shell(DIAGNOSIS)[1]}")
+            raise
         wait_for("quick pulls", lambda: count_quick_pulls(cluster.client) == PULL_COUNT, 300)
 
 
@@ -118,11 +124,12 @@ def measure_power_offs(cluster, manager, round_count):
         active = cluster.active()
         times.append(time_power_off(active, cluster.client, "app", "small", OUTAGE_LIMIT_S))
         quick_counts.append(count_quick_pulls(cluster.client))
+        say(f"    {active.node_name} lost power: served after {times[-1]:.2f} s, {quick_counts[-1]} quick pulls")
         active.power_on()
         manager.wait_ready(cluster)
     return (
         f"served after {statistics.median(times):.2f} s ({min(times):.2f} to {max(times):.2f}); "
-        f"{sum(quick_counts)} of {round_count * PULL_COUNT} pulls finish within {PULL_LIMIT_S} s {quick_counts}"
+        f"{sum(quick_counts)} of {round_count * PULL_COUNT} pulls finish within {PULL_LIMIT_S} s"
     )
 
 
