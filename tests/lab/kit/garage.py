@@ -126,10 +126,11 @@ def find_or_skip(name):
     return path
 
 
-def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent", durable=False):
+def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent", durable=False,
+                  block_size="10MiB"):
     """With `durable`, Garage has the settings of regha-install(7), which are slow unless `directory` is in memory."""
     listen = address if address == "127.0.0.1" else "0.0.0.0"
-    database = f'{DURABLE}\nblock_size = "10MiB"' if durable else 'db_engine = "sqlite"'
+    database = f'{DURABLE}\nblock_size = "{block_size}"' if durable else 'db_engine = "sqlite"'
     return f"""\
 metadata_dir = "{directory}/meta"
 data_dir = "{directory}/data"
@@ -203,7 +204,8 @@ class Loopback(contextlib.ExitStack):
         self.port, self.rpc_port, self.admin_port = ports = free_ports(3)
         self.url = f"http://127.0.0.1:{self.port}"
         self.config = self.directory / "garage.toml"
-        self.config.write_text(configuration(self.directory, "127.0.0.1", 1, ports, durable=self.durable))
+        self.config.write_text(
+            configuration(self.directory, "127.0.0.1", 1, ports, durable=self.durable, block_size="1MiB"))
         self.config.chmod(0o600)
         with open(self.directory / "log", "wb") as log:
             self.process = subprocess.Popen([self.program, "-c", self.config, "server"], stdout=log, stderr=log,
