@@ -33,7 +33,8 @@ class Node(Machine):
         mounts = [["bind", str(self.etc), "/etc"], ["bind", str(self.disk), "/srv"],
                   ["bind", str(lab.shared), "/media"]]
         if (lab.build / "bin").is_dir():
-            mounts.append(["bind", str(lab.build / "bin"), "/usr/local/sbin"])
+            # First, because the other mounts hide a checkout below /srv or /media.
+            mounts.insert(0, ["bind", str(lab.build / "bin"), "/usr/local/sbin"])
         state = self.disk / "state"  # what a node remembers outlives a power-off, as its objects do
         state.mkdir(exist_ok=True)
         mounts += [["bind", str(state), "/var/lib"], ["tmpfs", "/run", "mode=755,size=64m"],
