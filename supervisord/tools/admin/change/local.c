@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include <json.h>
@@ -41,14 +40,6 @@ int admin_local_check_stays_closed(const struct settings *settings, struct err *
     return 0;
 }
 
-static bool names_other_files(const struct settings *settings, const char *path)
-{
-    for (size_t i = 0; i < settings->registry_count; i++)
-        if (strcmp(settings->registries[i].params.config_path, path) == 0)
-            return true;
-    return strcmp(path, ADMIN_REGHA_CONF) == 0;
-}
-
 static int write_if_changed(const struct settings *settings, const struct admin_snapshot *old,
                             const struct admin_file *file, struct err *err)
 {
@@ -64,10 +55,10 @@ static int write_differences(const struct settings *settings, const struct admin
     int r = 0;
 
     ADMIN_SNAPSHOT_FOR_EACH (file, new)
-        if (r == 0 && !names_other_files(settings, file->path))
+        if (r == 0 && !admin_disk_is_config_file(settings, file->path))
             r = write_if_changed(settings, old, file, err);
     ADMIN_SNAPSHOT_FOR_EACH (file, new)
-        if (r == 0 && names_other_files(settings, file->path))
+        if (r == 0 && admin_disk_is_config_file(settings, file->path))
             r = write_if_changed(settings, old, file, err);
     for (const struct admin_file *file = old->files; r == 0 && file < old->files + old->count;
          file++)

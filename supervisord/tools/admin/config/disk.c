@@ -343,6 +343,14 @@ int admin_disk_read_used(struct admin_snapshot *snapshot, struct arena *arena, F
     return r < 0 ? r : read_registries(snapshot, arena, out, err);
 }
 
+bool admin_disk_is_config_file(const struct settings *settings, const char *path)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.config_path, path) == 0)
+            return true;
+    return strcmp(path, ADMIN_REGHA_CONF) == 0;
+}
+
 bool admin_disk_is_writable_path(const struct settings *settings, const char *path)
 {
     bool is_writable = admin_snapshot_is_below(path, ADMIN_REGHA_DIR);

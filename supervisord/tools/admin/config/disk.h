@@ -31,6 +31,9 @@ int admin_disk_read_used(struct admin_snapshot *snapshot, struct arena *arena, F
 /* Whether the disk has the data of `file` at its path. */
 bool admin_disk_has_file(const struct admin_file *file);
 
+/* Whether `path` is regha.conf or a registry's config.yml. */
+bool admin_disk_is_config_file(const struct settings *settings, const char *path);
+
 /* Whether regha may write `path`: it is below /etc/regha or the directory of a config.yml. */
 bool admin_disk_is_writable_path(const struct settings *settings, const char *path);
 

@@ -4,15 +4,8 @@
 #include <string.h>
 
 #include "supervisord/bundle/diff.h"
+#include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
-
-static bool is_config_file(const struct settings *settings, const char *path)
-{
-    for (size_t i = 0; i < settings->registry_count; i++)
-        if (strcmp(settings->registries[i].params.config_path, path) == 0)
-            return true;
-    return strcmp(path, ADMIN_REGHA_CONF) == 0;
-}
 
 /* The changed lines need not show it, because the YAML may be on one line or in the environment. */
 static void report_realm(const struct admin_snapshot *old, const struct admin_snapshot *new,
@@ -39,7 +32,7 @@ void admin_report_differences(const struct admin_snapshot *old, const struct adm
         if (file->path[0] != '/' || admin_snapshot_is_same_data(file, old_file))
             continue;
         fprintf(out, "%s %s\n", old_file ? "change" : "add", file->path);
-        if (old_file && is_config_file(settings, file->path))
+        if (old_file && admin_disk_is_config_file(settings, file->path))
             bundle_diff_write_lines(old_file->data, file->data,
                                     strcmp(file->path, ADMIN_REGHA_CONF) == 0, out);
     }
