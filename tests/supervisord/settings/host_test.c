@@ -4,6 +4,7 @@
  * addresses.
  */
 #include <errno.h>
+#include <pwd.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -203,6 +204,8 @@ static void test_validates_password_file(void **state)
 static void test_checks_execute_permission_of_user(void **state)
 {
     const struct fixture *fixture = *state;
+    const struct passwd *nobody = getpwnam("nobody");
+    const char *other_user = nobody && nobody->pw_uid == geteuid() ? "daemon" : "nobody";
     struct host *host;
     struct err err;
 
@@ -210,12 +213,12 @@ static void test_checks_execute_permission_of_user(void **state)
     const struct settings_host_ops queries = host_get_callbacks(host);
     write_key(fixture, "#!/bin/sh\n", 0755);
     assert_int_equal(chmod(fixture->dir, 0755), 0);
-    assert_true(queries.can_user_execute(queries.owner, "nobody", "/bin/true"));
-    assert_true(queries.can_user_execute(queries.owner, "nobody", fixture->path));
+    assert_true(queries.can_user_execute(queries.owner, other_user, "/bin/true"));
+    assert_true(queries.can_user_execute(queries.owner, other_user, fixture->path));
     assert_int_equal(chmod(fixture->path, 0700), 0);
-    assert_false(queries.can_user_execute(queries.owner, "nobody", fixture->path));
+    assert_false(queries.can_user_execute(queries.owner, other_user, fixture->path));
     assert_int_equal(chmod(fixture->path, 0755) | chmod(fixture->dir, 0700), 0);
-    assert_false(queries.can_user_execute(queries.owner, "nobody", fixture->path));
+    assert_false(queries.can_user_execute(queries.owner, other_user, fixture->path));
     unlink(fixture->path);
     host_free(host);
 }
