@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A later commit gets a higher version: build_version_test.py TREE"""
 
+import itertools
 import pathlib
 import shutil
 import subprocess
@@ -46,7 +47,7 @@ def check(tree):
     versions.append(commit(tree, released))
     assert versions == ["1.2.3", "1.2.3+1", "1.3.0~dev", "1.3.0~dev+1", "1.3.0", "1.3.0+1"], versions
     if shutil.which("dpkg"):
-        for earlier, later in zip(versions, versions[1:]):
+        for earlier, later in itertools.pairwise(versions):
             run(tree, "dpkg", "--compare-versions", earlier, "lt", later)
 
 
