@@ -10,9 +10,9 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
   policy/replica tools/admin/garage/workers settings/syntax/toml_edit
-  tools/setup/config tools/setup/minio_volumes tools/gc/key
+  tools/setup/config tools/setup/minio_volumes tools/store/key
   policy/backup_schedule
-  policy/gc_schedule tools/gc/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
+  policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 
 # regha_layer(DIRECTORY LIBRARY...): a library of the sources in DIRECTORY, except the pure ones
@@ -46,6 +46,9 @@ regha_layer(tools/import keepalived settings)
 regha_program(regha-import tools/import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
+# Reads and writes a bucket or a directory in the layout of a registry.
+regha_layer(tools/store s3 PkgConfig::SODIUM)
+
 # Copies images between a registry's storage and a backup.
 regha_layer(tools/backup gc PkgConfig::CRYPTO)
 
@@ -60,7 +63,7 @@ regha_program(regha-setup tools/setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 
 # The garbage collector. Before glibc 2.34, timer_create() is in librt.
-regha_layer(tools/gc cluster s3 rt)
+regha_layer(tools/gc cluster store rt)
 regha_program(regha-gc tools/gc/main.c)
 target_link_libraries(regha-gc PRIVATE gc)
 

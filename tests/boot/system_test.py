@@ -25,7 +25,7 @@ BUGS = {
         "/usr/lib/regha/regha-gc",
         "tools/gc/mark.c",
         "struct gc_blob *blob = gc_graph_add_blob(manifest_context->mark, digest);",
-        r"if (kind == GC_REFERENCE_CHILD_MANIFEST) return 0; \g<0>",
+        r"if (kind == STORE_REFERENCE_CHILD_MANIFEST) return 0; \g<0>",
         "damaged",
     ),
     "issuer-keeps-old-users": (

@@ -10,58 +10,58 @@
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
-#include "supervisord/tools/gc/store/page.h"
 #include "supervisord/tools/gc/untagged.h"
+#include "supervisord/tools/store/page.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
 
 static void check_digest(const char *digest)
 {
-    char copy[GC_KEY_DIGEST_BYTES];
+    char copy[STORE_KEY_DIGEST_BYTES];
 
-    assert(gc_key_parse_digest(digest, strlen(digest), copy) && strcmp(copy, digest) == 0);
+    assert(store_key_parse_digest(digest, strlen(digest), copy) && strcmp(copy, digest) == 0);
 }
 
 static void check_key(const char *string)
 {
-    const struct gc_parsed_key key = gc_key_parse(string);
-    char subject[GC_KEY_DIGEST_BYTES];
+    const struct store_parsed_key key = store_key_parse(string);
+    char subject[STORE_KEY_DIGEST_BYTES];
 
     assert(key.repo_prefix_length <= strlen(string));
     assert(key.tag_offset + key.tag_length <= strlen(string));
-    if (gc_key_parse_signature_tag(string + key.tag_offset, key.tag_length, subject))
+    if (store_key_parse_signature_tag(string + key.tag_offset, key.tag_length, subject))
         check_digest(subject);
-    if (key.kind == GC_KEY_OTHER)
+    if (key.kind == STORE_KEY_OTHER)
         return;
     assert(!strstr(string, "/../"));
-    if (key.kind == GC_KEY_DIRECTORY) { /* printed inside a shell command */
+    if (key.kind == STORE_KEY_DIRECTORY) { /* printed inside a shell command */
         assert(!strpbrk(string, "'\"\\ \n"));
-    } else if (key.kind != GC_KEY_TAG_CURRENT_LINK) {
+    } else if (key.kind != STORE_KEY_TAG_CURRENT_LINK) {
         check_digest(key.digest);
         assert(strstr(string, strchr(key.digest, ':') + 1));
     }
 }
 
-static int check_entry(void *owner, struct gc_store_listing_entry *entry)
+static int check_entry(void *owner, struct store_listing_entry *entry)
 {
     (void)owner;
     assert(entry->written_ns >= 0 && strlen(entry->version_id) < sizeof(entry->version_id));
-    assert(!entry->upload_id || strlen(entry->upload_id) - 1 < GC_PAGE_UPLOAD_ID_BYTES - 1);
+    assert(!entry->upload_id || strlen(entry->upload_id) - 1 < STORE_PAGE_UPLOAD_ID_BYTES - 1);
     check_key(entry->key);
     return 0;
 }
 
-static int check_reference(void *owner, const char *digest, enum gc_reference_kind kind)
+static int check_reference(void *owner, const char *digest, enum store_reference_kind kind)
 {
     bool *has_references = owner;
 
-    assert(kind != GC_REFERENCE_DIGEST_ALIAS);
+    assert(kind != STORE_REFERENCE_DIGEST_ALIAS);
     check_digest(digest);
     *has_references = true;
     return 0;
 }
 
-static int check_descriptor(void *owner, const struct gc_descriptor *descriptor)
+static int check_descriptor(void *owner, const struct store_descriptor *descriptor)
 {
     (void)owner;
     check_digest(descriptor->digest);
@@ -70,12 +70,12 @@ static int check_descriptor(void *owner, const struct gc_descriptor *descriptor)
 
 static void check_intent(const char *record)
 {
-    struct gc_store store = {.err = &(struct err){""}};
+    struct store store = {.err = &(struct err){""}};
 
     (void)gc_recovery_queue_deletions(&store, record);
     while (store.queue) {
         assert(!strstr(store.queue->key, "/../"));
-        free(gc_store_dequeue(&store));
+        free(store_dequeue(&store));
     }
 }
 
@@ -101,7 +101,7 @@ static int check_journal_entry(void *owner, const struct gc_entry *entry)
 {
     (void)owner;
     assert(!strstr(entry->key, "/../") && strncmp(entry->key, "regha/", 6) != 0);
-    if (entry->kind != GC_KEY_OTHER)
+    if (entry->kind != STORE_KEY_OTHER)
         check_digest(entry->digest);
     return 0;
 }
@@ -118,11 +118,11 @@ static void check_journal(const char *bytes, size_t length)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
-    char digest[GC_KEY_DIGEST_BYTES], *text = strndup(raw, length);
+    char digest[STORE_KEY_DIGEST_BYTES], *text = strndup(raw, length);
     struct arena *arena = arena_new();
-    struct gc_store store = {.err = &(struct err){""}};
+    struct store store = {.err = &(struct err){""}};
     struct gc_mark_state mark = {.store = &store, .arena = arena};
-    struct gc_page_cursor next;
+    struct store_page_cursor next;
     struct gc_storage_problem offender;
     struct gc_request order;
     bool has_references = false;
@@ -131,18 +131,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     check_key(text);
     check_intent(text);
     check_journal(raw, length);
-    if (gc_key_parse_digest(raw, length, digest))
+    if (store_key_parse_digest(raw, length, digest))
         check_digest(digest);
-    (void)gc_page_parse(&(struct gc_listing_page){raw, length, false}, check_entry, NULL, &next);
-    (void)gc_page_parse(&(struct gc_listing_page){raw, length, true}, check_entry, NULL, &next);
+    (void)store_page_parse(&(struct store_listing_page){raw, length, false}, check_entry, NULL,
+                           &next);
+    (void)store_page_parse(&(struct store_listing_page){raw, length, true}, check_entry, NULL,
+                           &next);
     for (int has_parts = 0; has_parts <= 1; has_parts++)
-        if (gc_page_parse_multipart(&(struct gc_multipart_page){raw, length, has_parts},
-                                    check_entry, NULL, &next) == 0)
+        if (store_page_parse_multipart(&(struct store_multipart_page){raw, length, has_parts},
+                                       check_entry, NULL, &next) == 0)
             assert(strlen(next.token) < sizeof(next.token) &&
                    strlen(next.upload_id) < sizeof(next.upload_id));
-    const int r = gc_manifest_parse(raw, length, check_reference, &has_references);
+    const int r = store_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
-    assert(r < 0 || gc_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);
+    assert(r < 0 || store_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);
     gc_retention_parse_file(&(struct gc_retention){.mark = &mark}, raw, length);
     gc_untagged_parse_timestamps(&mark, raw, length);
     check_tag_record(&mark, raw, length);

@@ -22,9 +22,9 @@ static int check_keys(void *owner, struct backup_blob *blob, bool is_manifest)
     const struct backup_key data = backup_layout_blob(backup_inventory_resolve(blob), "data");
     const struct backup_key link = backup_layout_link(name->repository, blob, is_manifest);
 
-    assert(gc_key_parse(data.text).kind == GC_KEY_BLOB_DATA);
-    assert(gc_key_parse(link.text).kind ==
-           (is_manifest ? GC_KEY_REVISION_LINK : GC_KEY_LAYER_LINK));
+    assert(store_key_parse(data.text).kind == STORE_KEY_BLOB_DATA);
+    assert(store_key_parse(link.text).kind ==
+           (is_manifest ? STORE_KEY_REVISION_LINK : STORE_KEY_LAYER_LINK));
     return 0;
 }
 
@@ -36,7 +36,7 @@ static void check_inventory(struct backup_inventory *inventory)
 
     for (struct backup_name *name = inventory->names.first; name; name = name->next) {
         assert(!name->is_tag ||
-               gc_key_parse(backup_layout_tag(name).text).kind == GC_KEY_TAG_CURRENT_LINK);
+               store_key_parse(backup_layout_tag(name).text).kind == STORE_KEY_TAG_CURRENT_LINK);
         (void)backup_inventory_walk(inventory, name->manifest, check_keys, name);
         name->state = BACKUP_NAME_COMPLETE;
     }
@@ -71,14 +71,14 @@ static void parse(const uint8_t *bytes, size_t size, const char *trailer)
 /* As in scan.c. The key that a restore builds from the names is the one that was listed. */
 static void check_foreign_key(const uint8_t *bytes, size_t size)
 {
-    char key[GC_KEY_BYTES] = "", repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES] = "", repository[STORE_KEY_BYTES], tag[STORE_KEY_BYTES];
 
     memcpy(key, bytes, MIN(size, sizeof(key) - 1));
-    const struct gc_parsed_key parsed = gc_key_parse(key);
-    if (parsed.kind != GC_KEY_TAG_CURRENT_LINK)
+    const struct store_parsed_key parsed = store_key_parse(key);
+    if (parsed.kind != STORE_KEY_TAG_CURRENT_LINK)
         return;
     backup_layout_split_link(key, &parsed, repository, tag);
-    if (!gc_key_is_valid_name(repository, tag))
+    if (!store_key_is_valid_name(repository, tag))
         return;
     const struct backup_name name = {.repository = repository, .reference = tag};
     assert(strcmp(backup_layout_tag(&name).text, key) == 0);

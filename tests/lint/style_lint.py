@@ -25,7 +25,7 @@ FOLDERS = {
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
 # A subdirectory belongs to the layer that contains it. reghad includes nothing of tools/.
-FLOORS = (("base",), ("policy", "distribution", "issuer"), ("settings",), ("cluster", "keepalived"),
+FLOORS = (("base",), ("policy", "distribution", "issuer"), ("settings",), ("cluster", "keepalived", "tools/store"),
           ("world", "tools/gc", "tools/import"), ("bundle", "tools/backup"), ("console", "tools/admin"), ("configtest", "tools/setup"),
           ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")

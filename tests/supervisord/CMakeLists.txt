@@ -143,7 +143,7 @@ add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
   -k OnGarage.test_frees_space_under_an_object_quota -k without_a_record -k undo_period -k free_inode)
 set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_executable(store_driver gc/store_driver.c)
-target_link_libraries(store_driver PRIVATE gc strict)
+target_link_libraries(store_driver PRIVATE store distribution strict)
 set_target_properties(store_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_test(NAME supervisord/gc/store COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin Directory FaultyStore Minio)

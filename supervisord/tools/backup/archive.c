@@ -16,7 +16,7 @@
 #define NAME_FORMAT   "%Y%m%dT%H%M%SZ"
 #define TIME_MAX_S    (INT64_MAX / NS_PER_S / 2)
 
-static struct gc_store *get_store(const struct backup_archive *archive)
+static struct store *get_store(const struct backup_archive *archive)
 {
     return archive->job->stores[archive->side];
 }
@@ -61,8 +61,8 @@ static int insert_snapshot(struct backup_archive *archive, struct backup_archive
     return 0;
 }
 
-static int handle_entry(void *owner, const struct gc_store_request *request,
-                        const struct gc_store_listing_entry *entry)
+static int handle_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
 {
     const char *name = entry->key + strlen(BACKUP_ARCHIVE_SNAPSHOTS_DIR);
     struct tm fields = {0};
@@ -89,15 +89,14 @@ static int parse_marker(void *owner, const char *bytes, size_t length)
 
 static int read_marker_and_names(struct backup_archive *archive)
 {
-    const struct gc_store_handlers handlers = {.owner = archive, .on_entry = handle_entry};
+    const struct store_handlers handlers = {.owner = archive, .on_entry = handle_entry};
 
     archive->owner[0] = '\0';
     archive->count = 0;
-    int r = gc_store_run_request(get_store(archive), GC_STORE_LIST_RECURSIVE,
-                                 BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
+    int r = store_run_request(get_store(archive), STORE_LIST_RECURSIVE,
+                              BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
     if (r == 0)
-        r = gc_store_read_file(get_store(archive), BACKUP_LAYOUT_BACKUP_MARKER, parse_marker,
-                               archive);
+        r = store_read_file(get_store(archive), BACKUP_LAYOUT_BACKUP_MARKER, parse_marker, archive);
     return r < 0 ? err_set(archive->job->err, -r, "%s: %s", get_name(archive),
                            archive->job->err->text)
                  : 0;
@@ -143,8 +142,8 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner)
     return r;
 }
 
-static int refuse_entry(void *owner, const struct gc_store_request *request,
-                        const struct gc_store_listing_entry *entry)
+static int refuse_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
 {
     const struct backup_archive *archive = owner;
 
@@ -158,15 +157,14 @@ static int refuse_entry(void *owner, const struct gc_store_request *request,
 
 int backup_archive_claim(struct backup_archive *archive, const char *owner)
 {
-    const struct gc_store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
-    struct gc_store *store = get_store(archive);
+    const struct store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
+    struct store *store = get_store(archive);
     char marker[sizeof(MARKER_HEADER) + DIGEST_TEXT_BYTES];
-    int r =
-        gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_REPOSITORIES_DIR, &handlers);
+    int r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_REPOSITORIES_DIR, &handlers);
 
     /* Pruning would delete blobs that were there before. */
     if (r == 0 && archive->owner[0] == '\0' && archive->count == 0)
-        r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
+        r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
     if (r == 0)
         r = lock_store(archive);
     if (r < 0 || archive->job->is_dry_run)
@@ -196,7 +194,7 @@ int backup_archive_check_not_pruned(struct backup_archive *archive, const char *
                    "snapshot %s was pruned meanwhile; repeat the command with a newer one", name);
 }
 
-static int store_length(void *owner, const struct gc_store_request *request, const char *bytes,
+static int store_length(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
     (void)request;
@@ -211,15 +209,14 @@ static int read_list(const struct backup_archive *archive,
     if (snapshot->list_bytes == 0 || snapshot->list_bytes > BACKUP_SNAPSHOT_BYTES_MAX)
         return -EBADMSG;
     size_t length = (size_t)snapshot->list_bytes;
-    const struct gc_store_handlers handlers = {.owner = &length, .on_read = store_length};
+    const struct store_handlers handlers = {.owner = &length, .on_read = store_length};
     CLEANUP(cleanup_free_string) char *text = malloc(length);
     if (!text)
         return -ENOMEM;
-    int r =
-        gc_store_enqueue_range(get_store(archive), GC_STORE_READ_RANGE, NULL,
-                               get_key(snapshot).text, (struct gc_store_range){0, length, text});
+    int r = store_enqueue_range(get_store(archive), STORE_READ_RANGE, NULL, get_key(snapshot).text,
+                                (struct store_range){0, length, text});
     if (r == 0)
-        r = gc_store_run_requests(get_store(archive), &handlers);
+        r = store_run_requests(get_store(archive), &handlers);
     return r < 0 ? r : backup_snapshot_parse(text, length, inventory);
 }
 
@@ -258,11 +255,10 @@ int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
         name_snapshot((time_t)(time_ns / NS_PER_S), length);
     int r = backup_job_flush(job);
     if (r == 0)
-        r = gc_store_enqueue_range(get_store(archive), GC_STORE_WRITE, NULL,
-                                   get_key(&snapshot).text,
-                                   (struct gc_store_range){0, length, text});
+        r = store_enqueue_range(get_store(archive), STORE_WRITE, NULL, get_key(&snapshot).text,
+                                (struct store_range){0, length, text});
     if (r == 0)
-        r = gc_store_run_requests(get_store(archive), NULL);
+        r = store_run_requests(get_store(archive), NULL);
     if (r == 0)
         r = backup_job_flush(job);
     return r < 0 ? r : insert_snapshot(archive, snapshot);

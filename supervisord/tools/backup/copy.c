@@ -81,7 +81,7 @@ int backup_copy_live_images(struct backup_job *job)
     for (int count = 0; r == 0 && backup_copy_has_damage(job); count++) {
         if (count >= (job->is_gc_deleting ? RETRIES_DURING_GC_MAX : RETRIES_MIN))
             break;
-        gc_store_sleep_until(monotime_add(monotime_now(), count * RETRY_DELAY_NS));
+        store_sleep_until(monotime_add(monotime_now(), count * RETRY_DELAY_NS));
         r = copy_again(job);
     }
     return r;

@@ -32,8 +32,8 @@ static int handle_restore_marker(void *owner, const char *bytes, size_t length)
             job->err, EPERM,
             "a restore is not finished; repeat reghactl restore, or abandon it with reghactl backup --confirm");
     return job->is_dry_run ? 0
-                           : gc_store_enqueue(job->stores[BACKUP_SOURCE], GC_STORE_DELETE, NULL,
-                                              BACKUP_LAYOUT_RESTORE_MARKER);
+                           : store_enqueue(job->stores[BACKUP_SOURCE], STORE_DELETE, NULL,
+                                           BACKUP_LAYOUT_RESTORE_MARKER);
 }
 
 /* Snapshots of an emptied or wrong storage would displace the good ones. */
@@ -92,8 +92,8 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
     if (r == 0)
         r = backup_scan_read_names(job);
     if (r == 0)
-        r = gc_store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
-                               handle_restore_marker, job);
+        r = store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
+                            handle_restore_marker, job);
     if (r == 0)
         r = check_for_loss(archive, BACKUP_NAME_PENDING);
     if (r == 0)

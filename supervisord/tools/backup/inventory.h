@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
-#include "supervisord/tools/gc/key.h"
+#include "supervisord/tools/store/key.h"
 
 enum backup_side { BACKUP_SOURCE, BACKUP_TARGET, BACKUP_SIDE_COUNT };
 

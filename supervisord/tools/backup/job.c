@@ -15,7 +15,7 @@
 
 static bool is_tolerated(const struct backup_job *job, size_t side, int lock_result)
 {
-    return job->may_be_full[side] && gc_store_is_out_of_space(lock_result);
+    return job->may_be_full[side] && store_is_out_of_space(lock_result);
 }
 
 static int renew_locks(struct backup_job *job)
@@ -25,7 +25,7 @@ static int renew_locks(struct backup_job *job)
 
     job->next_renewal_at = MONOTIME_NEVER; /* A renewal can run the periodic tasks. */
     for (size_t side = 0; side < BACKUP_SIDE_COUNT && r == 0; side++) {
-        struct gc_store *store = job->stores[side];
+        struct store *store = job->stores[side];
 
         r = job->is_locked[side] ? store->driver->renew_lock(store) : 0;
         if (!is_tolerated(job, side, r))
@@ -42,7 +42,7 @@ static int renew_locks(struct backup_job *job)
 
 static int write_pin(struct backup_job *job)
 {
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    struct store *source = job->stores[BACKUP_SOURCE];
 
     job->next_pin_at = MONOTIME_NEVER;
     const int r = source->driver->write_object(source, job->pin_key, "");
@@ -80,7 +80,7 @@ int backup_job_open(struct backup_job *job, enum backup_side side,
     job->next_progress_at = monotime_add(monotime_now(), NS_PER_S);
     if (r < 0)
         return r;
-    struct gc_store *store = job->stores[side];
+    struct store *store = job->stores[side];
     store->on_progress = run_periodic_tasks;
     store->owner = job;
     r = store->driver->detect_properties(store);
@@ -95,11 +95,11 @@ void backup_job_fini(struct backup_job *job)
     backup_parser_stop(job->parser);
     job->parser = NULL;
     if (job->pin_key[0] != '\0') {
-        gc_store_discard_queue(job->stores[BACKUP_SOURCE]);
-        (void)gc_store_run_request(job->stores[BACKUP_SOURCE], GC_STORE_DELETE, job->pin_key, NULL);
+        store_discard_queue(job->stores[BACKUP_SOURCE]);
+        (void)store_run_request(job->stores[BACKUP_SOURCE], STORE_DELETE, job->pin_key, NULL);
     }
     for (size_t i = 0; i < BACKUP_SIDE_COUNT; i++) {
-        gc_store_close(job->stores[i]);
+        store_close(job->stores[i]);
         job->stores[i] = NULL;
     }
     backup_inventory_fini(&job->inventory);
@@ -108,7 +108,7 @@ void backup_job_fini(struct backup_job *job)
 
 int backup_job_lock(struct backup_job *job, enum backup_side side)
 {
-    struct gc_store *store = job->stores[side];
+    struct store *store = job->stores[side];
     const char *name = job->locations[side]->name;
 
     if (job->is_dry_run)
@@ -128,7 +128,7 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
 
 int backup_job_flush(struct backup_job *job)
 {
-    struct gc_store *target = job->stores[BACKUP_TARGET];
+    struct store *target = job->stores[BACKUP_TARGET];
     const int r = job->is_dry_run ? 0 : target->driver->flush(target);
 
     return r < 0 ? r : renew_locks(job);
@@ -170,7 +170,7 @@ void backup_job_report(struct backup_job *job, enum backup_outcome outcome, cons
 void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
                             const struct backup_name *name, const char *detail)
 {
-    char image[GC_KEY_BYTES];
+    char image[STORE_KEY_BYTES];
 
     snprintf(image, sizeof(image), "%s%c%s", name->repository, name->is_tag ? ':' : '@',
              name->reference);

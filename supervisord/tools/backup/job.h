@@ -44,10 +44,10 @@ struct backup_job {
     bool is_dry_run, is_confirmed;
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
-    struct gc_store *stores[BACKUP_SIDE_COUNT];
+    struct store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];
     bool is_locked[BACKUP_SIDE_COUNT];
-    char pin_key[GC_KEY_BYTES]; /* In the source; "" if there is none. */
+    char pin_key[STORE_KEY_BYTES]; /* In the source; "" if there is none. */
     struct backup_parser *parser;
     bool is_gc_deleting; /* In the source, when its names were last read. */
     struct monotime next_renewal_at, next_pin_at, next_progress_at;

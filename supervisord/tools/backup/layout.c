@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TAG_FORMAT GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/"
+#define TAG_FORMAT STORE_KEY_REPOSITORIES_DIR "%s/" STORE_KEY_TAGS_DIR "%s/"
 
 static int get_algorithm_length(const struct backup_blob *blob)
 {
@@ -20,7 +20,7 @@ struct backup_key backup_layout_blob(const struct backup_blob *blob, const char 
 {
     struct backup_key key;
 
-    snprintf(key.text, sizeof(key.text), GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/%s",
+    snprintf(key.text, sizeof(key.text), STORE_KEY_BLOBS_DIR "%.*s/%.2s/%s/%s",
              get_algorithm_length(blob), blob->digest, get_hex(blob), get_hex(blob), file);
     return key;
 }
@@ -30,9 +30,9 @@ struct backup_key backup_layout_link(const char *repository, const struct backup
 {
     struct backup_key key;
 
-    snprintf(key.text, sizeof(key.text), GC_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository,
-             is_manifest ? GC_KEY_REVISIONS_DIR : GC_KEY_LAYERS_DIR, get_algorithm_length(blob),
-             blob->digest, get_hex(blob));
+    snprintf(key.text, sizeof(key.text), STORE_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository,
+             is_manifest ? STORE_KEY_REVISIONS_DIR : STORE_KEY_LAYERS_DIR,
+             get_algorithm_length(blob), blob->digest, get_hex(blob));
     return key;
 }
 
@@ -55,12 +55,12 @@ struct backup_key backup_layout_tag_history(const struct backup_name *tag)
     return key;
 }
 
-void backup_layout_split_link(const char *key, const struct gc_parsed_key *parsed,
-                              char ret_repository[GC_KEY_BYTES], char ret_tag[GC_KEY_BYTES])
+void backup_layout_split_link(const char *key, const struct store_parsed_key *parsed,
+                              char ret_repository[STORE_KEY_BYTES], char ret_tag[STORE_KEY_BYTES])
 {
-    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
+    const size_t start = strlen(STORE_KEY_REPOSITORIES_DIR);
 
-    snprintf(ret_repository, GC_KEY_BYTES, "%.*s", (int)(parsed->repo_prefix_length - start - 1),
+    snprintf(ret_repository, STORE_KEY_BYTES, "%.*s", (int)(parsed->repo_prefix_length - start - 1),
              key + start);
-    snprintf(ret_tag, GC_KEY_BYTES, "%.*s", (int)parsed->tag_length, key + parsed->tag_offset);
+    snprintf(ret_tag, STORE_KEY_BYTES, "%.*s", (int)parsed->tag_length, key + parsed->tag_offset);
 }

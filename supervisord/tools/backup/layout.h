@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* layout - builds the keys that gc/key.h parses, from validated names and digests. */
+/* layout - builds the keys that store/key.h parses, from validated names and digests. */
 #ifndef SUPERVISORD_BACKUP_LAYOUT_H
 #define SUPERVISORD_BACKUP_LAYOUT_H
 
@@ -11,7 +11,7 @@
 #define BACKUP_LAYOUT_RESTORE_MARKER "regha/restoring"
 
 struct backup_key {
-    char text[GC_KEY_BYTES];
+    char text[STORE_KEY_BYTES];
 };
 
 /* `file` is "data", or "" for the blob's directory. */
@@ -25,7 +25,7 @@ struct backup_key backup_layout_tag(const struct backup_name *tag);
 struct backup_key backup_layout_tag_history(const struct backup_name *tag);
 
 /* Copies the names out of the key of a link. The tag may be "". */
-void backup_layout_split_link(const char *key, const struct gc_parsed_key *parsed,
-                              char ret_repository[GC_KEY_BYTES], char ret_tag[GC_KEY_BYTES]);
+void backup_layout_split_link(const char *key, const struct store_parsed_key *parsed,
+                              char ret_repository[STORE_KEY_BYTES], char ret_tag[STORE_KEY_BYTES]);
 
 #endif

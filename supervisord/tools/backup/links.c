@@ -11,13 +11,13 @@
 
 /* A tag is read again just before it is written, because a client may have pushed it meanwhile. */
 #define TAGS_PER_BATCH 8
-#define LINK_BYTES     (sizeof(GC_KEY_SHA256_PREFIX) - 1 + DIGEST_TEXT_BYTES - 1)
+#define LINK_BYTES     (sizeof(STORE_KEY_SHA256_PREFIX) - 1 + DIGEST_TEXT_BYTES - 1)
 
 enum link_step { LINK_STEP_LAYERS, LINK_STEP_IMAGES, LINK_STEP_INDEXES, LINK_STEP_COUNT };
 
 struct linker {
     struct backup_job *job;
-    struct gc_store *target;
+    struct store *target;
     void *known_keys; /* The links that exist or are queued, and the listed repositories. */
     enum link_step step;
     const char *repository;
@@ -42,8 +42,8 @@ static int remember(struct linker *linker, const char *key)
                : backup_job_fail_no_memory(linker->job);
 }
 
-static int handle_entry(void *owner, const struct gc_store_request *request,
-                        const struct gc_store_listing_entry *entry)
+static int handle_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
 {
     struct linker *linker = owner;
 
@@ -58,29 +58,29 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
 
 static int list_existing_links(struct linker *linker)
 {
-    const struct gc_store_handlers handlers = {.owner = linker, .on_entry = handle_entry};
-    char directory[GC_KEY_BYTES];
+    const struct store_handlers handlers = {.owner = linker, .on_entry = handle_entry};
+    char directory[STORE_KEY_BYTES];
 
     for (const struct backup_name *name = linker->job->inventory.names.first; name;
          name = name->next) {
-        snprintf(directory, sizeof(directory), GC_KEY_REPOSITORIES_DIR "%s/", name->repository);
+        snprintf(directory, sizeof(directory), STORE_KEY_REPOSITORIES_DIR "%s/", name->repository);
         if (name->state != BACKUP_NAME_COMPLETE || is_known(linker, directory))
             continue;
         int r = remember(linker, directory);
         if (r == 0)
-            r = gc_store_enqueue(linker->target, GC_STORE_LIST_RECURSIVE, NULL, "%s", directory);
+            r = store_enqueue(linker->target, STORE_LIST_RECURSIVE, NULL, "%s", directory);
         if (r < 0)
             return r;
     }
-    return gc_store_run_requests(linker->target, &handlers);
+    return store_run_requests(linker->target, &handlers);
 }
 
 static int queue_write(const struct linker *linker, const char *key, struct backup_blob *blob)
 {
     linker->job->written_link_count++;
-    return linker->job->is_dry_run ? 0
-                                   : gc_store_enqueue_write(linker->target, key,
-                                                            backup_inventory_resolve(blob)->digest);
+    return linker->job->is_dry_run
+               ? 0
+               : store_enqueue_write(linker->target, key, backup_inventory_resolve(blob)->digest);
 }
 
 static int queue_if_missing(struct linker *linker, struct backup_blob *blob, bool is_manifest)
@@ -127,7 +127,7 @@ static int run_step(struct linker *linker)
             r = backup_inventory_walk(inventory, name->manifest, link_blob, linker);
     }
     if (r == 0)
-        r = gc_store_run_requests(linker->target, NULL);
+        r = store_run_requests(linker->target, NULL);
     return r < 0 ? r : backup_job_flush(linker->job);
 }
 
@@ -136,14 +136,14 @@ static bool is_tag_to_write(const struct backup_name *name)
     return name->is_tag && name->state == BACKUP_NAME_COMPLETE;
 }
 
-static int exclude_if_present(void *owner, const struct gc_store_request *request,
-                              const char *bytes, size_t length)
+static int exclude_if_present(void *owner, const struct store_request *request, const char *bytes,
+                              size_t length)
 {
     struct backup_job *job = owner;
     struct backup_name *name = request->context;
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
-    if (!bytes || !gc_key_parse_digest(bytes, length, digest))
+    if (!bytes || !store_key_parse_digest(bytes, length, digest))
         return 0;
     const bool is_moved = strcmp(digest, backup_inventory_resolve(name->manifest)->digest) != 0;
     if (is_moved && job->is_confirmed)
@@ -157,14 +157,13 @@ static int exclude_if_present(void *owner, const struct gc_store_request *reques
 static int exclude_present_tags(const struct linker *linker, struct backup_name *first,
                                 const struct backup_name *end)
 {
-    const struct gc_store_handlers handlers = {.owner = linker->job, .on_read = exclude_if_present};
+    const struct store_handlers handlers = {.owner = linker->job, .on_read = exclude_if_present};
     int r = 0;
 
     for (struct backup_name *name = first; name != end && r == 0; name = name->next)
         if (is_tag_to_write(name))
-            r = gc_store_enqueue(linker->target, GC_STORE_READ, name, "%s",
-                                 backup_layout_tag(name).text);
-    return r < 0 ? r : gc_store_run_requests(linker->target, &handlers);
+            r = store_enqueue(linker->target, STORE_READ, name, "%s", backup_layout_tag(name).text);
+    return r < 0 ? r : store_run_requests(linker->target, &handlers);
 }
 
 /* Otherwise retention would take the restored tags for the newest, and remove the others. */
@@ -201,7 +200,7 @@ static int write_tag_links(const struct linker *linker, const struct backup_name
     for (const struct backup_name *name = first; name != end && r == 0; name = name->next)
         if (is_tag_to_write(name))
             r = queue_write(linker, get_key(name).text, name->manifest);
-    return r < 0 ? r : gc_store_run_requests(linker->target, NULL);
+    return r < 0 ? r : store_run_requests(linker->target, NULL);
 }
 
 /* Writes one batch, and advances `*cursor` past it. */

@@ -10,8 +10,8 @@
 #include "base/file.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/tools/gc/store/bucket.h"
-#include "supervisord/tools/gc/store/directory.h"
+#include "supervisord/tools/store/bucket.h"
+#include "supervisord/tools/store/directory.h"
 
 bool backup_location_is_directory(const struct backup_location *location)
 {
@@ -39,8 +39,8 @@ static bool is_bare_tree(const char *directory)
 {
     CLEANUP(cleanup_close) const int fd = open(directory, O_PATH | O_CLOEXEC);
 
-    return faccessat(fd, GC_DIRECTORY_TREE, F_OK, 0) < 0 &&
-           faccessat(fd, GC_KEY_REPOSITORIES_DIR, F_OK, 0) == 0;
+    return faccessat(fd, STORE_DIRECTORY_TREE, F_OK, 0) < 0 &&
+           faccessat(fd, STORE_KEY_REPOSITORIES_DIR, F_OK, 0) == 0;
 }
 
 static int read_storage(const char *path, struct registry_storage *ret_storage, struct err *err)
@@ -81,18 +81,18 @@ int backup_location_from_path(const char *path, struct backup_location *ret_loca
     return r;
 }
 
-int backup_location_open(const struct backup_location *location, struct gc_store **ret_store,
+int backup_location_open(const struct backup_location *location, struct store **ret_store,
                          struct err *err)
 {
-    const struct gc_directory_params params = {
+    const struct store_directory_params params = {
         .root = location->storage.directory,
-        .tree = location->is_bare_tree ? "." : GC_DIRECTORY_TREE,
+        .tree = location->is_bare_tree ? "." : STORE_DIRECTORY_TREE,
         .create_mode = location->create_mode,
         .uid = location->uid,
         .gid = location->gid,
     };
 
     return backup_location_is_directory(location)
-               ? gc_directory_open_tree(&params, ret_store, err)
-               : gc_bucket_open(&location->storage.s3, ret_store, err);
+               ? store_directory_open_tree(&params, ret_store, err)
+               : store_bucket_open(&location->storage.s3, ret_store, err);
 }

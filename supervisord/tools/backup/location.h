@@ -11,14 +11,14 @@
 #include <sys/types.h>
 
 #include "supervisord/distribution/registry_storage.h"
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 struct backup_location {
     struct registry_storage storage;
     char name[PATH_MAX]; /* For messages. */
     /* The directory has repositories/ itself, as a copy that another program made can. */
     bool is_bare_tree;
-    /* See struct gc_directory_params. */
+    /* See struct store_directory_params. */
     uid_t uid;
     gid_t gid;
     mode_t create_mode;
@@ -31,7 +31,7 @@ int backup_location_from_storage(const struct registry_storage *storage,
                                  struct backup_location *ret_location, struct err *err);
 
 /* `location` must outlive `*ret_store`. */
-int backup_location_open(const struct backup_location *location, struct gc_store **ret_store,
+int backup_location_open(const struct backup_location *location, struct store **ret_store,
                          struct err *err);
 
 bool backup_location_is_directory(const struct backup_location *location);

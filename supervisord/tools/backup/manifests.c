@@ -13,7 +13,7 @@ struct manifest_reader {
     struct backup_blob *manifest;
 };
 
-static int add_descriptor(void *owner, const struct gc_descriptor *descriptor)
+static int add_descriptor(void *owner, const struct store_descriptor *descriptor)
 {
     const struct manifest_reader *reader = owner;
     struct backup_blob *blob = backup_inventory_add_blob(reader->inventory, descriptor->digest);
@@ -22,16 +22,16 @@ static int add_descriptor(void *owner, const struct gc_descriptor *descriptor)
         return -ENOMEM;
     struct backup_blob *data = backup_inventory_resolve(blob);
     const bool is_manifest =
-        descriptor->kind == GC_DESCRIPTOR_MANIFEST ||
-        (descriptor->kind == GC_DESCRIPTOR_OTHER_INDEX_ENTRY && data->is_manifest);
+        descriptor->kind == STORE_DESCRIPTOR_MANIFEST ||
+        (descriptor->kind == STORE_DESCRIPTOR_OTHER_INDEX_ENTRY && data->is_manifest);
     if (data->size_bytes == 0)
         data->size_bytes = descriptor->size_bytes;
     struct backup_part *part =
         backup_inventory_add_part(reader->inventory, reader->manifest, blob, is_manifest);
     if (!part)
         return -ENOMEM;
-    part->needs_link = descriptor->kind == GC_DESCRIPTOR_MANIFEST ||
-                       descriptor->kind == GC_DESCRIPTOR_FOREIGN_LAYER;
+    part->needs_link = descriptor->kind == STORE_DESCRIPTOR_MANIFEST ||
+                       descriptor->kind == STORE_DESCRIPTOR_FOREIGN_LAYER;
     return 0;
 }
 
@@ -61,7 +61,7 @@ static int parse_manifest(struct backup_job *job, struct backup_blob *manifest, 
     return r == -ENOMEM ? backup_job_fail_no_memory(job) : 0;
 }
 
-static int handle_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_manifest(void *owner, const struct store_request *request, const char *bytes,
                            size_t length)
 {
     struct backup_blob *manifest = request->context;
@@ -72,7 +72,7 @@ static int handle_manifest(void *owner, const struct gc_store_request *request, 
         return 0;
     }
     digest_compute(bytes, length, hex);
-    if (strcmp(hex, manifest->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0) {
+    if (strcmp(hex, manifest->digest + strlen(STORE_KEY_SHA256_PREFIX)) != 0) {
         manifest->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
         return 0;
     }
@@ -99,14 +99,14 @@ static int look_for_links(void *owner, struct backup_blob *blob, bool is_manifes
         if (backup_inventory_find_name(names, search->repository, part->blob->digest))
             part->needs_link = false;
         else
-            r = gc_store_enqueue(
-                search->job->stores[BACKUP_SOURCE], GC_STORE_READ_FIRST_BYTES, part, "%s",
+            r = store_enqueue(
+                search->job->stores[BACKUP_SOURCE], STORE_READ_FIRST_BYTES, part, "%s",
                 backup_layout_link(search->repository, part->blob, part->is_manifest).text);
     }
     return r;
 }
 
-static int handle_link(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_link(void *owner, const struct store_request *request, const char *bytes,
                        size_t length)
 {
     struct backup_part *part = request->context;
@@ -119,10 +119,10 @@ static int handle_link(void *owner, const struct gc_store_request *request, cons
 }
 
 /* A damaged link exists. */
-static int handle_link_error(void *owner, const struct gc_store_request *request,
-                             const struct gc_store_read_failure *failure)
+static int handle_link_error(void *owner, const struct store_request *request,
+                             const struct store_read_failure *failure)
 {
-    return failure->kind == GC_STORE_FAILURE_DATA ? handle_link(owner, request, "", 0) : -EIO;
+    return failure->kind == STORE_FAILURE_DATA ? handle_link(owner, request, "", 0) : -EIO;
 }
 
 static void drop_unlinked_parts(struct backup_blob *manifest)
@@ -139,8 +139,8 @@ static void drop_unlinked_parts(struct backup_blob *manifest)
 
 static int settle_optional_parts(struct backup_job *job)
 {
-    const struct gc_store_handlers handlers = {.on_read = handle_link,
-                                               .on_read_error = handle_link_error};
+    const struct store_handlers handlers = {.on_read = handle_link,
+                                            .on_read_error = handle_link_error};
     struct backup_inventory *inventory = &job->inventory;
     int r = 0;
 
@@ -149,7 +149,7 @@ static int settle_optional_parts(struct backup_job *job)
             r = backup_inventory_walk(inventory, name->manifest, look_for_links,
                                       &(struct link_search){job, name->repository});
     if (r == 0)
-        r = gc_store_run_requests(job->stores[BACKUP_SOURCE], &handlers);
+        r = store_run_requests(job->stores[BACKUP_SOURCE], &handlers);
     for (struct backup_blob *blob = inventory->blobs; blob && r == 0; blob = blob->next)
         drop_unlinked_parts(blob);
     return r;
@@ -167,8 +167,8 @@ static int queue_unread_manifests(struct backup_job *job)
         blob->is_outdated = false;
         blob->is_invalid |= blob->in[BACKUP_SOURCE].size_bytes > BACKUP_PARSER_MANIFEST_BYTES_MAX;
         if (!blob->is_invalid)
-            r = gc_store_enqueue_blob_request(job->stores[BACKUP_SOURCE], GC_STORE_READ, blob,
-                                              blob->digest);
+            r = store_enqueue_blob_request(job->stores[BACKUP_SOURCE], STORE_READ, blob,
+                                           blob->digest);
     }
     return r;
 }
@@ -176,21 +176,21 @@ static int queue_unread_manifests(struct backup_job *job)
 /* Each pass reads one more level of nested indexes. */
 int backup_manifests_read(struct backup_job *job)
 {
-    const struct gc_store_handlers handlers = {.owner = job,
-                                               .on_read = handle_manifest,
-                                               .on_read_error = backup_transfer_handle_read_error};
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    const struct store_handlers handlers = {.owner = job,
+                                            .on_read = handle_manifest,
+                                            .on_read_error = backup_transfer_handle_read_error};
+    struct store *source = job->stores[BACKUP_SOURCE];
     int r = queue_unread_manifests(job);
 
     if (r == 0 && source->queue && !job->parser)
         r = backup_parser_start(&job->parser, job->err);
     while (r == 0 && source->queue) {
-        r = gc_store_run_requests(source, &handlers);
+        r = store_run_requests(source, &handlers);
         if (r == 0)
             r = settle_optional_parts(job);
         if (r == 0)
             r = queue_unread_manifests(job);
     }
-    gc_store_discard_queue(source);
+    store_discard_queue(source);
     return r;
 }

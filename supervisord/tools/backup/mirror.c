@@ -10,7 +10,7 @@
 #include "supervisord/tools/backup/links.h"
 
 /* Setup pushes the image of the health probe to each new cluster. */
-#define PROBE_REPOSITORY_PREFIX GC_KEY_REPOSITORIES_DIR "regha/any/_"
+#define PROBE_REPOSITORY_PREFIX STORE_KEY_REPOSITORIES_DIR "regha/any/_"
 #define MARKER_FORMAT_NAME      "regha-mirror 1 "
 #define MARKER_BYTES            (sizeof(MARKER_FORMAT_NAME) + DIGEST_TEXT_BYTES + BACKUP_ARCHIVE_NAME_BYTES)
 
@@ -38,17 +38,17 @@ int backup_mirror_read_marker(struct backup_mirror *mirror)
 {
     mirror->is_claimed = false;
     memset(mirror->snapshot, 0, sizeof(mirror->snapshot));
-    return gc_store_read_file(mirror->job->stores[BACKUP_TARGET], BACKUP_LAYOUT_MIRROR_MARKER,
-                              parse_marker, mirror);
+    return store_read_file(mirror->job->stores[BACKUP_TARGET], BACKUP_LAYOUT_MIRROR_MARKER,
+                           parse_marker, mirror);
 }
 
 static int run_changes(struct backup_job *job)
 {
-    struct gc_store *target = job->stores[BACKUP_TARGET];
+    struct store *target = job->stores[BACKUP_TARGET];
 
     if (job->is_dry_run)
-        gc_store_discard_queue(target);
-    const int r = gc_store_run_requests(target, NULL);
+        store_discard_queue(target);
+    const int r = store_run_requests(target, NULL);
     return r < 0 ? r : backup_job_flush(job);
 }
 
@@ -57,31 +57,31 @@ int backup_mirror_write_marker(const struct backup_mirror *mirror)
     char text[MARKER_BYTES];
 
     (void)format_marker(mirror->origin, mirror->snapshot, text);
-    const int r = gc_store_enqueue_write(mirror->job->stores[BACKUP_TARGET],
-                                         BACKUP_LAYOUT_MIRROR_MARKER, text);
+    const int r =
+        store_enqueue_write(mirror->job->stores[BACKUP_TARGET], BACKUP_LAYOUT_MIRROR_MARKER, text);
     return r < 0 ? r : run_changes(mirror->job);
 }
 
 int backup_mirror_delete_marker(struct backup_job *job)
 {
-    const int r = gc_store_enqueue(job->stores[BACKUP_TARGET], GC_STORE_DELETE, NULL,
-                                   BACKUP_LAYOUT_MIRROR_MARKER);
+    const int r =
+        store_enqueue(job->stores[BACKUP_TARGET], STORE_DELETE, NULL, BACKUP_LAYOUT_MIRROR_MARKER);
 
     return r < 0 ? r : run_changes(job);
 }
 
 static bool is_content(const char *key)
 {
-    const enum gc_key_kind kind = gc_key_parse(key).kind;
+    const enum store_key_kind kind = store_key_parse(key).kind;
 
-    if (kind == GC_KEY_REVISION_LINK || kind == GC_KEY_TAG_CURRENT_LINK)
+    if (kind == STORE_KEY_REVISION_LINK || kind == STORE_KEY_TAG_CURRENT_LINK)
         return !string_has_prefix(key, PROBE_REPOSITORY_PREFIX);
     return strcmp(key, BACKUP_LAYOUT_BACKUP_MARKER) == 0 ||
            string_has_prefix(key, BACKUP_ARCHIVE_SNAPSHOTS_DIR);
 }
 
-static int refuse_content(void *owner, const struct gc_store_request *request,
-                          const struct gc_store_listing_entry *entry)
+static int refuse_content(void *owner, const struct store_request *request,
+                          const struct store_listing_entry *entry)
 {
     const struct backup_job *job = owner;
 
@@ -94,9 +94,9 @@ static int refuse_content(void *owner, const struct gc_store_request *request,
 
 int backup_mirror_check_empty(struct backup_job *job)
 {
-    const struct gc_store_handlers handlers = {.owner = job, .on_entry = refuse_content};
+    const struct store_handlers handlers = {.owner = job, .on_entry = refuse_content};
 
-    return gc_store_run_request(job->stores[BACKUP_TARGET], GC_STORE_LIST_RECURSIVE, "", &handlers);
+    return store_run_request(job->stores[BACKUP_TARGET], STORE_LIST_RECURSIVE, "", &handlers);
 }
 
 int backup_mirror_check_target(struct backup_mirror *mirror)
@@ -150,23 +150,23 @@ struct surplus {
     struct backup_job *job;
     struct surplus_link {
         struct surplus_link *next;
-        enum gc_key_kind kind;
+        enum store_key_kind kind;
         char key[];
     } * links;
 };
 
-static int collect_if_surplus(void *owner, const struct gc_store_request *request,
-                              const struct gc_store_listing_entry *entry)
+static int collect_if_surplus(void *owner, const struct store_request *request,
+                              const struct store_listing_entry *entry)
 {
     struct surplus *surplus = owner;
     struct backup_inventory *inventory = &surplus->job->inventory;
-    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
     const bool is_tag =
-        parsed.kind == GC_KEY_TAG_CURRENT_LINK || parsed.kind == GC_KEY_TAG_HISTORY_LINK;
-    char repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
+        parsed.kind == STORE_KEY_TAG_CURRENT_LINK || parsed.kind == STORE_KEY_TAG_HISTORY_LINK;
+    char repository[STORE_KEY_BYTES], tag[STORE_KEY_BYTES];
 
     (void)request;
-    if ((!is_tag && parsed.kind != GC_KEY_REVISION_LINK) ||
+    if ((!is_tag && parsed.kind != STORE_KEY_REVISION_LINK) ||
         string_has_prefix(entry->key, PROBE_REPOSITORY_PREFIX))
         return 0;
     backup_layout_split_link(entry->key, &parsed, repository, tag);
@@ -184,31 +184,31 @@ static int collect_if_surplus(void *owner, const struct gc_store_request *reques
     link->kind = parsed.kind;
     memcpy(link->key, entry->key, strlen(entry->key) + 1);
     surplus->links = link;
-    if (parsed.kind != GC_KEY_TAG_HISTORY_LINK)
+    if (parsed.kind != STORE_KEY_TAG_HISTORY_LINK)
         backup_job_report_name(surplus->job, BACKUP_OUTCOME_DELETED, &found, "");
     return 0;
 }
 
-static int delete_links(const struct surplus *surplus, enum gc_key_kind kind)
+static int delete_links(const struct surplus *surplus, enum store_key_kind kind)
 {
     int r = 0;
 
     for (const struct surplus_link *link = surplus->links; link && r == 0; link = link->next)
         if (link->kind == kind)
-            r = gc_store_enqueue(surplus->job->stores[BACKUP_TARGET], GC_STORE_DELETE, NULL, "%s",
-                                 link->key);
+            r = store_enqueue(surplus->job->stores[BACKUP_TARGET], STORE_DELETE, NULL, "%s",
+                              link->key);
     return r < 0 ? r : run_changes(surplus->job);
 }
 
 static int delete_surplus_names(struct backup_job *job)
 {
     /* In this order, each tag that the registry lists can be pulled. */
-    static const enum gc_key_kind kinds[] = {GC_KEY_TAG_HISTORY_LINK, GC_KEY_TAG_CURRENT_LINK,
-                                             GC_KEY_REVISION_LINK};
+    static const enum store_key_kind kinds[] = {
+        STORE_KEY_TAG_HISTORY_LINK, STORE_KEY_TAG_CURRENT_LINK, STORE_KEY_REVISION_LINK};
     struct surplus surplus = {.job = job};
-    const struct gc_store_handlers handlers = {.owner = &surplus, .on_entry = collect_if_surplus};
-    int r = gc_store_run_request(job->stores[BACKUP_TARGET], GC_STORE_LIST_RECURSIVE,
-                                 GC_KEY_REPOSITORIES_DIR, &handlers);
+    const struct store_handlers handlers = {.owner = &surplus, .on_entry = collect_if_surplus};
+    int r = store_run_request(job->stores[BACKUP_TARGET], STORE_LIST_RECURSIVE,
+                              STORE_KEY_REPOSITORIES_DIR, &handlers);
 
     for (size_t i = 0; i < ARRAY_SIZE(kinds) && surplus.links && r == 0; i++)
         r = delete_links(&surplus, kinds[i]);

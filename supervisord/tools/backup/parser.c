@@ -21,7 +21,7 @@ enum reply_type { REPLY_VALID, REPLY_INVALID, REPLY_DESCRIPTOR, REPLY_SUBJECT };
 
 struct reply {
     enum reply_type type;
-    struct gc_descriptor descriptor;
+    struct store_descriptor descriptor;
 };
 
 struct backup_parser {
@@ -40,19 +40,19 @@ static int write_reply(struct reply reply)
     return fwrite(&reply, sizeof(reply), 1, stdout) == 1 ? 0 : -EPIPE;
 }
 
-static int write_descriptor(void *owner, const struct gc_descriptor *descriptor)
+static int write_descriptor(void *owner, const struct store_descriptor *descriptor)
 {
     (void)owner;
     return write_reply((struct reply){REPLY_DESCRIPTOR, *descriptor});
 }
 
-static int write_if_subject(void *owner, const char *digest, enum gc_reference_kind kind)
+static int write_if_subject(void *owner, const char *digest, enum store_reference_kind kind)
 {
     struct reply reply = {.type = REPLY_SUBJECT};
 
     (void)owner;
     snprintf(reply.descriptor.digest, sizeof(reply.descriptor.digest), "%s", digest);
-    return kind == GC_REFERENCE_OCI_SUBJECT ? write_reply(reply) : 0;
+    return kind == STORE_REFERENCE_OCI_SUBJECT ? write_reply(reply) : 0;
 }
 
 static int serve_request(void)
@@ -64,9 +64,9 @@ static int serve_request(void)
     CLEANUP(cleanup_free_string) char *bytes = malloc(length + 1);
     if (!bytes || fread(bytes, 1, length, stdin) != length)
         return -EPIPE;
-    int r = gc_manifest_parse(bytes, length, write_if_subject, NULL);
+    int r = store_manifest_parse(bytes, length, write_if_subject, NULL);
     if (r == 0)
-        r = gc_manifest_list_descriptors(bytes, length, write_descriptor, NULL);
+        r = store_manifest_list_descriptors(bytes, length, write_descriptor, NULL);
     r = write_reply((struct reply){.type = r == 0 ? REPLY_VALID : REPLY_INVALID});
     return fflush(stdout) == 0 ? r : -EPIPE;
 }
@@ -162,10 +162,10 @@ static bool send_all(int fd, const void *bytes, size_t length)
 static int handle_reply(const struct reply *reply, const struct backup_parser_handlers *handlers)
 {
     const char *digest = reply->descriptor.digest;
-    const size_t length = strnlen(digest, GC_KEY_DIGEST_BYTES - 1);
-    struct gc_descriptor valid = reply->descriptor;
+    const size_t length = strnlen(digest, STORE_KEY_DIGEST_BYTES - 1);
+    struct store_descriptor valid = reply->descriptor;
 
-    if (!gc_key_parse_digest(digest, length, valid.digest))
+    if (!store_key_parse_digest(digest, length, valid.digest))
         return -EPIPE;
     return reply->type == REPLY_SUBJECT ? handlers->on_subject(handlers->owner, valid.digest)
                                         : handlers->on_descriptor(handlers->owner, &valid);

@@ -9,7 +9,7 @@
 #define SUPERVISORD_BACKUP_PARSER_H
 
 #include "base/err.h"
-#include "supervisord/tools/gc/manifest.h"
+#include "supervisord/tools/store/manifest.h"
 
 #define BACKUP_PARSER_COMMAND            "parse-manifests"
 #define BACKUP_PARSER_MANIFEST_BYTES_MAX (16 * 1024 * 1024) /* The registry accepts 4 MiB. */
@@ -18,7 +18,7 @@ struct backup_parser;
 
 struct backup_parser_handlers {
     void *owner;
-    gc_manifest_descriptor_callback *on_descriptor;
+    store_manifest_descriptor_callback *on_descriptor;
     int (*on_subject)(void *owner, const char *digest);
 };
 

@@ -9,14 +9,14 @@
 
 struct pin_reader {
     struct backup_archive *archive;
-    struct gc_store *store;
+    struct store *store;
     int64_t now_ns; /* By the storage's clock. */
     bool has_unkept_pin;
 };
 
 void backup_pin_snapshot(struct backup_job *job, const char *snapshot)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
 
     if (job->is_dry_run)
         return;
@@ -26,8 +26,8 @@ void backup_pin_snapshot(struct backup_job *job, const char *snapshot)
     backup_job_pin(job, key);
 }
 
-static int handle_entry(void *owner, const struct gc_store_request *request,
-                        const struct gc_store_listing_entry *entry)
+static int handle_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
 {
     struct pin_reader *reader = owner;
     const struct backup_archive *archive = reader->archive;
@@ -40,7 +40,7 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
     if (entry->written_ns < reader->now_ns - BACKUP_JOB_PIN_LIFETIME_NS)
         return archive->job->is_dry_run
                    ? 0
-                   : gc_store_enqueue(reader->store, GC_STORE_DELETE, NULL, "%s", entry->key);
+                   : store_enqueue(reader->store, STORE_DELETE, NULL, "%s", entry->key);
     for (size_t i = 0; i < archive->count; i++) {
         if (string_has_prefix(name, archive->snapshots[i].name)) {
             archive->snapshots[i].is_pinned = true;
@@ -54,12 +54,12 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
 int backup_pin_read_all(struct backup_archive *archive, bool *ret_has_unkept_pin)
 {
     struct pin_reader reader = {.archive = archive, .store = archive->job->stores[archive->side]};
-    const struct gc_store_handlers handlers = {.owner = &reader, .on_entry = handle_entry};
+    const struct store_handlers handlers = {.owner = &reader, .on_entry = handle_entry};
     int r = reader.store->driver->read_clock(reader.store, &reader.now_ns);
 
     if (r == 0)
-        r = gc_store_run_request(reader.store, GC_STORE_LIST_RECURSIVE,
-                                 BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
+        r = store_run_request(reader.store, STORE_LIST_RECURSIVE, BACKUP_ARCHIVE_SNAPSHOTS_DIR,
+                              &handlers);
     *ret_has_unkept_pin = reader.has_unkept_pin;
     return r;
 }

@@ -52,7 +52,7 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
 
 static bool matches_repository(const char *image, const struct backup_name *name)
 {
-    char pattern[GC_KEY_BYTES];
+    char pattern[STORE_KEY_BYTES];
 
     snprintf(pattern, sizeof(pattern), "%.*s", (int)strcspn(image, ":@"), image);
     return fnmatch(pattern, name->repository, 0) == 0;
@@ -103,12 +103,12 @@ static int select_names(struct backup_job *job, const struct backup_restore *res
 static struct backup_blob *find_subject(const struct backup_inventory *inventory,
                                         const struct backup_name *name)
 {
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
     const char *subject = NULL;
 
     if (!name->is_tag)
         subject = backup_inventory_resolve(name->manifest)->subject;
-    else if (gc_key_parse_signature_tag(name->reference, strlen(name->reference), digest))
+    else if (store_key_parse_signature_tag(name->reference, strlen(name->reference), digest))
         subject = digest;
     return subject ? backup_inventory_find_blob(inventory, subject) : NULL;
 }
@@ -135,15 +135,15 @@ static bool select_signatures(struct backup_inventory *inventory, const char *im
 static int set_marker(const struct backup_job *job, const struct backup_restore *restore,
                       bool is_running)
 {
-    struct gc_store *target = job->stores[BACKUP_TARGET];
+    struct store *target = job->stores[BACKUP_TARGET];
 
     if (job->is_dry_run || restore->image || restore->used_snapshot[0] == '\0')
         return 0;
     const int r =
         is_running
-            ? gc_store_enqueue_write(target, BACKUP_LAYOUT_RESTORE_MARKER, restore->used_snapshot)
-            : gc_store_enqueue(target, GC_STORE_DELETE, NULL, BACKUP_LAYOUT_RESTORE_MARKER);
-    return r < 0 ? r : gc_store_run_requests(target, NULL);
+            ? store_enqueue_write(target, BACKUP_LAYOUT_RESTORE_MARKER, restore->used_snapshot)
+            : store_enqueue(target, STORE_DELETE, NULL, BACKUP_LAYOUT_RESTORE_MARKER);
+    return r < 0 ? r : store_run_requests(target, NULL);
 }
 
 /* A read-only backup takes no pin. */

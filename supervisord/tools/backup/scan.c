@@ -18,7 +18,7 @@ struct scan {
     int64_t start_ns; /* By the storage's clock. */
 };
 
-static uint64_t compute_stamp(const struct scan *scan, const struct gc_store_listing_entry *entry)
+static uint64_t compute_stamp(const struct scan *scan, const struct store_listing_entry *entry)
 {
     const int64_t times_ns[] = {entry->written_ns, entry->changed_ns};
 
@@ -29,7 +29,7 @@ static uint64_t compute_stamp(const struct scan *scan, const struct gc_store_lis
 }
 
 static int add_tag(const struct scan *scan, const char *repository, const char *tag,
-                   const struct gc_store_listing_entry *entry)
+                   const struct store_listing_entry *entry)
 {
     struct backup_inventory *inventory = &scan->job->inventory;
     const struct backup_name *former =
@@ -46,16 +46,16 @@ static int add_tag(const struct scan *scan, const char *repository, const char *
 }
 
 static int add_link(struct backup_job *job, const char *repository, const char *key,
-                    const struct gc_parsed_key *parsed)
+                    const struct store_parsed_key *parsed)
 {
-    const bool is_alias = !gc_key_is_sha256(parsed->digest);
+    const bool is_alias = !store_key_is_sha256(parsed->digest);
 
-    if (parsed->kind == GC_KEY_LAYER_LINK && !is_alias)
+    if (parsed->kind == STORE_KEY_LAYER_LINK && !is_alias)
         return 0;
     struct backup_blob *blob = backup_inventory_add_blob(&job->inventory, parsed->digest);
     if (!blob)
         return backup_job_fail_no_memory(job);
-    if (parsed->kind == GC_KEY_REVISION_LINK) {
+    if (parsed->kind == STORE_KEY_REVISION_LINK) {
         struct backup_name *name =
             backup_inventory_add_name(&job->inventory, repository, parsed->digest);
 
@@ -65,7 +65,7 @@ static int add_link(struct backup_job *job, const char *repository, const char *
         blob->is_manifest = true;
     }
     return is_alias && !blob->alias_target
-               ? gc_store_enqueue(job->stores[BACKUP_SOURCE], GC_STORE_READ, blob, "%s", key)
+               ? store_enqueue(job->stores[BACKUP_SOURCE], STORE_READ, blob, "%s", key)
                : 0;
 }
 
@@ -75,23 +75,25 @@ static int skip_key(struct backup_job *job, const char *key, const char *reason)
     return 0;
 }
 
-static int handle_entry(void *owner, const struct gc_store_request *request,
-                        const struct gc_store_listing_entry *entry)
+static int handle_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
 {
     const struct scan *scan = owner;
-    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
-    const bool is_tag = parsed.kind == GC_KEY_TAG_CURRENT_LINK;
-    char repository[GC_KEY_BYTES], tag[GC_KEY_BYTES];
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
+    const bool is_tag = parsed.kind == STORE_KEY_TAG_CURRENT_LINK;
+    char repository[STORE_KEY_BYTES], tag[STORE_KEY_BYTES];
 
     (void)request;
     if (entry->is_special_file)
         return skip_key(scan->job, entry->key, "a symbolic link or special file is not followed");
-    if (parsed.kind == GC_KEY_DIRECTORY && scan->job->stores[BACKUP_SOURCE]->may_hide_directories)
+    if (parsed.kind == STORE_KEY_DIRECTORY &&
+        scan->job->stores[BACKUP_SOURCE]->may_hide_directories)
         return skip_key(scan->job, entry->key, "this object can hide images from listings");
-    if (!is_tag && parsed.kind != GC_KEY_REVISION_LINK && parsed.kind != GC_KEY_LAYER_LINK)
+    if (!is_tag && parsed.kind != STORE_KEY_REVISION_LINK && parsed.kind != STORE_KEY_LAYER_LINK)
         return 0;
     backup_layout_split_link(entry->key, &parsed, repository, tag);
-    if (is_tag ? !gc_key_is_valid_name(repository, tag) : !gc_key_is_valid_repository(repository)) {
+    if (is_tag ? !store_key_is_valid_name(repository, tag)
+               : !store_key_is_valid_repository(repository)) {
         backup_job_report(scan->job, BACKUP_OUTCOME_SKIPPED, entry->key,
                           "no client can pull this name");
         return 0;
@@ -100,39 +102,39 @@ static int handle_entry(void *owner, const struct gc_store_request *request,
                   : add_link(scan->job, repository, entry->key, &parsed);
 }
 
-static int handle_alias(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_alias(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
     const struct scan *scan = owner;
     struct backup_blob *alias = request->context;
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
-    if (!bytes || !gc_key_parse_digest(bytes, length, digest) || !gc_key_is_sha256(digest))
+    if (!bytes || !store_key_parse_digest(bytes, length, digest) || !store_key_is_sha256(digest))
         return 0;
     alias->alias_target = backup_inventory_add_blob(&scan->job->inventory, digest);
     return alias->alias_target ? 0 : backup_job_fail_no_memory(scan->job);
 }
 
 /* One damaged link must not prevent the copy of all other images. */
-static int tolerate_damage(void *owner, const struct gc_store_request *request,
-                           const struct gc_store_read_failure *failure)
+static int tolerate_damage(void *owner, const struct store_request *request,
+                           const struct store_read_failure *failure)
 {
     (void)owner;
     (void)request;
-    return failure->kind == GC_STORE_FAILURE_DATA ? 0 : -EIO;
+    return failure->kind == STORE_FAILURE_DATA ? 0 : -EIO;
 }
 
-static int handle_tag(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_tag(void *owner, const struct store_request *request, const char *bytes,
                       size_t length)
 {
     struct backup_job *job = owner;
     struct backup_name *name = request->context;
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
     name->manifest = NULL;
     if (!bytes)
         name->state = BACKUP_NAME_DELETED;
-    if (!bytes || !gc_key_parse_digest(bytes, length, digest))
+    if (!bytes || !store_key_parse_digest(bytes, length, digest))
         return 0;
     name->manifest = backup_inventory_add_blob(&job->inventory, digest);
     return name->manifest ? 0 : backup_job_fail_no_memory(job);
@@ -140,15 +142,15 @@ static int handle_tag(void *owner, const struct gc_store_request *request, const
 
 static int read_unknown_tags(struct backup_job *job)
 {
-    const struct gc_store_handlers handlers = {
+    const struct store_handlers handlers = {
         .owner = job, .on_read = handle_tag, .on_read_error = tolerate_damage};
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    struct store *source = job->stores[BACKUP_SOURCE];
     int r = 0;
 
     for (struct backup_name *name = job->inventory.names.first; name && r == 0; name = name->next)
         if (name->state == BACKUP_NAME_PENDING && !name->manifest)
-            r = gc_store_enqueue(source, GC_STORE_READ, name, "%s", backup_layout_tag(name).text);
-    return r < 0 ? r : gc_store_run_requests(source, &handlers);
+            r = store_enqueue(source, STORE_READ, name, "%s", backup_layout_tag(name).text);
+    return r < 0 ? r : store_run_requests(source, &handlers);
 }
 
 /*
@@ -168,14 +170,14 @@ static bool may_be_live(const struct backup_job *job, const struct backup_name *
  * A tag whose revision is gone has either moved on, or is a leftover (gc/leftover.h). Another read of
  * the tag distinguishes the two.
  */
-static int handle_deletion_check(void *owner, const struct gc_store_request *request,
+static int handle_deletion_check(void *owner, const struct store_request *request,
                                  const char *bytes, size_t length)
 {
     struct backup_job *job = owner;
     struct backup_name *name = request->context;
     const struct backup_blob *deleted = name->manifest;
 
-    if (request->verb == GC_STORE_READ) {
+    if (request->verb == STORE_READ) {
         const int r = handle_tag(job, request, bytes, length);
 
         if (name->manifest == deleted && !may_be_live(job, name)) {
@@ -188,8 +190,8 @@ static int handle_deletion_check(void *owner, const struct gc_store_request *req
     if (bytes)
         return 0;
     if (name->is_tag)
-        return gc_store_enqueue(job->stores[BACKUP_SOURCE], GC_STORE_READ, name, "%s",
-                                backup_layout_tag(name).text);
+        return store_enqueue(job->stores[BACKUP_SOURCE], STORE_READ, name, "%s",
+                             backup_layout_tag(name).text);
     if (name->state == BACKUP_NAME_PENDING)
         backup_job_report_name(job, BACKUP_OUTCOME_SKIPPED, name,
                                "its manifest was deleted or lost");
@@ -199,10 +201,10 @@ static int handle_deletion_check(void *owner, const struct gc_store_request *req
 
 static int find_deleted_names(struct backup_job *job, bool trusts_listing)
 {
-    const struct gc_store_handlers handlers = {
+    const struct store_handlers handlers = {
         .owner = job, .on_read = handle_deletion_check, .on_read_error = tolerate_damage};
     const struct backup_names *names = &job->inventory.names;
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    struct store *source = job->stores[BACKUP_SOURCE];
     int r = backup_job_find_removal(job, BACKUP_SOURCE, &job->is_gc_deleting);
 
     for (struct backup_name *name = names->first; name && r == 0; name = name->next) {
@@ -210,14 +212,14 @@ static int find_deleted_names(struct backup_job *job, bool trusts_listing)
             (trusts_listing &&
              backup_inventory_find_name(names, name->repository, name->manifest->digest)))
             continue;
-        r = gc_store_enqueue(source, GC_STORE_READ_FIRST_BYTES, name, "%s",
-                             backup_layout_link(name->repository, name->manifest, true).text);
+        r = store_enqueue(source, STORE_READ_FIRST_BYTES, name, "%s",
+                          backup_layout_link(name->repository, name->manifest, true).text);
         /* gc deletes a manifest's data first, and Distribution's collector leaves some links. */
         if (r == 0 && !name->is_tag)
-            r = gc_store_enqueue_blob_request(source, GC_STORE_READ_FIRST_BYTES, name,
-                                              backup_inventory_resolve(name->manifest)->digest);
+            r = store_enqueue_blob_request(source, STORE_READ_FIRST_BYTES, name,
+                                           backup_inventory_resolve(name->manifest)->digest);
     }
-    return r < 0 ? r : gc_store_run_requests(source, &handlers);
+    return r < 0 ? r : store_run_requests(source, &handlers);
 }
 
 /* A link's timestamp is the time of push, unless a restore or a copy has written the link. */
@@ -245,16 +247,15 @@ static int read_push_times(struct backup_job *job)
 int backup_scan_read_names(struct backup_job *job)
 {
     struct scan scan = {.job = job};
-    const struct gc_store_handlers handlers = {.owner = &scan,
-                                               .on_entry = handle_entry,
-                                               .on_read = handle_alias,
-                                               .on_read_error = tolerate_damage};
-    struct gc_store *source = job->stores[BACKUP_SOURCE];
+    const struct store_handlers handlers = {.owner = &scan,
+                                            .on_entry = handle_entry,
+                                            .on_read = handle_alias,
+                                            .on_read_error = tolerate_damage};
+    struct store *source = job->stores[BACKUP_SOURCE];
     int r = source->driver->read_clock(source, &scan.start_ns);
 
     if (r == 0)
-        r = gc_store_run_request(source, GC_STORE_LIST_RECURSIVE, GC_KEY_REPOSITORIES_DIR,
-                                 &handlers);
+        r = store_run_request(source, STORE_LIST_RECURSIVE, STORE_KEY_REPOSITORIES_DIR, &handlers);
     if (r == 0)
         r = read_unknown_tags(job);
     if (r == 0)

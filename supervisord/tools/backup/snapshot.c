@@ -94,9 +94,9 @@ static int parse_number(const char *text, uint64_t *ret_number)
 static int parse_digest(const struct parser *parser, const char *text,
                         struct backup_blob **ret_blob)
 {
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
-    if (!gc_key_parse_digest(text, strlen(text), digest))
+    if (!store_key_parse_digest(text, strlen(text), digest))
         return -EBADMSG;
     *ret_blob = backup_inventory_add_blob(parser->inventory, digest);
     return *ret_blob ? 0 : -ENOMEM;
@@ -127,7 +127,7 @@ static int parse_alias(struct parser *parser)
 {
     struct backup_blob *alias;
 
-    if (gc_key_is_sha256(parser->fields[0]) || !gc_key_is_sha256(parser->fields[1]))
+    if (store_key_is_sha256(parser->fields[0]) || !store_key_is_sha256(parser->fields[1]))
         return -EBADMSG;
     const int r = parse_digest(parser, parser->fields[0], &alias);
     return r < 0 ? r : parse_digest(parser, parser->fields[1], &alias->alias_target);
@@ -135,9 +135,9 @@ static int parse_alias(struct parser *parser)
 
 static int parse_subject(const struct parser *parser, const char *text)
 {
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
-    if (!text || !gc_key_parse_digest(text, strlen(text), digest))
+    if (!text || !store_key_parse_digest(text, strlen(text), digest))
         return 0;
     parser->manifest->subject = backup_inventory_copy_string(parser->inventory, digest);
     return parser->manifest->subject ? 0 : -ENOMEM;
@@ -149,7 +149,7 @@ static int parse_manifest(struct parser *parser)
 
     if (r < 0)
         return r;
-    if (parser->manifest->is_parsed || !gc_key_is_sha256(parser->manifest->digest))
+    if (parser->manifest->is_parsed || !store_key_is_sha256(parser->manifest->digest))
         return -EBADMSG;
     parser->manifest->is_parsed = true;
     parser->manifest->is_partial = !parser->fields[2] || strcmp(parser->fields[2], "whole") != 0;
@@ -180,7 +180,7 @@ static int parse_child(struct parser *parser)
 
 static int parse_revision(struct parser *parser)
 {
-    if (!gc_key_is_valid_repository(parser->fields[0]))
+    if (!store_key_is_valid_repository(parser->fields[0]))
         return -EBADMSG;
     struct backup_name *name =
         backup_inventory_add_name(parser->inventory, parser->fields[0], parser->fields[1]);
@@ -191,7 +191,7 @@ static int parse_tag(struct parser *parser)
 {
     uint64_t pushed_ns;
 
-    if (!gc_key_is_valid_name(parser->fields[0], parser->fields[1]) ||
+    if (!store_key_is_valid_name(parser->fields[0], parser->fields[1]) ||
         parse_number(parser->fields[3], &pushed_ns) < 0 || pushed_ns > INT64_MAX)
         return -EBADMSG;
     struct backup_name *name =
@@ -238,7 +238,7 @@ static int check_images_are_described(struct backup_inventory *inventory)
     backup_inventory_want_images(inventory, BACKUP_NAME_PENDING);
     for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
         if (blob->is_wanted &&
-            (!gc_key_is_sha256(blob->digest) || (blob->is_manifest && !blob->is_parsed)))
+            (!store_key_is_sha256(blob->digest) || (blob->is_manifest && !blob->is_parsed)))
             return -EBADMSG;
     return 0;
 }

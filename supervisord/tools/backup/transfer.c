@@ -13,25 +13,25 @@
 
 /* For more blobs, one listing of all is likely to be faster. */
 #define SINGLE_LOOKUPS_MAX  100
-#define WINDOW_BYTES        (8 * GC_STORE_PART_BYTES)
+#define WINDOW_BYTES        (8 * STORE_PART_BYTES)
 #define WINDOW_SEGMENTS_MAX 256
 
 /* A whole blob, or one part of a large one. */
 struct segment {
     struct backup_blob *blob;
-    struct gc_store_range range;
-    struct gc_store_upload *upload; /* The last segment of a large blob owns its upload. */
+    struct store_range range;
+    struct store_upload *upload; /* The last segment of a large blob owns its upload. */
 };
 
 /* The segments of a window are read concurrently, hashed in order, and written concurrently. */
 struct transfer {
     struct backup_job *job;
-    struct gc_store *target;
+    struct store *target;
     struct backup_blob *next_blob; /* With `next_offset`, where the next window starts. */
     uint64_t next_offset;
     /* These belong to the blob that is being hashed, which can span several windows. */
     EVP_MD_CTX *hash;
-    struct gc_store_upload *upload;
+    struct store_upload *upload;
     size_t segment_count, window_bytes;
     struct segment segments[WINDOW_SEGMENTS_MAX];
     char buffer[WINDOW_BYTES];
@@ -42,18 +42,18 @@ struct lookup {
     enum backup_side side;
 };
 
-static int record_listed_blob(void *owner, const struct gc_store_request *request,
-                              const struct gc_store_listing_entry *entry)
+static int record_listed_blob(void *owner, const struct store_request *request,
+                              const struct store_listing_entry *entry)
 {
     const struct lookup *lookup = owner;
-    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
 
     (void)request;
     /* A write could follow the link. In the source, the blobs behind a link count as missing. */
     if (entry->is_special_file && lookup->side == BACKUP_TARGET)
         return err_set(lookup->job->err, ELOOP, "%s is a symbolic link or a special file",
                        entry->key);
-    if (entry->is_special_file || parsed.kind != GC_KEY_BLOB_DATA)
+    if (entry->is_special_file || parsed.kind != STORE_KEY_BLOB_DATA)
         return 0;
     struct backup_blob *blob = backup_inventory_add_blob(&lookup->job->inventory, parsed.digest);
     if (!blob)
@@ -68,8 +68,8 @@ static int record_listed_blob(void *owner, const struct gc_store_request *reques
 int backup_transfer_look_up(struct backup_job *job, enum backup_side side)
 {
     struct lookup lookup = {job, side};
-    const struct gc_store_handlers handlers = {.owner = &lookup, .on_entry = record_listed_blob};
-    struct gc_store *store = job->stores[side];
+    const struct store_handlers handlers = {.owner = &lookup, .on_entry = record_listed_blob};
+    struct store *store = job->stores[side];
     size_t count = 0;
     int r = 0;
 
@@ -78,15 +78,15 @@ int backup_transfer_look_up(struct backup_job *job, enum backup_side side)
             continue;
         blob->in[side].presence = BACKUP_PRESENCE_ABSENT;
         if (++count <= SINGLE_LOOKUPS_MAX)
-            r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s",
-                                 backup_layout_blob(blob, "").text);
+            r = store_enqueue(store, STORE_LIST_RECURSIVE, NULL, "%s",
+                              backup_layout_blob(blob, "").text);
     }
     if (r == 0 && count > SINGLE_LOOKUPS_MAX) {
-        gc_store_discard_queue(store);
-        r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, GC_KEY_BLOBS_DIR);
+        store_discard_queue(store);
+        r = store_enqueue(store, STORE_LIST_RECURSIVE, NULL, STORE_KEY_BLOBS_DIR);
     }
     if (r == 0)
-        r = gc_store_run_requests(store, &handlers);
+        r = store_run_requests(store, &handlers);
     return r < 0 ? err_set(job->err, -r, "%s: %s", job->locations[side]->name, job->err->text) : 0;
 }
 
@@ -107,13 +107,13 @@ static void plan_window(struct transfer *transfer)
     while (transfer->next_blob && transfer->segment_count < WINDOW_SEGMENTS_MAX) {
         struct backup_blob *blob = transfer->next_blob;
         const uint64_t remaining_bytes = blob->in[BACKUP_SOURCE].size_bytes - transfer->next_offset;
-        const size_t length = (size_t)MIN(remaining_bytes, (uint64_t)GC_STORE_PART_BYTES);
+        const size_t length = (size_t)MIN(remaining_bytes, (uint64_t)STORE_PART_BYTES);
 
         if (is_to_copy(blob)) {
             if (length > WINDOW_BYTES - transfer->window_bytes)
                 return;
-            const struct gc_store_range range = {transfer->next_offset, length,
-                                                 transfer->buffer + transfer->window_bytes};
+            const struct store_range range = {transfer->next_offset, length,
+                                              transfer->buffer + transfer->window_bytes};
             transfer->segments[transfer->segment_count++] = (struct segment){blob, range, NULL};
             transfer->window_bytes += length;
             transfer->next_offset += length;
@@ -125,7 +125,7 @@ static void plan_window(struct transfer *transfer)
     }
 }
 
-static int handle_range(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_range(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
     struct backup_job *job = owner;
@@ -137,13 +137,13 @@ static int handle_range(void *owner, const struct gc_store_request *request, con
     return 0;
 }
 
-int backup_transfer_handle_read_error(void *owner, const struct gc_store_request *request,
-                                      const struct gc_store_read_failure *failure)
+int backup_transfer_handle_read_error(void *owner, const struct store_request *request,
+                                      const struct store_read_failure *failure)
 {
     struct backup_blob *blob = request->context;
 
     (void)owner;
-    if (failure->kind == GC_STORE_FAILURE_OTHER)
+    if (failure->kind == STORE_FAILURE_OTHER)
         return -EIO;
     blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_UNREADABLE;
     return 0;
@@ -151,10 +151,10 @@ int backup_transfer_handle_read_error(void *owner, const struct gc_store_request
 
 static int read_window(struct transfer *transfer)
 {
-    const struct gc_store_handlers handlers = {.owner = transfer->job,
-                                               .on_read = handle_range,
-                                               .on_read_error = backup_transfer_handle_read_error};
-    struct gc_store *source = transfer->job->stores[BACKUP_SOURCE];
+    const struct store_handlers handlers = {.owner = transfer->job,
+                                            .on_read = handle_range,
+                                            .on_read_error = backup_transfer_handle_read_error};
+    struct store *source = transfer->job->stores[BACKUP_SOURCE];
     int r = 0;
 
     /* The request that is queued last runs first. */
@@ -162,11 +162,10 @@ static int read_window(struct transfer *transfer)
         const struct segment *segment = &transfer->segments[i - 1];
 
         if (segment->range.length > 0)
-            r = gc_store_enqueue_range(source, GC_STORE_READ_RANGE, segment->blob,
-                                       backup_layout_blob(segment->blob, "data").text,
-                                       segment->range);
+            r = store_enqueue_range(source, STORE_READ_RANGE, segment->blob,
+                                    backup_layout_blob(segment->blob, "data").text, segment->range);
     }
-    return r < 0 ? r : gc_store_run_requests(source, &handlers);
+    return r < 0 ? r : store_run_requests(source, &handlers);
 }
 
 static int hash_segment(const struct transfer *transfer, const struct segment *segment)
@@ -181,7 +180,7 @@ static int hash_segment(const struct transfer *transfer, const struct segment *s
     if (!is_last(segment))
         return 0;
     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
-    if (strcmp(hex, segment->blob->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0)
+    if (strcmp(hex, segment->blob->digest + strlen(STORE_KEY_SHA256_PREFIX)) != 0)
         segment->blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
     return 0;
 }
@@ -194,18 +193,17 @@ static int queue_write(struct transfer *transfer, struct segment *segment)
 
     if (!is_to_copy(segment->blob)) {
         /* The whole window is already hashed, so no part of this upload is in the queue. */
-        gc_store_abort_upload(transfer->target, transfer->upload);
+        store_abort_upload(transfer->target, transfer->upload);
         transfer->upload = NULL;
         return 0;
     }
-    if (size_bytes <= GC_STORE_PART_BYTES)
-        return gc_store_enqueue_range(transfer->target, GC_STORE_WRITE, NULL, key.text,
-                                      segment->range);
+    if (size_bytes <= STORE_PART_BYTES)
+        return store_enqueue_range(transfer->target, STORE_WRITE, NULL, key.text, segment->range);
     if (segment->range.offset == 0)
-        r = gc_store_begin_upload(transfer->target, key.text, size_bytes, &transfer->upload);
+        r = store_begin_upload(transfer->target, key.text, size_bytes, &transfer->upload);
     if (r == 0)
-        r = gc_store_enqueue_range(transfer->target, GC_STORE_WRITE_PART, transfer->upload,
-                                   key.text, segment->range);
+        r = store_enqueue_range(transfer->target, STORE_WRITE_PART, transfer->upload, key.text,
+                                segment->range);
     if (is_last(segment)) {
         segment->upload = transfer->upload;
         transfer->upload = NULL;
@@ -228,15 +226,15 @@ static int write_window(struct transfer *transfer)
     for (size_t i = 0; i < transfer->segment_count && r == 0; i++)
         r = queue_write(transfer, &transfer->segments[i]);
     if (r == 0)
-        r = gc_store_run_requests(transfer->target, NULL);
-    gc_store_discard_queue(transfer->target);
+        r = store_run_requests(transfer->target, NULL);
+    store_discard_queue(transfer->target);
     for (size_t i = 0; i < transfer->segment_count; i++) {
         const struct segment *segment = &transfer->segments[i];
 
         if (r < 0)
-            gc_store_abort_upload(transfer->target, segment->upload);
+            store_abort_upload(transfer->target, segment->upload);
         else if (segment->upload)
-            r = gc_store_complete_upload(transfer->target, segment->upload);
+            r = store_complete_upload(transfer->target, segment->upload);
         if (r == 0 && is_last(segment) && is_to_copy(segment->blob))
             record_copy(job, segment->blob);
     }
@@ -268,7 +266,7 @@ static int copy_all(struct backup_job *job)
     int r = transfer->hash ? 0 : backup_job_fail_no_memory(job);
     while (r == 0 && transfer->next_blob)
         r = copy_window(transfer);
-    gc_store_abort_upload(transfer->target, transfer->upload);
+    store_abort_upload(transfer->target, transfer->upload);
     EVP_MD_CTX_free(transfer->hash);
     free(transfer);
     return r;

@@ -20,7 +20,7 @@ int backup_transfer_look_up(struct backup_job *job, enum backup_side side);
 int backup_transfer_run(struct backup_job *job);
 
 /* An on_read_error() handler for a request whose context is a blob. It tolerates only damage. */
-int backup_transfer_handle_read_error(void *owner, const struct gc_store_request *request,
-                                      const struct gc_store_read_failure *failure);
+int backup_transfer_handle_read_error(void *owner, const struct store_request *request,
+                                      const struct store_read_failure *failure);
 
 #endif

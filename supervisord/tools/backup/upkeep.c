@@ -8,7 +8,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/backup/pin.h"
 #include "supervisord/tools/backup/transfer.h"
-#include "supervisord/tools/gc/store/multipart.h"
+#include "supervisord/tools/store/multipart.h"
 
 /* Adds the blobs of a snapshot to the wanted blobs of the job. */
 static int want_blobs(struct backup_job *job, struct backup_inventory *snapshot)
@@ -63,24 +63,23 @@ static int keep_pinned_snapshots(struct backup_archive *archive)
     return r;
 }
 
-static int run_deletions(const struct backup_job *job, struct gc_store *store)
+static int run_deletions(const struct backup_job *job, struct store *store)
 {
     if (job->is_dry_run)
-        gc_store_discard_queue(store);
-    return gc_store_run_requests(store, NULL);
+        store_discard_queue(store);
+    return store_run_requests(store, NULL);
 }
 
 static int delete_lists(const struct backup_archive *archive)
 {
     struct backup_job *job = archive->job;
-    struct gc_store *store = job->stores[BACKUP_TARGET];
+    struct store *store = job->stores[BACKUP_TARGET];
 
     for (size_t i = 0; i < archive->count; i++) {
         if (archive->snapshots[i].is_kept)
             continue;
         const char *name = archive->snapshots[i].name;
-        int r =
-            gc_store_enqueue(store, GC_STORE_DELETE, NULL, BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", name);
+        int r = store_enqueue(store, STORE_DELETE, NULL, BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", name);
 
         if (r == 0)
             r = run_deletions(job, store);
@@ -94,20 +93,20 @@ static int delete_lists(const struct backup_archive *archive)
 static bool is_unfinished_upload(const char *key)
 {
     const char *suffix = strrchr(key, '.');
-    char blob_key[GC_KEY_BYTES];
+    char blob_key[STORE_KEY_BYTES];
 
-    if (!suffix || strcmp(suffix, GC_STORE_UPLOAD_SUFFIX) != 0)
+    if (!suffix || strcmp(suffix, STORE_UPLOAD_SUFFIX) != 0)
         return false;
     snprintf(blob_key, sizeof(blob_key), "%.*s", (int)(suffix - key), key);
-    return gc_key_parse(blob_key).kind == GC_KEY_BLOB_DATA;
+    return store_key_parse(blob_key).kind == STORE_KEY_BLOB_DATA;
 }
 
-static int delete_if_unused(void *owner, const struct gc_store_request *request,
-                            const struct gc_store_listing_entry *entry)
+static int delete_if_unused(void *owner, const struct store_request *request,
+                            const struct store_listing_entry *entry)
 {
     struct backup_job *job = owner;
-    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
-    const bool is_unused = parsed.kind == GC_KEY_BLOB_DATA
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
+    const bool is_unused = parsed.kind == STORE_KEY_BLOB_DATA
                                ? !backup_inventory_find_blob(&job->inventory, parsed.digest)
                                : is_unfinished_upload(entry->key);
 
@@ -115,38 +114,39 @@ static int delete_if_unused(void *owner, const struct gc_store_request *request,
     if (!is_unused)
         return 0;
     job->freed_bytes += entry->size_bytes;
-    return job->is_dry_run ? 0
-                           : gc_store_enqueue(job->stores[BACKUP_TARGET], GC_STORE_DELETE, NULL,
-                                              "%s", entry->key);
+    return job->is_dry_run
+               ? 0
+               : store_enqueue(job->stores[BACKUP_TARGET], STORE_DELETE, NULL, "%s", entry->key);
 }
 
-static int abort_upload(void *owner, struct gc_store_listing_entry *entry)
+static int abort_upload(void *owner, struct store_listing_entry *entry)
 {
-    const struct gc_multipart_upload upload = {.key = entry->key, .id = entry->upload_id};
+    const struct store_multipart_upload upload = {.key = entry->key, .id = entry->upload_id};
 
-    return gc_key_parse(entry->key).kind == GC_KEY_BLOB_DATA ? gc_multipart_abort(owner, &upload)
-                                                             : 0;
+    return store_key_parse(entry->key).kind == STORE_KEY_BLOB_DATA
+               ? store_multipart_abort(owner, &upload)
+               : 0;
 }
 
 /* A killed backup leaves them. The access key may lack the permission, which only costs space. */
 static void abort_multipart_uploads(struct backup_job *job)
 {
-    struct gc_multipart_client lister = {
+    struct store_multipart_client lister = {
         .http = {.store = job->stores[BACKUP_TARGET],
                  .config = &job->locations[BACKUP_TARGET]->storage.s3}};
-    struct gc_multipart_client aborter = lister;
+    struct store_multipart_client aborter = lister;
 
-    if (gc_multipart_list(&lister, "", abort_upload, &aborter) < 0)
+    if (store_multipart_list(&lister, "", abort_upload, &aborter) < 0)
         backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unfinished uploads", job->err->text);
-    gc_http_fini(&lister.http);
-    gc_http_fini(&aborter.http);
+    store_http_fini(&lister.http);
+    store_http_fini(&aborter.http);
 }
 
 int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
 {
     struct backup_job *job = archive->job;
-    const struct gc_store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
-    struct gc_store *store = job->stores[BACKUP_TARGET];
+    const struct store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
+    struct store *store = job->stores[BACKUP_TARGET];
     bool has_unkept_pin = false;
     size_t index;
     /* Without any list, the blobs are those of an interrupted first backup, or the only copies. */
@@ -166,7 +166,7 @@ int backup_upkeep_prune(struct backup_archive *archive, size_t keep_count)
         backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unused blobs",
                           "a pruned snapshot is being restored");
     else if (r == 0)
-        r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, GC_KEY_BLOBS_DIR, &handlers);
+        r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
     if (r == 0 && store->bucket && !job->is_dry_run)
         abort_multipart_uploads(job);
     return r;
@@ -227,7 +227,7 @@ static int report_damaged_images(const struct backup_archive *archive, size_t in
 int backup_upkeep_check(struct backup_archive *archive)
 {
     struct backup_job *job = archive->job;
-    struct gc_store *store = job->stores[BACKUP_SOURCE];
+    struct store *store = job->stores[BACKUP_SOURCE];
     size_t index;
     int r = backup_archive_find(archive, NULL, &index);
 
@@ -249,7 +249,7 @@ int backup_upkeep_check(struct backup_archive *archive)
         if (blob->in[BACKUP_SOURCE].presence != BACKUP_PRESENCE_CORRUPT)
             continue;
         job->freed_bytes += blob->in[BACKUP_SOURCE].size_bytes;
-        r = gc_store_enqueue_blob_request(store, GC_STORE_DELETE, NULL, blob->digest);
+        r = store_enqueue_blob_request(store, STORE_DELETE, NULL, blob->digest);
     }
     return r < 0 ? r : run_deletions(job, store);
 }

@@ -87,8 +87,8 @@ int gc_channel_send_warning(struct gc_run *gc_run, const char *remedy, const cha
 int gc_channel_send_removal(const struct gc_run *gc_run, const char *key,
                             const struct gc_blob *blob, const char *reason)
 {
-    const struct gc_parsed_key parsed = gc_key_parse(key);
-    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
+    const struct store_parsed_key parsed = store_key_parse(key);
+    const size_t start = strlen(STORE_KEY_REPOSITORIES_DIR);
     struct gc_removal removal = {.repository = ""};
 
     if (parsed.repo_prefix_length > start)

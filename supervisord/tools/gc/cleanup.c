@@ -14,8 +14,8 @@ static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *rep
 
     for (struct gc_tag *tag = gc_run->mark.graph.tags; tag; tag = tag->next) {
         const char *key = tag->current_link.key;
-        const struct gc_parsed_key parsed = gc_key_parse(key);
-        char name[GC_KEY_BYTES];
+        const struct store_parsed_key parsed = store_key_parse(key);
+        char name[STORE_KEY_BYTES];
 
         snprintf(name, sizeof(name), "%.*s", (int)parsed.tag_length, key + parsed.tag_offset);
         if (tag->current_link.repository != repository || fnmatch(pattern, name, 0) != 0)
@@ -49,9 +49,9 @@ int gc_cleanup_begin_deletion(struct gc_run *gc_run)
     /* The first scan cannot compare fingerprints, so a push during that scan shows by its time. */
     repository->is_written_during_gc |= repository->written_ns >= gc_run->start_ns;
     for (struct gc_link_file *link = repository->links; link; link = link->next_in_repository) {
-        if (link->kind == GC_KEY_TAG_CURRENT_LINK)
+        if (link->kind == STORE_KEY_TAG_CURRENT_LINK)
             ((struct gc_tag *)link)->is_expired = true;
-        else if (link->kind == GC_KEY_REVISION_LINK)
+        else if (link->kind == STORE_KEY_REVISION_LINK)
             link->blob->is_released = true;
     }
     return gc_cleanup_check_deletion(gc_run, false);
@@ -76,12 +76,12 @@ static bool is_content(const struct gc_link_file *link)
 {
     if (link->fingerprint == 0)
         return false;
-    if (link->kind == GC_KEY_REVISION_LINK)
+    if (link->kind == STORE_KEY_REVISION_LINK)
         return !link->repository->is_being_deleted && !link->blob->is_garbage;
     /* The image of a leftover tag keeps its layer links until the next run. */
     if (gc_plan_is_leftover_link(link) && !link->repository->is_being_deleted)
         return true;
-    return link->kind == GC_KEY_TAG_CURRENT_LINK && !link->entry;
+    return link->kind == STORE_KEY_TAG_CURRENT_LINK && !link->entry;
 }
 
 bool gc_cleanup_is_removable(const struct gc_run *gc_run, const struct gc_repository *repository)

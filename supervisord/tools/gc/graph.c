@@ -75,10 +75,11 @@ struct gc_link_file *gc_graph_find_link(const struct gc_mark_state *mark, const 
 struct gc_tag *gc_graph_find_tag(const struct gc_mark_state *mark, const char *repository,
                                  const char *name)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
 
     return strbuf_format_exact(key, sizeof(key),
-                               GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
+                               STORE_KEY_REPOSITORIES_DIR "%s/" STORE_KEY_TAGS_DIR
+                                                          "%s/current/link",
                                repository, name) == 0
                ? find_by_key(&mark->link_tree, key)
                : NULL;
@@ -101,7 +102,7 @@ struct gc_blob *gc_graph_add_blob(struct gc_mark_state *mark, const char *digest
 struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const char *key,
                                               size_t length)
 {
-    char prefix[GC_KEY_BYTES];
+    char prefix[STORE_KEY_BYTES];
 
     snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
     struct gc_repository *repository = find_by_key(&mark->repository_tree, prefix);
@@ -111,7 +112,7 @@ struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const 
     if (!repository || !(repository->prefix = arena_strdup(mark->arena, prefix)))
         return NULL;
     prefix[strlen(prefix) - 1] = '\0';
-    repository->name = arena_strdup(mark->arena, prefix + strlen(GC_KEY_REPOSITORIES_DIR));
+    repository->name = arena_strdup(mark->arena, prefix + strlen(STORE_KEY_REPOSITORIES_DIR));
     repository->next = mark->graph.repositories;
     mark->graph.repositories = repository;
     mark->repository_count++;
@@ -123,7 +124,7 @@ struct gc_repository *gc_graph_add_repository(struct gc_mark_state *mark, const 
 struct gc_upload *gc_graph_find_upload(const struct gc_mark_state *mark, const char *key,
                                        size_t length)
 {
-    char prefix[GC_KEY_BYTES];
+    char prefix[STORE_KEY_BYTES];
 
     snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
     return find_by_key(&mark->upload_tree, prefix);
@@ -132,7 +133,7 @@ struct gc_upload *gc_graph_find_upload(const struct gc_mark_state *mark, const c
 struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repository *repository,
                                       const char *key, size_t length)
 {
-    char prefix[GC_KEY_BYTES];
+    char prefix[STORE_KEY_BYTES];
 
     snprintf(prefix, sizeof(prefix), "%.*s", (int)length, key);
     struct gc_upload *upload = find_by_key(&mark->upload_tree, prefix);
@@ -150,10 +151,11 @@ struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repo
 }
 
 static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *key,
-                                        const struct gc_parsed_key *parsed, enum gc_key_kind kind)
+                                        const struct store_parsed_key *parsed,
+                                        enum store_key_kind kind)
 {
     struct gc_link_file *link = gc_graph_allocate(
-        mark, kind == GC_KEY_TAG_CURRENT_LINK ? sizeof(struct gc_tag) : sizeof(*link));
+        mark, kind == STORE_KEY_TAG_CURRENT_LINK ? sizeof(struct gc_tag) : sizeof(*link));
 
     if (!link || !(link->key = arena_strdup(mark->arena, key)) ||
         !(link->repository = gc_graph_add_repository(mark, key, parsed->repo_prefix_length)))
@@ -161,26 +163,26 @@ static struct gc_link_file *create_link(struct gc_mark_state *mark, const char *
     link->kind = (uint8_t)kind;
     link->next_in_repository = link->repository->links;
     link->repository->links = link;
-    if (kind == GC_KEY_REVISION_LINK && link->repository->revision_count++ == 0)
+    if (kind == STORE_KEY_REVISION_LINK && link->repository->revision_count++ == 0)
         mark->nonempty_repository_count++;
     mark->link_count++;
     return tsearch(link, &mark->link_tree, compare_by_path) ? link : NULL;
 }
 
 struct gc_tag *gc_graph_add_tag(struct gc_mark_state *mark, const char *key,
-                                const struct gc_parsed_key *parsed)
+                                const struct store_parsed_key *parsed)
 {
-    char current_link_key[GC_KEY_BYTES], signed_digest[GC_KEY_DIGEST_BYTES];
+    char current_link_key[STORE_KEY_BYTES], signed_digest[STORE_KEY_DIGEST_BYTES];
 
     snprintf(current_link_key, sizeof(current_link_key), "%.*s/current/link",
              (int)(parsed->tag_offset + parsed->tag_length), key);
     struct gc_tag *tag = find_by_key(&mark->link_tree, current_link_key);
     if (tag || !(tag = (struct gc_tag *)create_link(mark, current_link_key, parsed,
-                                                    GC_KEY_TAG_CURRENT_LINK)))
+                                                    STORE_KEY_TAG_CURRENT_LINK)))
         return tag;
     tag->next = mark->graph.tags;
     mark->graph.tags = tag;
-    if (!gc_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, signed_digest))
+    if (!store_key_parse_signature_tag(key + parsed->tag_offset, parsed->tag_length, signed_digest))
         return tag;
     tag->signed_blob = gc_graph_add_blob(mark, signed_digest);
     if (!tag->signed_blob)
@@ -205,7 +207,7 @@ void gc_graph_attach_link(struct gc_link_file *link, struct gc_blob *blob)
 }
 
 struct gc_link_file *gc_graph_add_link(struct gc_mark_state *mark, const char *key,
-                                       const struct gc_parsed_key *parsed)
+                                       const struct store_parsed_key *parsed)
 {
     struct gc_link_file *link = find_by_key(&mark->link_tree, key);
 
@@ -215,7 +217,7 @@ struct gc_link_file *gc_graph_add_link(struct gc_mark_state *mark, const char *k
     if (!blob || !(link = create_link(mark, key, parsed, parsed->kind)))
         return NULL;
     gc_graph_attach_link(link, blob);
-    if (parsed->kind != GC_KEY_TAG_HISTORY_LINK)
+    if (parsed->kind != STORE_KEY_TAG_HISTORY_LINK)
         return link;
     struct gc_tag *tag = gc_graph_add_tag(mark, key, parsed);
     struct gc_tag_history_entry *history = gc_graph_allocate(mark, sizeof(*history));
@@ -227,7 +229,7 @@ struct gc_link_file *gc_graph_add_link(struct gc_mark_state *mark, const char *k
 }
 
 int gc_graph_add_reference(struct gc_mark_state *mark, struct gc_blob *from, struct gc_blob *to,
-                           enum gc_reference_kind kind)
+                           enum store_reference_kind kind)
 {
     struct gc_reference *ref = gc_graph_allocate(mark, sizeof(*ref));
 
@@ -254,8 +256,8 @@ int gc_graph_add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object
 }
 
 int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
-                               const struct gc_store_read_failure *failure,
-                               struct gc_store_read_failure **ret_copy)
+                               const struct store_read_failure *failure,
+                               struct store_read_failure **ret_copy)
 {
     *ret_copy = gc_graph_allocate(mark, sizeof(*failure));
     if (!*ret_copy)

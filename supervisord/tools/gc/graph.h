@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "supervisord/tools/gc/plan.h"
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 enum gc_unsafe_object_reason {
     /*
@@ -35,7 +35,7 @@ enum gc_rescan_depth {
 
 /* State of the mark phase. To initialize it, zero it and set `store`. */
 struct gc_mark_state {
-    struct gc_store *store;
+    struct store *store;
     struct arena *arena;
     struct gc_blob_graph graph;
     /* Objects that block garbage collection; may contain duplicates. */
@@ -77,22 +77,22 @@ struct gc_upload *gc_graph_add_upload(struct gc_mark_state *mark, struct gc_repo
                                       const char *key, size_t length);
 /* `key` is the path of any file inside the tag's directory. */
 struct gc_tag *gc_graph_add_tag(struct gc_mark_state *mark, const char *key,
-                                const struct gc_parsed_key *parsed);
+                                const struct store_parsed_key *parsed);
 /* A new link is attached to the blob named in its path until its content has been read. */
 struct gc_link_file *gc_graph_add_link(struct gc_mark_state *mark, const char *key,
-                                       const struct gc_parsed_key *parsed);
+                                       const struct store_parsed_key *parsed);
 
 /* Moves a link to `blob`, so that the link is deleted together with that blob. */
 void gc_graph_attach_link(struct gc_link_file *link, struct gc_blob *blob);
 
 /* These return 0, or -ENOMEM with a message in `store->err`. */
 int gc_graph_add_reference(struct gc_mark_state *mark, struct gc_blob *from, struct gc_blob *to,
-                           enum gc_reference_kind kind);
+                           enum store_reference_kind kind);
 int gc_graph_add_unsafe_object(struct gc_mark_state *mark, enum gc_unsafe_object_reason reason,
                                const char *key, const char *version_id);
 int gc_graph_copy_read_failure(const struct gc_mark_state *mark,
-                               const struct gc_store_read_failure *failure,
-                               struct gc_store_read_failure **ret_copy);
+                               const struct store_read_failure *failure,
+                               struct store_read_failure **ret_copy);
 
 /* Returns zeroed memory that lives as long as the graph, or NULL. */
 void *gc_graph_allocate(const struct gc_mark_state *mark, size_t size_bytes);

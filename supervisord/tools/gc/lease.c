@@ -66,7 +66,7 @@ int gc_lease_check_replicas(struct gc_run *gc_run)
 /* A recovery has no lease, so only the lock excludes another recovery. */
 static int allow_missing_lock(const struct gc_run *gc_run, int result)
 {
-    return gc_store_is_out_of_space(result) && gc_run->job->task != GC_TASK_RECOVER ? 0 : result;
+    return store_is_out_of_space(result) && gc_run->job->task != GC_TASK_RECOVER ? 0 : result;
 }
 
 /* A zero time disarms the timer. */
@@ -82,7 +82,7 @@ static int arm_self_kill_timer(const struct gc_run *gc_run, struct monotime kill
 /* `renewed_at` is the time before the renewal, in which the storage's clock was read. */
 static int extend_deletion_window(struct gc_run *gc_run, struct monotime renewed_at)
 {
-    struct gc_store *store = gc_run->store;
+    struct store *store = gc_run->store;
 
     store->deadline = monotime_add(renewed_at, DELETION_WINDOW_NS);
     if (__builtin_add_overflow(store->storage_time_ns,
@@ -96,7 +96,7 @@ static int extend_deletion_window(struct gc_run *gc_run, struct monotime renewed
 
 static int renew(struct gc_run *gc_run)
 {
-    struct gc_store *store = gc_run->store;
+    struct store *store = gc_run->store;
     int r = send_request(gc_run, 0);
 
     if (r == 0 && (gc_run->is_sweeping || gc_run->is_deleting))
@@ -129,7 +129,7 @@ int gc_lease_sleep(struct gc_run *gc_run, int64_t duration_ns)
     int r = 0;
 
     while (r == 0 && !monotime_is_deadline_reached(end, monotime_now())) {
-        gc_store_sleep_until(monotime_min(end, gc_run->next_report_at));
+        store_sleep_until(monotime_min(end, gc_run->next_report_at));
         r = run_periodic_tasks(gc_run);
     }
     return r;
@@ -148,7 +148,7 @@ int gc_lease_begin_removal(struct gc_run *gc_run)
 
 static int run_deletions_in_window(struct gc_run *gc_run)
 {
-    struct gc_store *store = gc_run->store;
+    struct store *store = gc_run->store;
     int64_t unused_ns;
 
     store->storage_time_ns = 0;
@@ -156,7 +156,7 @@ static int run_deletions_in_window(struct gc_run *gc_run)
     if (r == 0)
         r = store->driver->read_clock(store, &unused_ns);
     if (r == 0)
-        r = gc_store_check_storage_deadline(store);
+        r = store_check_storage_deadline(store);
     if (r < 0)
         return r;
     if (gc_lease_is_stopping(gc_run))
@@ -164,13 +164,13 @@ static int run_deletions_in_window(struct gc_run *gc_run)
     gc_run->report->may_have_deleted_objects = true;
     r = gc_channel_send_progress(gc_run);
     if (r == 0)
-        r = gc_store_run_requests(store, NULL);
+        r = store_run_requests(store, NULL);
     return r < 0 ? r : GC_LEASE_DELETIONS_DONE;
 }
 
 int gc_lease_run_deletions(struct gc_run *gc_run)
 {
-    struct gc_store *store = gc_run->store;
+    struct store *store = gc_run->store;
 
     if (!store->queue)
         return GC_LEASE_DELETIONS_DONE;
@@ -178,7 +178,7 @@ int gc_lease_run_deletions(struct gc_run *gc_run)
     const int r = run_deletions_in_window(gc_run);
     gc_run->is_deleting = false;
     (void)arm_self_kill_timer(gc_run, (struct monotime){0});
-    gc_store_discard_queue(store);
+    store_discard_queue(store);
     store->deadline = MONOTIME_NEVER;
     store->storage_deadline_ns = 0;
     return r;
@@ -205,7 +205,7 @@ static int fail_unknown_listing_consistency(struct err *err)
 int gc_lease_acquire_lock(struct gc_run *gc_run)
 {
     const struct gc_job *job = gc_run->job;
-    struct gc_store *store = gc_run->store;
+    struct store *store = gc_run->store;
     const int64_t lifetime_ns =
         DELETION_WINDOW_NS + SELF_KILL_DELAY_NS + job->settings.unanswered_request_wait_ns;
     char holder[GC_MESSAGE_NODE_NAME_BYTES + 32];

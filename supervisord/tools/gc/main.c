@@ -24,8 +24,8 @@
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/container.h"
 #include "supervisord/tools/gc/run.h"
-#include "supervisord/tools/gc/store/bucket.h"
-#include "supervisord/tools/gc/store/directory.h"
+#include "supervisord/tools/store/bucket.h"
+#include "supervisord/tools/store/directory.h"
 
 #define PROGRAM_NAME "regha-gc"
 
@@ -155,7 +155,7 @@ static int run_gc_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
     struct registry_storage config = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
-    struct gc_store *store = NULL;
+    struct store *store = NULL;
     struct settings_retention_rule rules[SETTINGS_GC_RETENTION_RULES_MAX];
     struct gc_job job;
     struct err err = {""};
@@ -169,13 +169,13 @@ static int run_gc_job(int argc, char **argv)
         r = check_mount_options(config.directory, &err);
     if (r == 0 && (needs_content(&job) || !is_directory_unused(&config)))
         r = config.driver == REGISTRY_STORAGE_FILESYSTEM
-                ? gc_directory_open(config.directory, &store, &err)
-                : gc_bucket_open(&config.s3, &store, &err);
+                ? store_directory_open(config.directory, &store, &err)
+                : store_bucket_open(&config.s3, &store, &err);
     if (r == 0 && store)
         r = gc_run_execute(STDIN_FILENO, &job, store, &config, &report);
     report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
     snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
-    gc_store_close(store);
+    store_close(store);
     if (gc_channel_send(STDIN_FILENO, &gc_message_report_layout, &report, &err) == 0)
         return EXIT_SUCCESS;
     fprintf(stderr, "%s; %llu blobs were deleted\n", err.text,

@@ -28,7 +28,7 @@
  * if the link was written during this gc run.
  */
 static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_file *link,
-                                    const struct gc_store_listing_entry *entry)
+                                    const struct store_listing_entry *entry)
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
@@ -46,20 +46,20 @@ static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_f
     struct gc_repository *repository = link->repository;
     repository->is_written_during_gc |= mark->scan_number > 0;
     repository->written_ns = MAX(repository->written_ns, entry->written_ns);
-    if (link->kind == GC_KEY_REVISION_LINK || link->kind == GC_KEY_TAG_CURRENT_LINK)
+    if (link->kind == STORE_KEY_REVISION_LINK || link->kind == STORE_KEY_TAG_CURRENT_LINK)
         repository->last_push_ns = MAX(repository->last_push_ns, entry->written_ns);
     return mark->scan_number > 0;
 }
 
 static int queue_link_read(const struct gc_mark_state *mark, struct gc_link_file *link)
 {
-    return link->is_content_read || link->kind == GC_KEY_TAG_HISTORY_LINK
+    return link->is_content_read || link->kind == STORE_KEY_TAG_HISTORY_LINK
                ? 0
-               : gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
+               : store_enqueue(mark->store, STORE_READ, link, "%s", link->key);
 }
 
-static int record_tag(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
-                      const struct gc_parsed_key *parsed)
+static int record_tag(struct gc_mark_state *mark, const struct store_listing_entry *entry,
+                      const struct store_parsed_key *parsed)
 {
     struct gc_tag *tag = gc_graph_add_tag(mark, entry->key, parsed);
 
@@ -70,8 +70,8 @@ static int record_tag(struct gc_mark_state *mark, const struct gc_store_listing_
     return queue_link_read(mark, &tag->current_link);
 }
 
-static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
-                            const struct gc_parsed_key *parsed)
+static int record_blob_data(struct gc_mark_state *mark, const struct store_listing_entry *entry,
+                            const struct store_parsed_key *parsed)
 {
     struct gc_blob *blob = gc_graph_add_blob(mark, parsed->digest);
 
@@ -90,8 +90,8 @@ static int record_blob_data(struct gc_mark_state *mark, const struct gc_store_li
  * links would take ten times as many requests. A link whose path has the sha256 digest of a stored
  * blob is therefore not read; clients would reject any other content.
  */
-static int record_link(struct gc_mark_state *mark, const struct gc_store_listing_entry *entry,
-                       const struct gc_parsed_key *parsed)
+static int record_link(struct gc_mark_state *mark, const struct store_listing_entry *entry,
+                       const struct store_parsed_key *parsed)
 {
     struct gc_link_file *link = gc_graph_add_link(mark, entry->key, parsed);
 
@@ -99,11 +99,11 @@ static int record_link(struct gc_mark_state *mark, const struct gc_store_listing
         return gc_graph_fail_no_memory(mark);
     struct gc_blob *blob = link->blob;
     const bool is_written_during_gc = update_link_fingerprint(mark, link, entry),
-               is_sha256 = gc_key_is_sha256(parsed->digest);
+               is_sha256 = store_key_is_sha256(parsed->digest);
     blob->written_ns = MAX(blob->written_ns, entry->written_ns);
     blob->is_written_during_gc |= is_written_during_gc;
     link->has_unexpected_size = is_sha256 && entry->size_bytes != strlen(parsed->digest);
-    if (link->kind == GC_KEY_REVISION_LINK) {
+    if (link->kind == STORE_KEY_REVISION_LINK) {
         blob->is_manifest = true;
         mark->must_list_non_sha256_links |= !is_sha256;
     }
@@ -111,9 +111,8 @@ static int record_link(struct gc_mark_state *mark, const struct gc_store_listing
 }
 
 /* Records an entry inside a repository that is not a link: a directory, an upload or a stray file. */
-static int record_other_entry(struct gc_mark_state *mark,
-                              const struct gc_store_listing_entry *entry,
-                              const struct gc_parsed_key *parsed)
+static int record_other_entry(struct gc_mark_state *mark, const struct store_listing_entry *entry,
+                              const struct store_parsed_key *parsed)
 {
     if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
         return 0;
@@ -122,11 +121,11 @@ static int record_other_entry(struct gc_mark_state *mark,
     if (!repository)
         return gc_graph_fail_no_memory(mark);
     const char *path = entry->key + parsed->repo_prefix_length;
-    const bool is_upload = string_has_prefix(path, GC_KEY_UPLOADS_DIR);
-    const char *id_end = is_upload ? strchr(path + strlen(GC_KEY_UPLOADS_DIR), '/') : NULL;
+    const bool is_upload = string_has_prefix(path, STORE_KEY_UPLOADS_DIR);
+    const char *id_end = is_upload ? strchr(path + strlen(STORE_KEY_UPLOADS_DIR), '/') : NULL;
     if (entry->is_directory) {
-        repository->has_directories |= is_upload || strcmp(path, GC_KEY_LAYERS_DIR) == 0 ||
-                                       strcmp(path, GC_KEY_MANIFESTS_DIR) == 0;
+        repository->has_directories |= is_upload || strcmp(path, STORE_KEY_LAYERS_DIR) == 0 ||
+                                       strcmp(path, STORE_KEY_MANIFESTS_DIR) == 0;
         return 0;
     }
     if (!id_end) {
@@ -143,9 +142,8 @@ static int record_other_entry(struct gc_mark_state *mark,
 }
 
 /* Counts a listed S3 object version. The count is only used to estimate the cost of listings. */
-static int count_object_version(struct gc_mark_state *mark,
-                                const struct gc_store_listing_entry *entry,
-                                const struct gc_parsed_key *parsed)
+static int count_object_version(struct gc_mark_state *mark, const struct store_listing_entry *entry,
+                                const struct store_parsed_key *parsed)
 {
     if (mark->scan_number > 0 || parsed->repo_prefix_length == 0)
         return 0;
@@ -157,13 +155,13 @@ static int count_object_version(struct gc_mark_state *mark,
 
 /* Queues a recursive listing of `directory`, including object versions if the storage needs it. */
 
-static int queue_recursive_listing(struct gc_store *store, const char *directory)
+static int queue_recursive_listing(struct store *store, const char *directory)
 {
-    const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%s", directory);
+    const int r = store_enqueue(store, STORE_LIST_RECURSIVE, NULL, "%s", directory);
 
     return r < 0 || !store->must_list_versions
                ? r
-               : gc_store_enqueue(store, GC_STORE_LIST_VERSIONS, NULL, "%s", directory);
+               : store_enqueue(store, STORE_LIST_VERSIONS, NULL, "%s", directory);
 }
 
 /*
@@ -174,7 +172,7 @@ static int queue_recursive_listing(struct gc_store *store, const char *directory
 static int visit_revision_directory(struct gc_mark_state *mark, const char *parent,
                                     const char *directory)
 {
-    char key[GC_KEY_BYTES + sizeof("link")];
+    char key[STORE_KEY_BYTES + sizeof("link")];
 
     snprintf(key, sizeof(key), "%slink", directory);
     struct gc_link_file *link = gc_graph_find_link(mark, key);
@@ -193,72 +191,69 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
         return 0;
     if (++repository->single_listing_count <=
         2 + repository->revision_count / REQUEST_COST_IN_LISTED_KEYS)
-        return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%s", directory);
+        return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
     repository->last_full_listing_scan = mark->scan_number;
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s", parent);
+    return store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s", parent);
 }
 
 /* Queues a listing of a layer link's directory if the link would keep condemned data. */
 static int visit_layer_directory(struct gc_mark_state *mark, const char *directory)
 {
-    char key[GC_KEY_BYTES + sizeof("link")];
+    char key[STORE_KEY_BYTES + sizeof("link")];
 
     snprintf(key, sizeof(key), "%slink", directory);
-    const struct gc_blob *blob = gc_graph_find_blob(mark, gc_key_parse(key).digest);
+    const struct gc_blob *blob = gc_graph_find_blob(mark, store_key_parse(key).digest);
     return blob && blob->is_condemned ? gc_mark_queue_link_listing(mark, key) : 0;
 }
 
 static int visit_layers_directory(const struct gc_mark_state *mark, const char *directory)
 {
-    const int r =
-        mark->depth == GC_RESCAN_LAYERS
-            ? gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%ssha256/", directory)
-            : 0;
+    const int r = mark->depth == GC_RESCAN_LAYERS ? store_enqueue(mark->store, STORE_LIST_ONE_LEVEL,
+                                                                  NULL, "%ssha256/", directory)
+                                                  : 0;
 
     return r < 0 || !mark->must_list_non_sha256_links
                ? r
-               : gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
+               : store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
 }
 
 static int visit_manifests_directory(struct gc_mark_state *mark, const char *parent,
                                      const char *directory)
 {
     const struct gc_repository *repository = gc_graph_add_repository(mark, parent, strlen(parent));
-    struct gc_store *store = mark->store;
+    struct store *store = mark->store;
 
     if (!repository)
         return gc_graph_fail_no_memory(mark);
     /* Deeper rescans list these links again, because only that finds objects that hide some. */
     if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS)
         return 0;
-    int r =
-        gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
+    int r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
     if (r == 0 && store->is_minio && mark->depth != GC_RESCAN_MANIFESTS)
-        r = gc_store_enqueue(store, GC_STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256",
-                             directory);
+        r = store_enqueue(store, STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256", directory);
     return r < 0 || !mark->must_list_non_sha256_links
                ? r
-               : gc_store_enqueue(store, GC_STORE_LIST_ONE_LEVEL, NULL, "%srevisions/", directory);
+               : store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/", directory);
 }
 
 static int visit_directory(struct gc_mark_state *mark, const char *parent, const char *directory)
 {
     const char *name = directory + strlen(parent), *repository_suffix = strstr(parent, "/_");
 
-    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_REVISIONS_DIR "sha256/") == 0)
+    if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_REVISIONS_DIR "sha256/") == 0)
         return visit_revision_directory(mark, parent, directory);
-    if (repository_suffix && strcmp(repository_suffix, "/" GC_KEY_LAYERS_DIR "sha256/") == 0)
+    if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_LAYERS_DIR "sha256/") == 0)
         return visit_layer_directory(mark, directory);
     if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
         return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(mark->store, directory);
     if (name[0] != '_')
-        return gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
-    if (strcmp(parent, GC_KEY_REPOSITORIES_DIR) == 0)
+        return store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
+    if (strcmp(parent, STORE_KEY_REPOSITORIES_DIR) == 0)
         return 0;
-    if (strcmp(name, GC_KEY_LAYERS_DIR) == 0)
+    if (strcmp(name, STORE_KEY_LAYERS_DIR) == 0)
         return visit_layers_directory(mark, directory);
-    return strcmp(name, GC_KEY_MANIFESTS_DIR) == 0
+    return strcmp(name, STORE_KEY_MANIFESTS_DIR) == 0
                ? visit_manifests_directory(mark, parent, directory)
                : 0;
 }
@@ -277,50 +272,50 @@ static int queue_parent_listing(struct gc_mark_state *mark, const char *key)
 
     while (length > 0 && key[length - 1] != '/')
         length--;
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, mark, "%.*s", (int)length, key);
+    return store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, mark, "%.*s", (int)length, key);
 }
 
 /*
  * Handles one entry of a listing. A request with a non-NULL context is only a spot check:
- * - GC_STORE_LIST_RECURSIVE of a directory that may be empty;
- * - GC_STORE_LIST_ONE_LEVEL that looks for an object that hides a directory.
+ * - STORE_LIST_RECURSIVE of a directory that may be empty;
+ * - STORE_LIST_ONE_LEVEL that looks for an object that hides a directory.
  */
-static int handle_listing_entry(void *owner, const struct gc_store_request *request,
-                                const struct gc_store_listing_entry *entry)
+static int handle_listing_entry(void *owner, const struct store_request *request,
+                                const struct store_listing_entry *entry)
 {
     struct gc_mark_state *mark = owner;
 
     if (entry->is_special_file)
         return gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_SPECIAL_FILE, entry->key, "");
-    if (request->verb == GC_STORE_LIST_ONE_LEVEL && is_subdirectory(request->key, entry->key))
+    if (request->verb == STORE_LIST_ONE_LEVEL && is_subdirectory(request->key, entry->key))
         return request->context ? 0 : visit_directory(mark, request->key, entry->key);
     /*
      * The object hides a directory. List the parent directory to find old versions of the object
      * too.
      */
-    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY) {
+    if (request->verb == STORE_LOOKUP_EXACT_KEY) {
         const int r = queue_parent_listing(mark, request->key);
 
         return r < 0 ? r
                      : gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY,
                                                   entry->key, entry->version_id);
     }
-    const struct gc_parsed_key parsed = gc_key_parse(entry->key);
-    if (parsed.kind == GC_KEY_DIRECTORY)
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
+    if (parsed.kind == STORE_KEY_DIRECTORY)
         return mark->store->may_hide_directories
                    ? gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_HIDES_DIRECTORY, entry->key,
                                                 entry->version_id)
                    : 0;
-    if (request->verb == GC_STORE_LIST_VERSIONS)
+    if (request->verb == STORE_LIST_VERSIONS)
         return count_object_version(mark, entry, &parsed);
-    if (request->verb != GC_STORE_LIST_RECURSIVE)
+    if (request->verb != STORE_LIST_RECURSIVE)
         return 0;
-    if (parsed.kind == GC_KEY_OTHER)
+    if (parsed.kind == STORE_KEY_OTHER)
         return record_other_entry(mark, entry, &parsed);
-    if (parsed.kind == GC_KEY_TAG_CURRENT_LINK)
+    if (parsed.kind == STORE_KEY_TAG_CURRENT_LINK)
         return record_tag(mark, entry, &parsed);
-    return parsed.kind == GC_KEY_BLOB_DATA ? record_blob_data(mark, entry, &parsed)
-                                           : record_link(mark, entry, &parsed);
+    return parsed.kind == STORE_KEY_BLOB_DATA ? record_blob_data(mark, entry, &parsed)
+                                              : record_link(mark, entry, &parsed);
 }
 
 /*
@@ -328,12 +323,12 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
  * object has the same name, and only the parent's listing shows that object. Objects further up the
  * path have no effect.
  */
-static int handle_empty_listing(void *owner, const struct gc_store_request *request)
+static int handle_empty_listing(void *owner, const struct store_request *request)
 {
     struct gc_mark_state *mark = owner;
 
-    if (request->verb == GC_STORE_LIST_VERSIONS ||
-        (request->verb == GC_STORE_LIST_RECURSIVE && request->context))
+    if (request->verb == STORE_LIST_VERSIONS ||
+        (request->verb == STORE_LIST_RECURSIVE && request->context))
         return 0;
     if (request->key[0] != '\0')
         return queue_parent_listing(mark, request->key);
@@ -349,17 +344,17 @@ static int handle_empty_listing(void *owner, const struct gc_store_request *requ
 static int record_link_target(struct gc_mark_state *mark, struct gc_link_file *link,
                               struct gc_blob *target)
 {
-    struct gc_blob *alias = gc_graph_find_blob(mark, gc_key_parse(link->key).digest);
+    struct gc_blob *alias = gc_graph_find_blob(mark, store_key_parse(link->key).digest);
 
     target->written_ns = MAX(target->written_ns, link->blob->written_ns);
     target->is_written_during_gc |= link->blob->is_written_during_gc;
-    target->is_manifest |= link->kind == GC_KEY_REVISION_LINK;
+    target->is_manifest |= link->kind == STORE_KEY_REVISION_LINK;
     gc_graph_attach_link(link, target);
     if (alias == target || alias->alias_target == target)
         return 0;
     if (!alias->alias_target)
         alias->alias_target = target;
-    return gc_graph_add_reference(mark, alias, target, GC_REFERENCE_DIGEST_ALIAS);
+    return gc_graph_add_reference(mark, alias, target, STORE_REFERENCE_DIGEST_ALIAS);
 }
 
 /*
@@ -374,12 +369,12 @@ static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
     target->is_manifest = true;
 }
 
-static int handle_link_content(void *owner, const struct gc_store_request *request,
-                               const char *bytes, size_t length)
+static int handle_link_content(void *owner, const struct store_request *request, const char *bytes,
+                               size_t length)
 {
     struct gc_mark_state *mark = owner;
     struct gc_link_file *link = request->context;
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
     link->read_failure = NULL;
     if (!bytes)
@@ -387,19 +382,19 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
     if (!bytes || length == 0)
         return 0; /* Ignore a missing or empty link: it is being written or is unusable. */
     link->is_content_read = true;
-    if (!gc_key_parse_digest(bytes, length, digest))
+    if (!store_key_parse_digest(bytes, length, digest))
         return gc_graph_add_unsafe_object(mark, GC_UNSAFE_OBJECT_INVALID_LINK, link->key, "");
     struct gc_blob *target = gc_graph_add_blob(mark, digest);
     if (!target)
         return gc_graph_fail_no_memory(mark);
-    if (link->kind != GC_KEY_TAG_CURRENT_LINK)
+    if (link->kind != STORE_KEY_TAG_CURRENT_LINK)
         return record_link_target(mark, link, target);
     record_tag_target((struct gc_tag *)link, target);
     return 0;
 }
 
-int gc_mark_record_link_failure(void *owner, const struct gc_store_request *request,
-                                const struct gc_store_read_failure *failure)
+int gc_mark_record_link_failure(void *owner, const struct store_request *request,
+                                const struct store_read_failure *failure)
 {
     struct gc_link_file *link = request->context;
 
@@ -409,8 +404,8 @@ int gc_mark_record_link_failure(void *owner, const struct gc_store_request *requ
 
 int gc_mark_run_listings(struct gc_mark_state *mark)
 {
-    return gc_store_run_requests(
-        mark->store, &(struct gc_store_handlers){
+    return store_run_requests(
+        mark->store, &(struct store_handlers){
                          .owner = mark,
                          .on_entry = handle_listing_entry,
                          .on_read = handle_link_content,
@@ -424,12 +419,12 @@ static void propagate_alias_to_target(struct gc_blob *alias)
     struct gc_blob *target = alias->alias_target;
 
     for (const struct gc_reference *ref = alias->references; ref; ref = ref->next) {
-        ref->blob->is_manifest |= ref->kind == GC_REFERENCE_DIGEST_ALIAS && alias->is_manifest;
+        ref->blob->is_manifest |= ref->kind == STORE_REFERENCE_DIGEST_ALIAS && alias->is_manifest;
         ref->blob->is_child_manifest |=
-            ref->kind == GC_REFERENCE_DIGEST_ALIAS && alias->is_child_manifest;
+            ref->kind == STORE_REFERENCE_DIGEST_ALIAS && alias->is_child_manifest;
     }
     alias->is_manifest &= alias->content_state != GC_CONTENT_MISSING;
-    if (gc_key_is_sha256(alias->digest))
+    if (store_key_is_sha256(alias->digest))
         return;
     /*
      * When a client mounts a blob by its alias digest, the registry writes a link that contains the
@@ -471,7 +466,7 @@ struct manifest_context {
     struct gc_blob *manifest;
 };
 
-static int record_reference(void *owner, const char *digest, enum gc_reference_kind kind)
+static int record_reference(void *owner, const char *digest, enum store_reference_kind kind)
 {
     const struct manifest_context *manifest_context = owner;
     struct gc_blob *blob = gc_graph_add_blob(manifest_context->mark, digest);
@@ -481,22 +476,22 @@ static int record_reference(void *owner, const char *digest, enum gc_reference_k
     if (r < 0)
         return r;
     blob->is_referenced = true;
-    blob->is_child_manifest |= kind == GC_REFERENCE_CHILD_MANIFEST;
+    blob->is_child_manifest |= kind == STORE_REFERENCE_CHILD_MANIFEST;
     /*
      * Read the child again: it may have been uploaded with this new index after an earlier read
      * found it absent.
      */
-    if (kind == GC_REFERENCE_CHILD_MANIFEST && blob->content_state == GC_CONTENT_MISSING &&
+    if (kind == STORE_REFERENCE_CHILD_MANIFEST && blob->content_state == GC_CONTENT_MISSING &&
         !blob->is_manifest && manifest_context->mark->scan_number > 0)
         blob->content_state = GC_CONTENT_UNREAD;
     return 0;
 }
 
-static int record_dependency(void *owner, const struct gc_descriptor *descriptor)
+static int record_dependency(void *owner, const struct store_descriptor *descriptor)
 {
     const struct manifest_context *context = owner;
 
-    if (descriptor->kind == GC_DESCRIPTOR_FOREIGN_LAYER)
+    if (descriptor->kind == STORE_DESCRIPTOR_FOREIGN_LAYER)
         return 0;
     struct gc_blob *blob = gc_graph_add_blob(context->mark, descriptor->digest);
     struct gc_pull_dependency *dependency = gc_graph_allocate(context->mark, sizeof(*dependency));
@@ -523,14 +518,14 @@ static bool matches_digest(const struct gc_blob *blob, const char *bytes, size_t
     char hex[DIGEST_TEXT_BYTES];
 
     digest_compute(bytes, length, hex);
-    return !gc_key_is_sha256(blob->digest) ||
-           strcmp(hex, blob->digest + strlen(GC_KEY_SHA256_PREFIX)) == 0;
+    return !store_key_is_sha256(blob->digest) ||
+           strcmp(hex, blob->digest + strlen(STORE_KEY_SHA256_PREFIX)) == 0;
 }
 
 static int parse_manifest(struct manifest_context *manifest_context, const char *bytes,
                           size_t length)
 {
-    const int r = gc_manifest_parse(bytes, length, record_reference, manifest_context);
+    const int r = store_manifest_parse(bytes, length, record_reference, manifest_context);
 
     if (r == -ENOMEM)
         return r;
@@ -538,12 +533,12 @@ static int parse_manifest(struct manifest_context *manifest_context, const char 
     manifest_context->manifest->content_state = r == 0 ? GC_CONTENT_VALID_MANIFEST : defect;
     manifest_context->mark->manifest_count += r == 0;
     return r == 0 && manifest_context->mark->is_verifying
-               ? gc_manifest_list_descriptors(bytes, length, record_dependency, manifest_context)
+               ? store_manifest_list_descriptors(bytes, length, record_dependency, manifest_context)
                : 0;
 }
 
-static int handle_unreadable_manifest(void *owner, const struct gc_store_request *request,
-                                      const struct gc_store_read_failure *failure)
+static int handle_unreadable_manifest(void *owner, const struct store_request *request,
+                                      const struct store_read_failure *failure)
 {
     struct gc_blob *blob = request->context;
 
@@ -553,7 +548,7 @@ static int handle_unreadable_manifest(void *owner, const struct gc_store_request
     return 0;
 }
 
-static int handle_manifest_content(void *owner, const struct gc_store_request *request,
+static int handle_manifest_content(void *owner, const struct store_request *request,
                                    const char *bytes, size_t length)
 {
     struct manifest_context manifest_context = {owner, request->context};
@@ -563,9 +558,9 @@ static int handle_manifest_content(void *owner, const struct gc_store_request *r
         blob->content_state = GC_CONTENT_MISSING;
     else if (!blob->is_manifest && !starts_like_json(bytes, length))
         blob->content_state = GC_CONTENT_NOT_JSON;
-    else if (request->verb == GC_STORE_READ_FIRST_BYTES)
-        return gc_store_enqueue_blob_request(manifest_context.mark->store, GC_STORE_READ, blob,
-                                             blob->digest);
+    else if (request->verb == STORE_READ_FIRST_BYTES)
+        return store_enqueue_blob_request(manifest_context.mark->store, STORE_READ, blob,
+                                          blob->digest);
     else if (!matches_digest(blob, bytes, length))
         blob->content_state = GC_CONTENT_DIGEST_MISMATCH;
     else
@@ -586,15 +581,15 @@ static int queue_manifest_reads(struct gc_mark_state *mark)
             !(blob->is_manifest || blob->is_child_manifest ||
               (blob->signature_tags && blob->has_stored_data)))
             continue;
-        if (blob->size_bytes > GC_STORE_OBJECT_BYTES_MAX) {
+        if (blob->size_bytes > STORE_OBJECT_BYTES_MAX) {
             blob->content_state = GC_CONTENT_TOO_LARGE;
             continue;
         }
         const bool should_read_whole =
             blob->is_manifest ||
             (blob->has_stored_data && blob->size_bytes <= WHOLE_BLOB_READ_BYTES_MAX);
-        const int r = gc_store_enqueue_blob_request(
-            mark->store, should_read_whole ? GC_STORE_READ : GC_STORE_READ_FIRST_BYTES, blob,
+        const int r = store_enqueue_blob_request(
+            mark->store, should_read_whole ? STORE_READ : STORE_READ_FIRST_BYTES, blob,
             blob->digest);
         if (r < 0)
             return r;
@@ -606,14 +601,14 @@ static int queue_manifest_reads(struct gc_mark_state *mark)
 /* Each iteration follows one more level of index children and aliases. */
 int gc_mark_read_new_manifests(struct gc_mark_state *mark)
 {
-    const struct gc_store_handlers handlers = {
+    const struct store_handlers handlers = {
         .owner = mark,
         .on_read = handle_manifest_content,
         .on_read_error = mark->is_verifying ? handle_unreadable_manifest : NULL};
     int r = queue_manifest_reads(mark);
     do {
         if (r >= 0)
-            r = gc_store_run_requests(mark->store, &handlers);
+            r = store_run_requests(mark->store, &handlers);
         if (r == 0)
             r = resolve_digest_aliases(mark);
         if (r == 0)
@@ -637,10 +632,10 @@ int gc_mark_read_manifests(struct gc_mark_state *mark)
  * in the same set. With several sets the listing is incomplete but not empty, so
  * handle_empty_listing() would not notice.
  */
-static int queue_hidden_directory_check(struct gc_store *store, const char *directory)
+static int queue_hidden_directory_check(struct store *store, const char *directory)
 {
-    return store->is_minio ? gc_store_enqueue(store, GC_STORE_LOOKUP_EXACT_KEY, NULL, "%.*s",
-                                              (int)strlen(directory) - 1, directory)
+    return store->is_minio ? store_enqueue(store, STORE_LOOKUP_EXACT_KEY, NULL, "%.*s",
+                                           (int)strlen(directory) - 1, directory)
                            : 0;
 }
 
@@ -672,14 +667,14 @@ static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
 int gc_mark_scan_all(struct gc_mark_state *mark)
 {
     mark->arena = arena_new();
-    int r = mark->arena ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
+    int r = mark->arena ? queue_recursive_listing(mark->store, STORE_KEY_REPOSITORIES_DIR)
                         : gc_graph_fail_no_memory(mark);
     if (r == 0)
-        r = queue_recursive_listing(mark->store, GC_KEY_BLOBS_DIR);
+        r = queue_recursive_listing(mark->store, STORE_KEY_BLOBS_DIR);
     if (r == 0)
-        r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
+        r = queue_hidden_directory_check(mark->store, STORE_KEY_REPOSITORIES_DIR);
     if (r == 0)
-        r = queue_hidden_directory_check(mark->store, GC_KEY_BLOBS_DIR);
+        r = queue_hidden_directory_check(mark->store, STORE_KEY_BLOBS_DIR);
     if (r == 0)
         r = gc_mark_run_listings(mark);
     if (r == 0)
@@ -691,11 +686,11 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
 int gc_mark_add_known_link(struct gc_mark_state *mark, const char *key, struct gc_blob *target,
                            struct gc_link_file **ret_link)
 {
-    const struct gc_parsed_key parsed = gc_key_parse(key);
+    const struct store_parsed_key parsed = store_key_parse(key);
     struct gc_tag *tag =
-        parsed.kind == GC_KEY_TAG_CURRENT_LINK ? gc_graph_add_tag(mark, key, &parsed) : NULL;
+        parsed.kind == STORE_KEY_TAG_CURRENT_LINK ? gc_graph_add_tag(mark, key, &parsed) : NULL;
 
-    if (parsed.kind == GC_KEY_TAG_CURRENT_LINK)
+    if (parsed.kind == STORE_KEY_TAG_CURRENT_LINK)
         *ret_link = tag ? &tag->current_link : NULL;
     else
         *ret_link = gc_graph_add_link(mark, key, &parsed);
@@ -722,41 +717,40 @@ int gc_mark_add_known_manifest(struct gc_mark_state *mark, struct gc_blob *blob,
 static int queue_watched_listings(struct gc_mark_state *mark, struct gc_repository *repository)
 {
     const bool lists_tags = repository->entry || mark->depth != GC_RESCAN_MANIFESTS;
-    const int r =
-        gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s%s", repository->prefix,
-                         lists_tags ? GC_KEY_MANIFESTS_DIR : GC_KEY_REVISIONS_DIR);
+    const int r = store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s%s", repository->prefix,
+                                lists_tags ? STORE_KEY_MANIFESTS_DIR : STORE_KEY_REVISIONS_DIR);
 
     repository->last_full_listing_scan = mark->scan_number;
     return r < 0 || !repository->entry
                ? r
-               : gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL,
-                                  "%s" GC_KEY_LAYERS_DIR, repository->prefix);
+               : store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s" STORE_KEY_LAYERS_DIR,
+                               repository->prefix);
 }
 
 int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key)
 {
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
-                            (int)(strlen(link_key) - strlen("link")), link_key);
+    return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%.*s",
+                         (int)(strlen(link_key) - strlen("link")), link_key);
 }
 
 int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *tag)
 {
     const char *key = tag->current_link.key;
 
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark, "%.*s",
-                            (int)(strlen(key) - strlen("current/link")), key);
+    return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%.*s",
+                         (int)(strlen(key) - strlen("current/link")), key);
 }
 
 int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob)
 {
     const char *hex = strchr(blob->digest, ':') + 1;
 
-    return gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, mark,
-                            GC_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
+    return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark,
+                         STORE_KEY_BLOBS_DIR "sha256/%.2s/%s/", hex, hex);
 }
 
 /* A client can delete a link and push it again during one listing, but hardly during two. */
-static int handle_link_missing_from_listing(void *owner, const struct gc_store_request *request,
+static int handle_link_missing_from_listing(void *owner, const struct store_request *request,
                                             const char *bytes, size_t length)
 {
     struct gc_mark_state *mark = owner;
@@ -779,8 +773,8 @@ static int handle_link_missing_from_listing(void *owner, const struct gc_store_r
  */
 static int check_links_missing_from_listing(struct gc_mark_state *mark)
 {
-    const struct gc_store_handlers handlers = {.owner = mark,
-                                               .on_read = handle_link_missing_from_listing};
+    const struct store_handlers handlers = {.owner = mark,
+                                            .on_read = handle_link_missing_from_listing};
     int r = 0;
 
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next) {
@@ -788,17 +782,17 @@ static int check_links_missing_from_listing(struct gc_mark_state *mark)
             if (link->last_seen_scan_number == mark->scan_number)
                 link->is_unlisted = false;
             else if (gc_plan_is_revision_link(link))
-                r = gc_store_enqueue(mark->store, GC_STORE_READ, link, "%s", link->key);
+                r = store_enqueue(mark->store, STORE_READ, link, "%s", link->key);
         }
     }
-    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+    return r < 0 ? r : store_run_requests(mark->store, &handlers);
 }
 
 static bool has_unresolved_digest_alias(const struct gc_mark_state *mark)
 {
     for (const struct gc_blob *blob = mark->graph.blobs; blob; blob = blob->next)
-        if (blob->is_referenced && !blob->alias_target && !gc_key_is_sha256(blob->digest) &&
-            gc_key_is_supported_digest(blob->digest))
+        if (blob->is_referenced && !blob->alias_target && !store_key_is_sha256(blob->digest) &&
+            store_key_is_supported_digest(blob->digest))
             return true;
     return false;
 }
@@ -807,8 +801,8 @@ static int rescan_repositories(struct gc_mark_state *mark)
 {
     int r =
         mark->use_recursive_listing
-            ? queue_recursive_listing(mark->store, GC_KEY_REPOSITORIES_DIR)
-            : gc_store_enqueue(mark->store, GC_STORE_LIST_ONE_LEVEL, NULL, GC_KEY_REPOSITORIES_DIR);
+            ? queue_recursive_listing(mark->store, STORE_KEY_REPOSITORIES_DIR)
+            : store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, NULL, STORE_KEY_REPOSITORIES_DIR);
 
     mark->scan_number++;
     mark->has_unlisted_link = false;
@@ -816,7 +810,7 @@ static int rescan_repositories(struct gc_mark_state *mark)
         r = each->is_watched && !mark->use_recursive_listing ? queue_watched_listings(mark, each)
                                                              : 0;
     if (r == 0)
-        r = queue_hidden_directory_check(mark->store, GC_KEY_REPOSITORIES_DIR);
+        r = queue_hidden_directory_check(mark->store, STORE_KEY_REPOSITORIES_DIR);
     if (r == 0)
         r = gc_mark_run_listings(mark);
     if (r == 0)

@@ -43,8 +43,8 @@ int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob 
 int gc_mark_run_listings(struct gc_mark_state *mark);
 
 /* An on_read_error() handler whose `owner` is the mark state, for a request whose context is a link. */
-int gc_mark_record_link_failure(void *owner, const struct gc_store_request *request,
-                                const struct gc_store_read_failure *failure);
+int gc_mark_record_link_failure(void *owner, const struct store_request *request,
+                                const struct store_read_failure *failure);
 
 /* These read the unread manifests. The second also tries again those that were missing. */
 int gc_mark_read_new_manifests(struct gc_mark_state *mark);

@@ -41,7 +41,7 @@ struct gc_blob *gc_plan_list_reachable_blobs(struct gc_blob *root, bool follow_s
 
     for (const struct gc_blob *blob = root; blob; blob = blob->next_reachable) {
         for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
-            gc_plan_visit(&walk, ref->kind == GC_REFERENCE_OCI_SUBJECT ? NULL : ref->blob);
+            gc_plan_visit(&walk, ref->kind == STORE_REFERENCE_OCI_SUBJECT ? NULL : ref->blob);
         for (const struct gc_tag *tag = blob->signature_tags; tag; tag = tag->next_signature_tag)
             gc_plan_visit(&walk, follow_signatures ? tag->target : NULL);
     }
@@ -68,7 +68,7 @@ bool gc_plan_is_expired_tag(const struct gc_tag *tag)
 
 bool gc_plan_is_leftover_link(const struct gc_link_file *link)
 {
-    return link->kind == GC_KEY_TAG_CURRENT_LINK && ((const struct gc_tag *)link)->is_leftover;
+    return link->kind == STORE_KEY_TAG_CURRENT_LINK && ((const struct gc_tag *)link)->is_leftover;
 }
 
 bool gc_plan_is_removable_tag(const struct gc_tag *tag)
@@ -128,7 +128,7 @@ static bool propagate_keep_mark_from_blob(struct gc_blob *blob)
     bool has_changed = false;
 
     for (const struct gc_reference *ref = blob->references; ref; ref = ref->next) {
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT)
             has_changed |=
                 keep_referrer_with_subject(blob, gc_plan_resolve_digest_alias(ref->blob));
         else if (blob->must_keep)
@@ -150,7 +150,7 @@ static void propagate_keep_marks(struct gc_blob *blobs)
 
 bool gc_plan_is_revision_link(const struct gc_link_file *link)
 {
-    return link->kind == GC_KEY_REVISION_LINK && link->fingerprint != 0;
+    return link->kind == STORE_KEY_REVISION_LINK && link->fingerprint != 0;
 }
 
 int64_t gc_plan_get_history_time(const struct gc_tag *tag)
@@ -204,7 +204,7 @@ bool gc_plan_is_released_everywhere(const struct gc_blob *blob)
 static bool has_released_subject(const struct gc_blob *blob)
 {
     for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT &&
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT &&
             gc_plan_is_released_everywhere(gc_plan_resolve_digest_alias(ref->blob)))
             return true;
     return false;
@@ -214,7 +214,7 @@ static bool has_released_subject(const struct gc_blob *blob)
 static bool lists_only_released_referrers(const struct gc_blob *blob)
 {
     for (const struct gc_reference *ref = blob->references; ref; ref = ref->next)
-        if (ref->kind == GC_REFERENCE_BLOB || ref->kind == GC_REFERENCE_OCI_SUBJECT ||
+        if (ref->kind == STORE_REFERENCE_BLOB || ref->kind == STORE_REFERENCE_OCI_SUBJECT ||
             !has_released_subject(ref->blob))
             return false;
     return blob->references != NULL;
@@ -226,7 +226,7 @@ static bool release_children(const struct gc_blob *index)
     bool has_changed = false;
 
     for (const struct gc_reference *ref = index->references; ref; ref = ref->next) {
-        if (ref->kind == GC_REFERENCE_BLOB || ref->kind == GC_REFERENCE_OCI_SUBJECT)
+        if (ref->kind == STORE_REFERENCE_BLOB || ref->kind == STORE_REFERENCE_OCI_SUBJECT)
             continue;
         for (const struct gc_link_file *link = index->links; link; link = link->next)
             has_changed |= gc_plan_is_revision_link(link) &&
@@ -402,7 +402,7 @@ static void set_has_parent(const struct gc_link_file *parent, struct gc_blob *ma
 static void set_parents_of_children(const struct gc_link_file *link)
 {
     for (const struct gc_reference *ref = link->blob->references; ref; ref = ref->next)
-        if (link->kind == GC_KEY_REVISION_LINK && ref->kind == GC_REFERENCE_CHILD_MANIFEST)
+        if (link->kind == STORE_KEY_REVISION_LINK && ref->kind == STORE_REFERENCE_CHILD_MANIFEST)
             set_has_parent(link, ref->blob);
 }
 

@@ -10,8 +10,8 @@
 #define SUPERVISORD_GC_PLAN_H
 
 #include "supervisord/cluster/gc_message.h"
-#include "supervisord/tools/gc/key.h"
-#include "supervisord/tools/gc/manifest.h"
+#include "supervisord/tools/store/key.h"
+#include "supervisord/tools/store/manifest.h"
 
 /* Stands for the fingerprint of a link that this run has written and not listed since. */
 #define GC_LINK_FINGERPRINT_UNLISTED 2
@@ -69,7 +69,7 @@ struct gc_link_file {
     struct gc_entry *entry; /* Set while the link is condemned. */
     /* The last scan (gc_mark_rescan() call) that listed this link. */
     uint32_t last_seen_scan_number;
-    uint8_t kind;         /* An enum gc_key_kind. */
+    uint8_t kind;         /* An enum store_key_kind. */
     bool is_content_read; /* The link's content has been read since its fingerprint last changed. */
     bool has_unexpected_size;
     bool is_released;  /* A revision link whose repository no longer wants the manifest. */
@@ -78,8 +78,7 @@ struct gc_link_file {
     bool is_damaged;   /* Verification found other content than the digest in the link's path. */
     bool has_parent;   /* A tag or an index in the same repository leads to the link's manifest. */
     bool is_rechecked; /* Used only inside verify.c. */
-    struct gc_store_read_failure
-        *read_failure; /* Why verification cannot read the link, or NULL. */
+    struct store_read_failure *read_failure; /* Why verification cannot read the link, or NULL. */
 };
 
 /* An unfinished upload. */
@@ -126,7 +125,7 @@ struct gc_tag {
 struct gc_reference {
     struct gc_reference *next;
     struct gc_blob *blob;
-    enum gc_reference_kind kind;
+    enum store_reference_kind kind;
 };
 
 /* Something that a client fetches when it pulls a manifest. Recorded only for verification. */
@@ -134,7 +133,7 @@ struct gc_pull_dependency {
     struct gc_pull_dependency *next;
     struct gc_blob *blob;
     uint64_t size_bytes; /* As the manifest declares it; 0 if unknown. */
-    enum gc_descriptor_kind kind;
+    enum store_descriptor_kind kind;
 };
 
 /* The result of comparing a blob's data with its digest. */
@@ -178,7 +177,7 @@ struct gc_blob {
     int64_t written_ns; /* Latest write time of the blob's data and links. */
     int64_t data_written_ns, data_changed_ns;
     /* The cause of GC_CHECKSUM_UNREADABLE; NULL if two reads returned different data. */
-    struct gc_store_read_failure *read_failure;
+    struct store_read_failure *read_failure;
     uint64_t checksum_prefix; /* First bytes of the SHA-256 that was last computed from the data. */
     /*
      * When garbage collection first found this manifest to be unreachable from any tag; 0 if never.

@@ -40,11 +40,11 @@ static int report_problem(struct problem_check_context *context, struct gc_stora
 
 void gc_problem_init_from_key(const char *key, struct gc_storage_problem *ret_problem)
 {
-    const struct gc_parsed_key parsed = gc_key_parse(key);
-    const size_t start = strlen(GC_KEY_REPOSITORIES_DIR);
+    const struct store_parsed_key parsed = store_key_parse(key);
+    const size_t start = strlen(STORE_KEY_REPOSITORIES_DIR);
 
     memset(ret_problem, 0, sizeof(*ret_problem));
-    if (!string_has_prefix(key, GC_KEY_REPOSITORIES_DIR))
+    if (!string_has_prefix(key, STORE_KEY_REPOSITORIES_DIR))
         return;
     const size_t end = parsed.repo_prefix_length > 0 ? parsed.repo_prefix_length - 1 : strlen(key);
     GC_PROBLEM_FORMAT(ret_problem->repository, "%.*s", (int)(end - start), key + start);
@@ -55,7 +55,7 @@ void gc_problem_init_from_key(const char *key, struct gc_storage_problem *ret_pr
  * Describes an object that has the name of a directory and can hide that directory from listings.
  */
 
-static void describe_directory_hiding_object(const struct gc_store *store,
+static void describe_directory_hiding_object(const struct store *store,
                                              const struct gc_unsafe_object *unsafe_object,
                                              struct gc_storage_problem *problem)
 {

@@ -13,38 +13,38 @@
 #define HEADER_LENGTH 17
 
 /* Returns the start of the next line, or NULL if this line is invalid. */
-static const char *parse_line(const char *line, char ret_key[GC_KEY_BYTES])
+static const char *parse_line(const char *line, char ret_key[STORE_KEY_BYTES])
 {
     char *space;
     const unsigned long length = strtoul(line, &space, 10);
 
-    if (*space != ' ' || length >= GC_KEY_BYTES || strnlen(space + 1, length) < length ||
+    if (*space != ' ' || length >= STORE_KEY_BYTES || strnlen(space + 1, length) < length ||
         space[1 + length] != '\n')
         return NULL;
     memcpy(ret_key, space + 1, length);
     ret_key[length] = '\0';
-    const struct gc_parsed_key parsed = gc_key_parse(ret_key);
-    return parsed.kind == GC_KEY_BLOB_DATA || parsed.repo_prefix_length > 0 ? space + length + 2
-                                                                            : NULL;
+    const struct store_parsed_key parsed = store_key_parse(ret_key);
+    return parsed.kind == STORE_KEY_BLOB_DATA || parsed.repo_prefix_length > 0 ? space + length + 2
+                                                                               : NULL;
 }
 
-int gc_recovery_queue_deletions(struct gc_store *store, const char *record)
+int gc_recovery_queue_deletions(struct store *store, const char *record)
 {
     const char *line = record + strnlen(record, HEADER_LENGTH);
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     int r = 0;
 
     while (r == 0 && *line != '\0') {
         line = parse_line(line, key);
         if (!line)
             return err_set(store->err, EPROTO, INTENT_KEY " is damaged; see regha-gc(8)");
-        r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, "%s", key);
+        r = store_enqueue(store, STORE_DELETE, NULL, "%s", key);
     }
     return r;
 }
 
 /* Keeps the record only if it belongs to the interrupted pause. */
-static int copy_record(void *owner, const struct gc_store_request *request, const char *bytes,
+static int copy_record(void *owner, const struct store_request *request, const char *bytes,
                        size_t length)
 {
     const struct gc_run *gc_run = owner;
@@ -69,14 +69,14 @@ static int repeat_deletions(struct gc_run *gc_run, const char *record)
 
 int gc_recovery_run(struct gc_run *gc_run)
 {
-    const struct gc_store_handlers handlers = {.owner = gc_run, .on_read = copy_record};
-    struct gc_store *store = gc_run->store;
+    const struct store_handlers handlers = {.owner = gc_run, .on_read = copy_record};
+    struct store *store = gc_run->store;
     CLEANUP(cleanup_free_string)
     char *record = NULL;
-    int r = gc_store_enqueue(store, GC_STORE_READ, &record, INTENT_KEY);
+    int r = store_enqueue(store, STORE_READ, &record, INTENT_KEY);
 
     if (r == 0)
-        r = gc_store_run_requests(store, &handlers);
+        r = store_run_requests(store, &handlers);
     if (r == 0 && record)
         r = repeat_deletions(gc_run, record);
     return r < 0 ? r : store->driver->write_object(store, INTENT_KEY, "");

@@ -26,6 +26,6 @@
 int gc_recovery_run(struct gc_run *gc_run);
 
 /* Queues the deletions of a record. Fails if a line is not the key of a blob or in a repository. */
-int gc_recovery_queue_deletions(struct gc_store *store, const char *record);
+int gc_recovery_queue_deletions(struct store *store, const char *record);
 
 #endif

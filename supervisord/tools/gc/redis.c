@@ -102,7 +102,7 @@ static int connect_to_redis(const char *address, const struct gc_job *job, struc
 
 static int evict_digest(int fd, const char *digest, struct err *err)
 {
-    char key[GC_KEY_DIGEST_BYTES + 8];
+    char key[STORE_KEY_DIGEST_BYTES + 8];
 
     snprintf(key, sizeof(key), "blobs::%s", digest);
     return run_redis_command(fd, "DEL", key, NULL, err);
@@ -111,8 +111,8 @@ static int evict_digest(int fd, const char *digest, struct err *err)
 static int evict_from_repository(int fd, const struct gc_repository *repository, const char *digest,
                                  struct err *err)
 {
-    const char *name = repository->prefix + strlen(GC_KEY_REPOSITORIES_DIR);
-    char blob_set_key[GC_KEY_BYTES + 32], key[sizeof(blob_set_key) + GC_KEY_DIGEST_BYTES + 2];
+    const char *name = repository->prefix + strlen(STORE_KEY_REPOSITORIES_DIR);
+    char blob_set_key[STORE_KEY_BYTES + 32], key[sizeof(blob_set_key) + STORE_KEY_DIGEST_BYTES + 2];
 
     snprintf(blob_set_key, sizeof(blob_set_key), "repository::%.*s::blobs", (int)strlen(name) - 1,
              name);
@@ -130,7 +130,7 @@ static int evict_blob(int fd, const struct gc_blob *blob, struct err *err)
     int r = evict_digest(fd, blob->digest, err);
 
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next) {
-        const struct gc_parsed_key key = gc_key_parse(link->key);
+        const struct store_parsed_key key = store_key_parse(link->key);
 
         r = evict_from_repository(fd, link->repository, blob->digest, err);
         if (r < 0 || strcmp(key.digest, blob->digest) == 0)

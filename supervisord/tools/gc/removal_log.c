@@ -25,13 +25,13 @@ static int handle_file_content(void *owner, const char *bytes, size_t length)
     return 0;
 }
 
-int gc_removal_log_open(struct gc_removal_log *log, struct gc_store *store)
+int gc_removal_log_open(struct gc_removal_log *log, struct store *store)
 {
     *log = (struct gc_removal_log){.store = store};
     log->stream = open_memstream(&log->text, &log->length);
     if (!log->stream)
         return err_set(store->err, ENOMEM, "out of memory");
-    return gc_store_read_file(store, LOG_FILE_KEY, handle_file_content, log);
+    return store_read_file(store, LOG_FILE_KEY, handle_file_content, log);
 }
 
 void gc_removal_log_close(struct gc_removal_log *log)
@@ -63,8 +63,7 @@ void gc_removal_log_add(const struct gc_removal_log *log, int64_t run_start_ns,
 static const char *skip_oldest_lines(const struct gc_removal_log *log)
 {
     const size_t own_bytes = log->length - log->inherited_length;
-    const size_t limit_bytes =
-        MIN(MAX(own_bytes, HISTORY_BYTES_MAX), GC_STORE_OBJECT_BYTES_MAX - 1);
+    const size_t limit_bytes = MIN(MAX(own_bytes, HISTORY_BYTES_MAX), STORE_OBJECT_BYTES_MAX - 1);
 
     /* The text ends with a newline, so strchr() finds one. */
     return log->length <= limit_bytes ? log->text

@@ -13,10 +13,10 @@
 #include <stdio.h>
 
 #include "supervisord/cluster/gc_message.h"
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 struct gc_removal_log {
-    struct gc_store *store;
+    struct store *store;
     FILE *stream; /* Appends to `text`; NULL unless the log is open. */
     char *text;
     size_t length;
@@ -25,7 +25,7 @@ struct gc_removal_log {
 };
 
 /* Reads the file. Call with the gc lock, and call gc_removal_log_close() even after an error. */
-int gc_removal_log_open(struct gc_removal_log *log, struct gc_store *store);
+int gc_removal_log_open(struct gc_removal_log *log, struct store *store);
 void gc_removal_log_close(struct gc_removal_log *log);
 
 /* Adds a line in memory. Has no effect if the log is closed, or for a whole repository. */

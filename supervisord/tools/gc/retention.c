@@ -47,9 +47,9 @@ int gc_retention_parse_file(void *owner, const char *bytes, size_t length)
     struct gc_retention *retention = owner;
 
     for (size_t i = 0; i + LINE_BYTES <= length; i += LINE_BYTES) {
-        char line[LINE_BYTES + 1] = "", digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256_PREFIX,
+        char line[LINE_BYTES + 1] = "", digest[STORE_KEY_DIGEST_BYTES] = STORE_KEY_SHA256_PREFIX,
                                time_text[20];
-        char *hex = digest + strlen(GC_KEY_SHA256_PREFIX);
+        char *hex = digest + strlen(STORE_KEY_SHA256_PREFIX);
 
         memcpy(line, bytes + i, LINE_BYTES);
         if (sscanf(line, "%64[0-9a-f] %19[0-9]", hex, time_text) != 2)
@@ -89,7 +89,8 @@ static void release_manifests_of_former_tags(const struct gc_tag_record *record)
 
         for (const struct gc_link_file *link = manifest ? manifest->links : NULL; link;
              link = link->next)
-            if (link->kind == GC_KEY_REVISION_LINK && link->written_ns <= entry->link_written_ns &&
+            if (link->kind == STORE_KEY_REVISION_LINK &&
+                link->written_ns <= entry->link_written_ns &&
                 strcmp(link->repository->name, entry->repository) == 0 &&
                 !was_left_by_later_tag(record, entry))
                 gc_plan_release_manifest(manifest, link->repository);
@@ -127,7 +128,7 @@ int gc_retention_load(struct gc_retention *retention)
          repository = repository->next)
         assign_rules(&job->settings, repository);
     release_manifests_of_former_tags(&retention->record);
-    return gc_store_read_file(mark->store, STATE_FILE_KEY, gc_retention_parse_file, retention);
+    return store_read_file(mark->store, STATE_FILE_KEY, gc_retention_parse_file, retention);
 }
 
 /*
@@ -209,7 +210,7 @@ static int check_nothing_pinned_is_deleted(const struct gc_mark_state *mark)
         for (const struct gc_link_file *link = repository->links; link;
              link = link->next_in_repository) {
             const struct gc_tag *tag =
-                link->kind == GC_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)link : NULL;
+                link->kind == STORE_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)link : NULL;
 
             if (link->is_pinned && (tag ? tag->is_expired : repository->is_being_deleted))
                 return err_set(mark->store->err, EPERM, "gc.keep_file lists %s%c%s",
@@ -287,7 +288,7 @@ static void write_lines(const void *owner, FILE *out)
 {
     const struct gc_retention *retention = owner;
     const struct gc_blob_graph *graph = &retention->mark->graph;
-    const long length_max = (long)GC_STORE_OBJECT_BYTES_MAX - LINE_BYTES;
+    const long length_max = (long)STORE_OBJECT_BYTES_MAX - LINE_BYTES;
 
     write_line(out, 0, retention->trusted_until_ns);
     for (const struct gc_repository *repository = graph->repositories; repository;
@@ -304,8 +305,8 @@ static void write_lines(const void *owner, FILE *out)
     }
     for (const struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
         if (blob->is_untagged && gc_plan_is_released_everywhere(blob) &&
-            gc_key_is_sha256(blob->digest) && ftell(out) <= length_max)
-            fprintf(out, "%s %019" PRId64 "\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
+            store_key_is_sha256(blob->digest) && ftell(out) <= length_max)
+            fprintf(out, "%s %019" PRId64 "\n", blob->digest + strlen(STORE_KEY_SHA256_PREFIX),
                     blob->written_ns);
 }
 
@@ -322,7 +323,7 @@ int gc_retention_save(const struct gc_retention *retention)
     }
     int r = gc_tag_record_save(&retention->record, retention->job->settings.keep_deleted_ns);
     if (r == 0 && has_rules(retention->job))
-        r = gc_store_write_file(retention->mark->store, STATE_FILE_KEY, write_lines, retention);
+        r = store_write_file(retention->mark->store, STATE_FILE_KEY, write_lines, retention);
     /* Retention is needed most if the storage is full, and a lost line only keeps a manifest. */
-    return gc_store_is_out_of_space(r) ? 0 : r;
+    return store_is_out_of_space(r) ? 0 : r;
 }

@@ -91,7 +91,7 @@ static int remove_and_reclaim(struct gc_run *gc_run, struct gc_retention *retent
 
     if (result == 0)
         result = remove_garbage(gc_run, retention);
-    if (result < 0 && !(gc_store_is_out_of_space(result) && gc_run->is_storage_settled))
+    if (result < 0 && !(store_is_out_of_space(result) && gc_run->is_storage_settled))
         return result;
     const struct err cause = *gc_run->err;
     int r = gc_reclaim_run(gc_run);
@@ -301,14 +301,14 @@ static int save_removal_log(struct gc_run *gc_run)
 {
     const int r = gc_removal_log_save(&gc_run->removal_log);
 
-    if (!gc_store_is_out_of_space(r))
+    if (!store_is_out_of_space(r))
         return r;
     fprintf(stderr, "the removed tags are listed only in the log of reghad: %s\n",
             gc_run->err->text);
     return 0;
 }
 
-int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
+int gc_run_execute(int socket, const struct gc_job *job, struct store *store,
                    const struct registry_storage *config, struct gc_report *report)
 {
     struct gc_run gc_run = {

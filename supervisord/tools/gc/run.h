@@ -19,7 +19,7 @@
 
 #include "supervisord/cluster/gc_message.h"
 #include "supervisord/distribution/registry_storage.h"
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 /* Receives the job and its retention rules. The job then points to `ret_rules`. */
 int gc_run_receive_job(int socket, struct gc_job *ret_job,
@@ -27,7 +27,7 @@ int gc_run_receive_job(int socket, struct gc_job *ret_job,
                        struct err *err);
 
 /* Runs the job's task. On failure the message is in `store->err`. */
-int gc_run_execute(int socket, const struct gc_job *job, struct gc_store *store,
+int gc_run_execute(int socket, const struct gc_job *job, struct store *store,
                    const struct registry_storage *config, struct gc_report *report);
 
 #endif

@@ -15,7 +15,7 @@ struct gc_run {
     int socket;
     const struct gc_job *job;
     const struct registry_storage *config;
-    struct gc_store *store;
+    struct store *store;
     struct gc_report *report;
     struct err *err;
     struct gc_mark_state mark;

@@ -14,7 +14,7 @@
 #define BACKUP_KEY     "regha/gc-tags-restored"
 #define FORMAT_NAME    "regha-tags "
 #define HEADER         FORMAT_NAME "1\n"
-#define LINE_BYTES_MAX (2 * GC_KEY_BYTES)
+#define LINE_BYTES_MAX (2 * STORE_KEY_BYTES)
 /* Entries of deleted images fill up to this size, so that a restore of an old backup finds them. */
 #define HISTORY_BYTES_MAX (4 * 1024 * 1024)
 
@@ -49,10 +49,10 @@ static struct gc_tag_entry *add_entry(struct gc_tag_record *record,
 
 static bool has_valid_names(const struct gc_tag_entry *entry)
 {
-    char digest[GC_KEY_DIGEST_BYTES];
+    char digest[STORE_KEY_DIGEST_BYTES];
 
-    return gc_key_is_valid_name(entry->repository, entry->tag) &&
-           gc_key_parse_digest(entry->digest, strlen(entry->digest), digest);
+    return store_key_is_valid_name(entry->repository, entry->tag) &&
+           store_key_parse_digest(entry->digest, strlen(entry->digest), digest);
 }
 
 /* The entry's strings point into `line`. */
@@ -173,8 +173,8 @@ static void attach_entry(const struct gc_tag_record *record, struct gc_tag_entry
 
 static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
 {
-    const struct gc_parsed_key key = gc_key_parse(tag->current_link.key);
-    char name[GC_KEY_BYTES];
+    const struct store_parsed_key key = store_key_parse(tag->current_link.key);
+    char name[STORE_KEY_BYTES];
 
     snprintf(name, sizeof(name), "%.*s", (int)key.tag_length,
              tag->current_link.key + key.tag_offset);
@@ -191,11 +191,11 @@ static int add_new_tag(struct gc_tag_record *record, struct gc_tag *tag)
 
 int gc_tag_record_read(struct gc_tag_record *record)
 {
-    int r = gc_store_read_file(record->mark->store, RECORD_KEY, gc_tag_record_parse, record);
+    int r = store_read_file(record->mark->store, RECORD_KEY, gc_tag_record_parse, record);
 
     record->is_reading_backup = true;
     if (r == 0)
-        r = gc_store_read_file(record->mark->store, BACKUP_KEY, gc_tag_record_parse, record);
+        r = store_read_file(record->mark->store, BACKUP_KEY, gc_tag_record_parse, record);
     gc_graph_destroy_tree(record->tree);
     record->tree = NULL;
     return r;
@@ -259,8 +259,8 @@ static void write_entries(const void *owner, FILE *out)
     size_t length = 0, history_length = 0;
 
     fputs(HEADER, out);
-    for (size_t i = 0;
-         sorted->entries[i] && length + 2 * LINE_BYTES_MAX < GC_STORE_OBJECT_BYTES_MAX; i++) {
+    for (size_t i = 0; sorted->entries[i] && length + 2 * LINE_BYTES_MAX < STORE_OBJECT_BYTES_MAX;
+         i++) {
         const struct gc_tag_entry *entry = sorted->entries[i];
         struct gc_blob *manifest = gc_graph_find_blob(record->mark, entry->digest);
         const bool is_history =
@@ -283,7 +283,7 @@ static void write_entries(const void *owner, FILE *out)
 static int write_record(const struct gc_tag_record *record, const char *key,
                         int64_t keep_deleted_ns)
 {
-    struct gc_store *store = record->mark->store;
+    struct store *store = record->mark->store;
     struct gc_tag_entry **entries = calloc(record->entry_count + 1, sizeof(struct gc_tag_entry *));
     size_t count = 0;
 
@@ -293,8 +293,8 @@ static int write_record(const struct gc_tag_record *record, const char *key,
         if (has_valid_names(entry))
             entries[count++] = entry;
     qsort(entries, count, sizeof(struct gc_tag_entry *), compare_by_importance);
-    const int r = gc_store_write_file(store, key, write_entries,
-                                      &(struct sorted_record){record, keep_deleted_ns, entries});
+    const int r = store_write_file(store, key, write_entries,
+                                   &(struct sorted_record){record, keep_deleted_ns, entries});
     free(entries);
     return r;
 }
@@ -302,7 +302,7 @@ static int write_record(const struct gc_tag_record *record, const char *key,
 int gc_tag_record_add_restored(struct gc_mark_state *mark, const struct gc_tag_entry *entries)
 {
     struct gc_tag_record record = {.mark = mark, .is_reading_backup = true};
-    int r = gc_store_read_file(mark->store, BACKUP_KEY, gc_tag_record_parse, &record);
+    int r = store_read_file(mark->store, BACKUP_KEY, gc_tag_record_parse, &record);
 
     for (const struct gc_tag_entry *entry = entries; entry && r == 0; entry = entry->next)
         if (!tfind(entry, &record.tree, compare_names) && !add_entry(&record, entry))
@@ -313,12 +313,12 @@ int gc_tag_record_add_restored(struct gc_mark_state *mark, const struct gc_tag_e
 
 int gc_tag_record_save(const struct gc_tag_record *record, int64_t keep_deleted_ns)
 {
-    struct gc_store *store = record->mark->store;
+    struct store *store = record->mark->store;
     const int r = write_record(record, RECORD_KEY, keep_deleted_ns);
 
     if (r < 0 || !record->has_backup)
-        return gc_store_is_out_of_space(r) ? 0 : r;
-    return gc_store_run_request(store, GC_STORE_DELETE, BACKUP_KEY, NULL);
+        return store_is_out_of_space(r) ? 0 : r;
+    return store_run_request(store, STORE_DELETE, BACKUP_KEY, NULL);
 }
 
 static bool has_written_back_tag(const struct gc_blob_graph *graph)
@@ -336,7 +336,7 @@ int gc_tag_record_note_rollback(struct gc_mark_state *mark, int64_t now_ns, int6
 
     if (!has_written_back_tag(&mark->graph))
         return 0;
-    const int r = gc_store_read_file(mark->store, RECORD_KEY, gc_tag_record_parse, &record);
+    const int r = store_read_file(mark->store, RECORD_KEY, gc_tag_record_parse, &record);
     gc_graph_destroy_tree(record.tree);
     if (r < 0)
         return r;

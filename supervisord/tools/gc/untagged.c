@@ -15,11 +15,11 @@ int gc_untagged_parse_timestamps(void *mark, const char *bytes, size_t length)
 {
     for (size_t i = 0; i + TIMESTAMP_LINE_BYTES <= length; i += TIMESTAMP_LINE_BYTES) {
         char line[TIMESTAMP_LINE_BYTES + 1] = "",
-                                         digest[GC_KEY_DIGEST_BYTES] = GC_KEY_SHA256_PREFIX;
+                                         digest[STORE_KEY_DIGEST_BYTES] = STORE_KEY_SHA256_PREFIX;
         char write_time_text[TIMESTAMP_DIGITS + 1], untagged_since_text[TIMESTAMP_DIGITS + 1];
 
         memcpy(line, bytes + i, TIMESTAMP_LINE_BYTES);
-        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(GC_KEY_SHA256_PREFIX),
+        if (sscanf(line, "%64[0-9a-f] %19[0-9] %19[0-9]", digest + strlen(STORE_KEY_SHA256_PREFIX),
                    write_time_text, untagged_since_text) != 3)
             break;
         struct gc_blob *blob = gc_graph_find_blob(mark, digest);
@@ -33,8 +33,8 @@ int gc_untagged_parse_timestamps(void *mark, const char *bytes, size_t length)
 
 int gc_untagged_load_timestamps(struct gc_mark_state *mark)
 {
-    return gc_store_read_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY,
-                              gc_untagged_parse_timestamps, mark);
+    return store_read_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY, gc_untagged_parse_timestamps,
+                           mark);
 }
 
 struct snapshot {
@@ -45,16 +45,16 @@ struct snapshot {
 static void write_untagged_times(const void *owner, FILE *out)
 {
     const struct snapshot *snapshot = owner;
-    size_t lines_left = GC_STORE_OBJECT_BYTES_MAX / TIMESTAMP_LINE_BYTES;
+    size_t lines_left = STORE_OBJECT_BYTES_MAX / TIMESTAMP_LINE_BYTES;
 
     for (const struct gc_blob *blob = snapshot->mark->graph.blobs; blob && lines_left > 0;
          blob = blob->next) {
         const int64_t untagged_since_ns =
             blob->untagged_since_ns > 0 ? blob->untagged_since_ns : snapshot->now_ns;
 
-        if (!blob->is_untagged || !gc_key_is_sha256(blob->digest))
+        if (!blob->is_untagged || !store_key_is_sha256(blob->digest))
             continue;
-        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(GC_KEY_SHA256_PREFIX),
+        fprintf(out, "%s %019lld %019lld\n", blob->digest + strlen(STORE_KEY_SHA256_PREFIX),
                 (long long)blob->written_ns, (long long)MAX(untagged_since_ns, blob->written_ns));
         lines_left--;
     }
@@ -69,7 +69,7 @@ static int delete_file_if_outdated(const struct gc_mark_state *mark)
         blob = blob->next;
     if (!blob)
         return 0;
-    return gc_store_run_request(mark->store, GC_STORE_DELETE, UNTAGGED_TIMESTAMPS_FILE_KEY, NULL);
+    return store_run_request(mark->store, STORE_DELETE, UNTAGGED_TIMESTAMPS_FILE_KEY, NULL);
 }
 
 int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
@@ -78,7 +78,7 @@ int gc_untagged_save_timestamps(const struct gc_mark_state *mark)
     int r = mark->store->driver->read_clock(mark->store, &snapshot.now_ns);
 
     if (r == 0)
-        r = gc_store_write_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY, write_untagged_times,
-                                &snapshot);
-    return gc_store_is_out_of_space(r) ? delete_file_if_outdated(mark) : r;
+        r = store_write_file(mark->store, UNTAGGED_TIMESTAMPS_FILE_KEY, write_untagged_times,
+                             &snapshot);
+    return store_is_out_of_space(r) ? delete_file_if_outdated(mark) : r;
 }

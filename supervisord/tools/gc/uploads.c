@@ -6,15 +6,15 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/gc/store/multipart.h"
+#include "supervisord/tools/store/multipart.h"
 
 /* One failure may concern a single upload. After this many, the rest waits for the next run. */
 #define MULTIPART_FAILURES_MAX 8
 
 struct multipart_scan {
     struct gc_run *gc_run;
-    struct gc_multipart_client client;
-    struct gc_multipart_upload *old_uploads; /* Those that were started long enough ago. */
+    struct store_multipart_client client;
+    struct store_multipart_upload *old_uploads; /* Those that were started long enough ago. */
     unsigned failure_count;
 };
 
@@ -27,25 +27,25 @@ bool gc_uploads_is_abandoned(const struct gc_run *gc_run, int64_t written_ns)
     return gc_run->start_ns - written_ns >= MAX(max_age_ns, job->settings.min_blob_age_ns);
 }
 
-static int delete_upload_file(void *owner, const struct gc_store_request *request,
-                              const struct gc_store_listing_entry *entry)
+static int delete_upload_file(void *owner, const struct store_request *request,
+                              const struct store_listing_entry *entry)
 {
     const struct gc_run *gc_run = owner;
 
     (void)request;
-    /* gc_key_parse() finds no repository in a key with an element such as "..". */
+    /* store_key_parse() finds no repository in a key with an element such as "..". */
     if (entry->is_directory || !gc_uploads_is_abandoned(gc_run, entry->written_ns) ||
-        gc_key_parse(entry->key).repo_prefix_length == 0)
+        store_key_parse(entry->key).repo_prefix_length == 0)
         return 0;
     gc_run->report->may_have_deleted_objects = true;
-    return gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", entry->key);
+    return store_enqueue(gc_run->store, STORE_DELETE, NULL, "%s", entry->key);
 }
 
 static int remove_upload(struct gc_run *gc_run, const struct gc_upload *upload)
 {
-    struct gc_store *store = gc_run->store;
-    const struct gc_store_handlers handlers = {.owner = gc_run, .on_entry = delete_upload_file};
-    const int r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, upload->prefix, &handlers);
+    struct store *store = gc_run->store;
+    const struct store_handlers handlers = {.owner = gc_run, .on_entry = delete_upload_file};
+    const int r = store_run_request(store, STORE_LIST_RECURSIVE, upload->prefix, &handlers);
 
     if (r == 0 && store->driver->prune)
         store->driver->prune(store, upload->prefix, false);
@@ -71,12 +71,12 @@ static int remove_upload_directories(struct gc_run *gc_run)
 /* Returns the length of "repositories/NAME/_uploads/ID/" if "data" follows it, and otherwise 0. */
 static size_t get_directory_length(const char *key)
 {
-    const size_t repository_length = gc_key_parse(key).repo_prefix_length;
+    const size_t repository_length = store_key_parse(key).repo_prefix_length;
     const char *path = key + repository_length;
 
-    if (repository_length == 0 || !string_has_prefix(path, GC_KEY_UPLOADS_DIR))
+    if (repository_length == 0 || !string_has_prefix(path, STORE_KEY_UPLOADS_DIR))
         return 0;
-    const char *id_end = strchr(path + strlen(GC_KEY_UPLOADS_DIR), '/');
+    const char *id_end = strchr(path + strlen(STORE_KEY_UPLOADS_DIR), '/');
     return id_end && strcmp(id_end, "/data") == 0 ? (size_t)(id_end + 1 - key) : 0;
 }
 
@@ -85,7 +85,7 @@ static struct gc_upload *find_directory(const struct gc_run *gc_run, const char 
     return gc_graph_find_upload(&gc_run->mark, key, get_directory_length(key));
 }
 
-static int record_multipart_upload(void *owner, struct gc_store_listing_entry *entry)
+static int record_multipart_upload(void *owner, struct store_listing_entry *entry)
 {
     struct multipart_scan *scan = owner;
     const struct gc_mark_state *mark = &scan->gc_run->mark;
@@ -97,9 +97,9 @@ static int record_multipart_upload(void *owner, struct gc_store_listing_entry *e
     }
     if (!gc_uploads_is_abandoned(scan->gc_run, entry->written_ns) ||
         (get_directory_length(entry->key) == 0 &&
-         gc_key_parse(entry->key).kind != GC_KEY_BLOB_DATA))
+         store_key_parse(entry->key).kind != STORE_KEY_BLOB_DATA))
         return 0;
-    struct gc_multipart_upload *upload = gc_graph_allocate(mark, sizeof(*upload));
+    struct store_multipart_upload *upload = gc_graph_allocate(mark, sizeof(*upload));
     if (!upload || !(upload->key = arena_strdup(mark->arena, entry->key)) ||
         !(upload->id = arena_strdup(mark->arena, entry->upload_id)))
         return gc_graph_fail_no_memory(mark);
@@ -128,8 +128,8 @@ static int tolerate_failure(struct multipart_scan *scan, int result)
 static int list_multipart_uploads(struct multipart_scan *scan)
 {
     const struct gc_run *gc_run = scan->gc_run;
-    char key[GC_KEY_BYTES + sizeof("data")];
-    int r = gc_multipart_list(&scan->client, "", record_multipart_upload, scan);
+    char key[STORE_KEY_BYTES + sizeof("data")];
+    int r = store_multipart_list(&scan->client, "", record_multipart_upload, scan);
 
     for (const struct gc_upload *directory = gc_run->mark.graph.uploads;
          directory && r == 0 && gc_run->store->is_minio; directory = directory->next) {
@@ -137,15 +137,15 @@ static int list_multipart_uploads(struct multipart_scan *scan)
             !gc_uploads_is_abandoned(gc_run, directory->written_ns))
             continue;
         snprintf(key, sizeof(key), "%sdata", directory->prefix);
-        r = gc_multipart_list(&scan->client, key, record_multipart_upload, scan);
+        r = store_multipart_list(&scan->client, key, record_multipart_upload, scan);
     }
     return tolerate_failure(scan, r);
 }
 
-static int record_write_time(void *owner, const struct gc_store_request *request,
-                             const struct gc_store_listing_entry *entry)
+static int record_write_time(void *owner, const struct store_request *request,
+                             const struct store_listing_entry *entry)
 {
-    struct gc_multipart_upload *upload = owner;
+    struct store_multipart_upload *upload = owner;
 
     (void)request;
     upload->written_ns = MAX(upload->written_ns, entry->written_ns);
@@ -153,23 +153,22 @@ static int record_write_time(void *owner, const struct gc_store_request *request
 }
 
 /* A client may have resumed the upload since the scan, with less data than makes a part. */
-static int relist_directory(struct gc_store *store, struct gc_multipart_upload *upload)
+static int relist_directory(struct store *store, struct store_multipart_upload *upload)
 {
-    const struct gc_store_handlers handlers = {.owner = upload, .on_entry = record_write_time};
+    const struct store_handlers handlers = {.owner = upload, .on_entry = record_write_time};
     const int length = (int)get_directory_length(upload->key);
 
     if (length == 0)
         return 0;
-    const int r =
-        gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, NULL, "%.*s", length, upload->key);
-    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+    const int r = store_enqueue(store, STORE_LIST_RECURSIVE, NULL, "%.*s", length, upload->key);
+    return r < 0 ? r : store_run_requests(store, &handlers);
 }
 
-static int abort_if_abandoned(struct multipart_scan *scan, struct gc_multipart_upload *upload)
+static int abort_if_abandoned(struct multipart_scan *scan, struct store_multipart_upload *upload)
 {
     struct gc_run *gc_run = scan->gc_run;
     struct gc_upload *directory = find_directory(gc_run, upload->key);
-    int r = gc_multipart_list_parts(&scan->client, upload);
+    int r = store_multipart_list_parts(&scan->client, upload);
 
     if (r < 0 || upload->is_gone)
         return tolerate_failure(scan, r);
@@ -182,7 +181,7 @@ static int abort_if_abandoned(struct multipart_scan *scan, struct gc_multipart_u
         return r;
     if (!gc_run->job->dry_run) {
         gc_run->report->may_have_deleted_objects = true;
-        r = gc_multipart_abort(&scan->client, upload);
+        r = store_multipart_abort(&scan->client, upload);
     }
     if (r < 0)
         return tolerate_failure(scan, r);
@@ -197,10 +196,10 @@ static int remove_multipart_uploads(struct gc_run *gc_run)
         .gc_run = gc_run, .client.http = {.store = gc_run->store, .config = &gc_run->config->s3}};
     int r = list_multipart_uploads(&scan);
 
-    for (struct gc_multipart_upload *upload = scan.old_uploads;
+    for (struct store_multipart_upload *upload = scan.old_uploads;
          upload && r == 0 && scan.failure_count < MULTIPART_FAILURES_MAX; upload = upload->next)
         r = abort_if_abandoned(&scan, upload);
-    gc_http_fini(&scan.client.http);
+    store_http_fini(&scan.client.http);
     return r;
 }
 

@@ -9,9 +9,9 @@ static struct gc_blob *get_manifest(const struct gc_link_file *link)
 {
     if (link->fingerprint == 0)
         return NULL;
-    if (link->kind == GC_KEY_TAG_CURRENT_LINK)
+    if (link->kind == STORE_KEY_TAG_CURRENT_LINK)
         return ((const struct gc_tag *)link)->target;
-    return link->kind == GC_KEY_REVISION_LINK ? link->blob : NULL;
+    return link->kind == STORE_KEY_REVISION_LINK ? link->blob : NULL;
 }
 
 static void add_manifest(struct gc_repository *repository, struct gc_blob *manifest)
@@ -40,7 +40,7 @@ static int send_usage(struct gc_run *gc_run, const struct gc_repository *reposit
     for (const struct gc_link_file *link = repository->links; link;
          link = link->next_in_repository) {
         exists |= link->fingerprint != 0;
-        usage.tag_count += link->kind == GC_KEY_TAG_CURRENT_LINK && link->fingerprint != 0 &&
+        usage.tag_count += link->kind == STORE_KEY_TAG_CURRENT_LINK && link->fingerprint != 0 &&
                            !gc_plan_is_leftover_link(link);
     }
     strbuf_format_message(usage.name, sizeof(usage.name), "%s", repository->name);
@@ -83,7 +83,7 @@ int gc_usage_report(struct gc_run *gc_run)
 static int send_image(struct gc_run *gc_run, const struct gc_tag *tag)
 {
     const struct gc_link_file *link = &tag->current_link;
-    const struct gc_parsed_key parsed = gc_key_parse(link->key);
+    const struct store_parsed_key parsed = store_key_parse(link->key);
     struct gc_image image = {.pushed_ns = MAX(link->written_ns, 0)};
 
     for (const struct gc_blob *blob = gc_plan_list_reachable_blobs(tag->target, false); blob;

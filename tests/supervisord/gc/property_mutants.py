@@ -18,7 +18,7 @@ SOURCES = HERE.parents[2] / "supervisord/tools/gc/removal"
 MUTANTS = {
     "copy": (
         "reclaim.c",
-        "r = gc_store_copy(gc_run->store, single.entries->key, key, blob->size_bytes);",
+        "r = store_copy(gc_run->store, single.entries->key, key, blob->size_bytes);",
         "r = 0;",
         (),
     ),

@@ -56,7 +56,7 @@ static struct gc_blob *add_blob(void)
     return blob;
 }
 
-static struct gc_blob *add_manifest(enum gc_reference_kind kind, struct gc_blob *target)
+static struct gc_blob *add_manifest(enum store_reference_kind kind, struct gc_blob *target)
 {
     struct gc_blob *manifest = add_blob();
 
@@ -67,7 +67,7 @@ static struct gc_blob *add_manifest(enum gc_reference_kind kind, struct gc_blob 
     return manifest;
 }
 
-static void insert_link(struct gc_repository *repository, enum gc_key_kind kind,
+static void insert_link(struct gc_repository *repository, enum store_key_kind kind,
                         struct gc_link_file *link)
 {
     link->kind = (uint8_t)kind;
@@ -77,7 +77,7 @@ static void insert_link(struct gc_repository *repository, enum gc_key_kind kind,
     write_link(link);
 }
 
-static struct gc_link_file *add_link(struct gc_repository *repository, enum gc_key_kind kind,
+static struct gc_link_file *add_link(struct gc_repository *repository, enum store_key_kind kind,
                                      struct gc_blob *blob)
 {
     struct gc_link_file *link = allocate(sizeof(*link));
@@ -93,7 +93,7 @@ static struct gc_link_file *add_history(struct gc_tag *tag, struct gc_blob *mani
 {
     struct gc_tag_history_entry *history = allocate(sizeof(*history));
 
-    history->link = add_link(&app, GC_KEY_TAG_HISTORY_LINK, manifest);
+    history->link = add_link(&app, STORE_KEY_TAG_HISTORY_LINK, manifest);
     history->next = tag->history;
     tag->history = history;
     return history->link;
@@ -103,12 +103,12 @@ static struct image add_image(void)
 {
     struct image image = {.layer = add_blob(), .tag = allocate(sizeof(struct gc_tag))};
 
-    image.manifest = image.tag->target = add_manifest(GC_REFERENCE_BLOB, image.layer);
-    image.layer_link = add_link(&app, GC_KEY_LAYER_LINK, image.layer);
-    image.revision = add_link(&app, GC_KEY_REVISION_LINK, image.manifest);
+    image.manifest = image.tag->target = add_manifest(STORE_REFERENCE_BLOB, image.layer);
+    image.layer_link = add_link(&app, STORE_KEY_LAYER_LINK, image.layer);
+    image.revision = add_link(&app, STORE_KEY_REVISION_LINK, image.manifest);
     image.history = add_history(image.tag, image.manifest);
     image.current = &image.tag->current_link;
-    insert_link(&app, GC_KEY_TAG_CURRENT_LINK, image.current);
+    insert_link(&app, STORE_KEY_TAG_CURRENT_LINK, image.current);
     return image;
 }
 
@@ -122,7 +122,7 @@ static void condemn(struct gc_entry model)
 
 static void condemn_data(struct gc_blob *blob, uint8_t round)
 {
-    condemn((struct gc_entry){.kind = GC_KEY_BLOB_DATA,
+    condemn((struct gc_entry){.kind = STORE_KEY_BLOB_DATA,
                               .blob = blob,
                               .round = round,
                               .stamp = (uint64_t)blob->data_written_ns});
@@ -141,7 +141,7 @@ static void condemn_link(struct gc_link_file *link, struct gc_blob *blob, uint8_
 static void condemn_app(uint64_t stamp)
 {
     condemn((struct gc_entry){
-        .kind = GC_KEY_OTHER, .repository = &app, .round = GC_ENTRY_NO_ROUND, .stamp = stamp});
+        .kind = STORE_KEY_OTHER, .repository = &app, .round = GC_ENTRY_NO_ROUND, .stamp = stamp});
 }
 
 static void condemn_image(const struct image *image)
@@ -317,18 +317,18 @@ static void tag_is_written_again_if_its_repair_has_replaced_a_push(void **state)
 static void mount_keeps_only_the_data(void **state)
 {
     (void)state;
-    add_link(&other, GC_KEY_LAYER_LINK, old.layer);
+    add_link(&other, STORE_KEY_LAYER_LINK, old.layer);
     assert_revived(old, LAYER);
 }
 
 static void new_image_keeps_the_layer_link_only_in_its_repository(void **state)
 {
-    struct gc_blob *manifest = add_manifest(GC_REFERENCE_BLOB, old.layer);
+    struct gc_blob *manifest = add_manifest(STORE_REFERENCE_BLOB, old.layer);
 
     (void)state;
-    add_link(&other, GC_KEY_REVISION_LINK, manifest);
+    add_link(&other, STORE_KEY_REVISION_LINK, manifest);
     assert_revived(old, LAYER);
-    add_link(&app, GC_KEY_REVISION_LINK, manifest);
+    add_link(&app, STORE_KEY_REVISION_LINK, manifest);
     assert_revived(old, LAYER | LAYER_LINK);
 }
 
@@ -336,16 +336,17 @@ static void new_index_gets_its_child_back(void **state)
 {
     (void)state;
     delete_up_to(LINK_ROUND);
-    add_link(&app, GC_KEY_REVISION_LINK, add_manifest(GC_REFERENCE_CHILD_MANIFEST, old.manifest));
+    add_link(&app, STORE_KEY_REVISION_LINK,
+             add_manifest(STORE_REFERENCE_CHILD_MANIFEST, old.manifest));
     assert_restored(old, MANIFEST | LAYER_LINK | REVISION);
 }
 
 static void only_a_new_referrer_keeps_its_subject(void **state)
 {
-    struct gc_blob *referrer = add_manifest(GC_REFERENCE_OCI_SUBJECT, old.manifest);
+    struct gc_blob *referrer = add_manifest(STORE_REFERENCE_OCI_SUBJECT, old.manifest);
 
     (void)state;
-    add_link(&app, GC_KEY_REVISION_LINK, referrer);
+    add_link(&app, STORE_KEY_REVISION_LINK, referrer);
     assert_revived(old, NOTHING);
     referrer->is_written_during_gc = true;
     assert_revived(old, UNTAGGED_IMAGE);
@@ -365,7 +366,7 @@ static void only_a_new_signature_keeps_the_signed_image(void **state)
 static void revived_image_keeps_its_signature_and_its_referrer(void **state)
 {
     const struct image signature = add_image();
-    struct gc_blob *referrer = add_manifest(GC_REFERENCE_OCI_SUBJECT, old.manifest);
+    struct gc_blob *referrer = add_manifest(STORE_REFERENCE_OCI_SUBJECT, old.manifest);
 
     (void)state;
     signature.tag->signed_blob = old.manifest;
@@ -394,18 +395,18 @@ static void any_push_keeps_a_repository_that_is_deleted_on_request(void **state)
     (void)state;
     condemn_app(GC_ENTRY_STAMP_REQUESTED);
     assert_revived(old, NOTHING);
-    add_link(&app, GC_KEY_LAYER_LINK, add_blob());
+    add_link(&app, STORE_KEY_LAYER_LINK, add_blob());
     assert_revived(old, EVERYTHING);
 }
 
 static void push_to_an_emptied_repository_keeps_only_links_to_live_layers(void **state)
 {
-    struct gc_link_file *shared = add_link(&app, GC_KEY_LAYER_LINK, add_blob());
+    struct gc_link_file *shared = add_link(&app, STORE_KEY_LAYER_LINK, add_blob());
 
     (void)state;
     condemn_link(shared, shared->blob, LINK_ROUND);
     condemn_app(0);
-    add_link(&app, GC_KEY_LAYER_LINK, add_blob());
+    add_link(&app, STORE_KEY_LAYER_LINK, add_blob());
     assert_revived(old, NOTHING);
     assert_true(shared->entry->is_revived && app.entry->is_revived);
 }

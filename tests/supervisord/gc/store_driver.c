@@ -14,8 +14,8 @@
 
 #include "base/file.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/tools/gc/store/bucket.h"
-#include "supervisord/tools/gc/store/directory.h"
+#include "supervisord/tools/store/bucket.h"
+#include "supervisord/tools/store/directory.h"
 
 struct progress {
     long count, fail_at;
@@ -28,8 +28,8 @@ static int count_progress(void *owner)
     return ++progress->count == progress->fail_at ? -ECANCELED : 0;
 }
 
-static int open_store(const char *path, struct registry_storage *config,
-                      struct gc_store **ret_store, struct err *err)
+static int open_store(const char *path, struct registry_storage *config, struct store **ret_store,
+                      struct err *err)
 {
     struct file file;
     int r = file_read(path, REGISTRY_YAML_BYTES_MAX, &file, err);
@@ -43,27 +43,27 @@ static int open_store(const char *path, struct registry_storage *config,
     if (r < 0)
         return r;
     return config->driver == REGISTRY_STORAGE_FILESYSTEM
-               ? gc_directory_open(config->directory, ret_store, err)
-               : gc_bucket_open(&config->s3, ret_store, err);
+               ? store_directory_open(config->directory, ret_store, err)
+               : store_bucket_open(&config->s3, ret_store, err);
 }
 
-static int run_operation(struct gc_store *store, char **words)
+static int run_operation(struct store *store, char **words)
 {
     int r = store->driver->detect_properties(store);
 
     if (r == 0 && strcmp(words[0], "copy") == 0)
-        return gc_store_copy(store, words[1], words[2], strtoull(words[3], NULL, 10));
+        return store_copy(store, words[1], words[2], strtoull(words[3], NULL, 10));
     if (r == 0 && strcmp(words[0], "purge") == 0)
-        return gc_store_purge_versions(store, words[1]);
+        return store_purge_versions(store, words[1]);
     for (words++; r == 0 && *words; words += 2)
-        r = gc_store_enqueue_write(store, words[0], words[1]);
-    return r < 0 ? r : gc_store_run_requests(store, NULL);
+        r = store_enqueue_write(store, words[0], words[1]);
+    return r < 0 ? r : store_run_requests(store, NULL);
 }
 
 int main(int argc, char **argv)
 {
     struct registry_storage config;
-    struct gc_store *store = NULL;
+    struct store *store = NULL;
     struct err err = {""};
 
     if (argc < 5 || sodium_init() < 0)
@@ -76,6 +76,6 @@ int main(int argc, char **argv)
         r = run_operation(store, argv + 3);
     }
     printf("%d %ld %s\n", -r, progress.count, r < 0 ? err.text : "");
-    gc_store_close(store);
+    store_close(store);
     return EXIT_SUCCESS;
 }

@@ -86,7 +86,7 @@ int admin_freeze_wait(struct admin_backup_task *task)
             notice_at = MONOTIME_NEVER;
         }
         admin_daemon_pause();
-        r = gc_store_wait_for_turn(task->job.stores[BACKUP_TARGET]);
+        r = store_wait_for_turn(task->job.stores[BACKUP_TARGET]);
     }
     return r;
 }

@@ -188,7 +188,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
     struct admin_backup_task *task = owner;
     const char *name = kinds[outcome].name;
     struct json_object *list;
-    char text[GC_KEY_BYTES];
+    char text[STORE_KEY_BYTES];
 
     if (task->lists_only_damage && outcome != BACKUP_OUTCOME_DAMAGED)
         return;
@@ -285,7 +285,7 @@ int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,
     if (r == -EBUSY)
         fprintf(stderr, "Waiting, because %s\n", task->err->text);
     while (r == -EBUSY && !monotime_is_deadline_reached(deadline, monotime_now())) {
-        gc_store_sleep_until(
+        store_sleep_until(
             monotime_min(deadline, monotime_add(monotime_now(), LOCK_RETRY_DELAY_NS)));
         r = run_once(task, purpose, step);
     }

@@ -68,7 +68,7 @@ static unsigned get_index_depth(struct gc_blob *manifest, unsigned depth_max)
 
     for (const struct gc_reference *ref = gc_plan_resolve_digest_alias(manifest)->references;
          ref && depth < depth_max; ref = ref->next) {
-        if (ref->kind != GC_REFERENCE_CHILD_MANIFEST)
+        if (ref->kind != STORE_REFERENCE_CHILD_MANIFEST)
             continue;
         const unsigned child_depth = get_index_depth(ref->blob, depth_max - 1);
         depth = MAX(depth, child_depth + 1);
@@ -78,9 +78,9 @@ static unsigned get_index_depth(struct gc_blob *manifest, unsigned depth_max)
 
 static unsigned get_round(const struct gc_link_file *link)
 {
-    if (link->kind == GC_KEY_TAG_HISTORY_LINK)
+    if (link->kind == STORE_KEY_TAG_HISTORY_LINK)
         return WITNESS_ROUND;
-    if (link->kind == GC_KEY_LAYER_LINK)
+    if (link->kind == STORE_KEY_LAYER_LINK)
         return link->repository->is_being_deleted ? WITNESS_ROUND : LINK_ROUND;
     return link->blob->is_garbage ? LINK_ROUND
                                   : LINK_ROUND + get_index_depth(link->blob, INDEX_DEPTH_MAX);
@@ -92,7 +92,7 @@ static int condemn_blob_link(struct gc_run *gc_run, struct gc_journal *journal,
 {
     const char *reason = "";
 
-    if (link->kind == GC_KEY_REVISION_LINK && !link->has_parent)
+    if (link->kind == STORE_KEY_REVISION_LINK && !link->has_parent)
         reason = link->blob->content_state == GC_CONTENT_VALID_MANIFEST ? "the manifest has no tag"
                                                                         : "the manifest is lost";
     return condemn_link(gc_run, journal, link, get_round(link), reason);
@@ -102,12 +102,12 @@ static int condemn_blob_link(struct gc_run *gc_run, struct gc_journal *journal,
 int gc_condemn_lost_manifest(struct gc_run *gc_run, struct gc_journal *journal,
                              struct gc_blob *manifest)
 {
-    if (manifest->data_entry || !gc_key_is_sha256(manifest->digest))
+    if (manifest->data_entry || !store_key_is_sha256(manifest->digest))
         return 0;
     int r = gc_journal_append_data(&gc_run->mark, journal, manifest, GC_ENTRY_NO_ROUND);
     manifest->data_entry = r == 0 ? journal->last_entry : NULL;
     for (struct gc_link_file *link = manifest->links; link && r == 0; link = link->next)
-        if (link->kind == GC_KEY_REVISION_LINK && !manifest->is_child_manifest)
+        if (link->kind == STORE_KEY_REVISION_LINK && !manifest->is_child_manifest)
             r = condemn_blob_link(gc_run, journal, link);
     return r;
 }
@@ -128,14 +128,14 @@ static int condemn_blob(struct gc_run *gc_run, struct gc_journal *journal, struc
 static int condemn_repository(struct gc_run *gc_run, struct gc_journal *journal,
                               struct gc_repository *repository)
 {
-    char key[GC_KEY_BYTES + sizeof(GC_KEY_LAYERS_DIR)];
+    char key[STORE_KEY_BYTES + sizeof(STORE_KEY_LAYERS_DIR)];
     int r = 0;
 
     for (struct gc_link_file *link = repository->links; link && r == 0;
          link = link->next_in_repository)
-        if (link->kind != GC_KEY_TAG_CURRENT_LINK)
+        if (link->kind != STORE_KEY_TAG_CURRENT_LINK)
             r = condemn_blob_link(gc_run, journal, link);
-    snprintf(key, sizeof(key), "%s" GC_KEY_LAYERS_DIR, repository->prefix);
+    snprintf(key, sizeof(key), "%s" STORE_KEY_LAYERS_DIR, repository->prefix);
     const struct gc_entry entry = {
         .key = arena_strdup(gc_run->mark.arena, key),
         .digest = "",
@@ -158,7 +158,7 @@ static int record_young_unlinked_blobs(struct gc_run *gc_run, struct gc_journal 
     return r;
 }
 
-static int store_manifest(void *owner, const struct gc_store_request *request, const char *bytes,
+static int store_manifest(void *owner, const struct store_request *request, const char *bytes,
                           size_t length)
 {
     const struct gc_mark_state *mark = owner;
@@ -168,7 +168,7 @@ static int store_manifest(void *owner, const struct gc_store_request *request, c
     if (bytes && length <= GC_JOURNAL_TEXT_BYTES_MAX && !memchr(bytes, '\0', length))
         digest_compute(bytes, length, hex);
     /* A manifest that could not be restored stays. */
-    entry->is_revived = strcmp(hex, entry->digest + strlen(GC_KEY_SHA256_PREFIX)) != 0;
+    entry->is_revived = strcmp(hex, entry->digest + strlen(STORE_KEY_SHA256_PREFIX)) != 0;
     if (entry->is_revived || !bytes)
         return 0;
     char *text = gc_graph_allocate(mark, length + 1);
@@ -180,13 +180,13 @@ static int store_manifest(void *owner, const struct gc_store_request *request, c
 
 static int read_manifests(struct gc_mark_state *mark, const struct gc_journal *journal)
 {
-    const struct gc_store_handlers handlers = {.owner = mark, .on_read = store_manifest};
+    const struct store_handlers handlers = {.owner = mark, .on_read = store_manifest};
     int r = 0;
 
     for (struct gc_entry *entry = journal->entries; entry && r == 0; entry = entry->next)
-        if (entry->kind == GC_KEY_BLOB_DATA && entry->round != GC_ENTRY_NO_ROUND)
-            r = gc_store_enqueue(mark->store, GC_STORE_READ, entry, "%s", entry->key);
-    return r < 0 ? r : gc_store_run_requests(mark->store, &handlers);
+        if (entry->kind == STORE_KEY_BLOB_DATA && entry->round != GC_ENTRY_NO_ROUND)
+            r = store_enqueue(mark->store, STORE_READ, entry, "%s", entry->key);
+    return r < 0 ? r : store_run_requests(mark->store, &handlers);
 }
 
 int gc_condemn_garbage(struct gc_run *gc_run, struct gc_journal *journal)
@@ -208,7 +208,7 @@ int gc_condemn_garbage(struct gc_run *gc_run, struct gc_journal *journal)
     for (struct gc_repository *each = graph->repositories; each && r == 0; each = each->next)
         if (gc_cleanup_is_removable(gc_run, each))
             r = condemn_repository(gc_run, journal, each);
-    if (r == 0 && journal->entries && journal->last_entry->kind == GC_KEY_OTHER)
+    if (r == 0 && journal->entries && journal->last_entry->kind == STORE_KEY_OTHER)
         r = record_young_unlinked_blobs(gc_run, journal);
     return r < 0 || gc_run->job->dry_run ? r : read_manifests(&gc_run->mark, journal);
 }

@@ -51,7 +51,7 @@ static bool read_number(struct cursor *cursor, uint64_t max, const char *separat
     return cursor->bytes > start && *ret_number <= max && skip_text(cursor, separator);
 }
 
-static bool read_digest(struct cursor *cursor, char ret_digest[GC_KEY_DIGEST_BYTES])
+static bool read_digest(struct cursor *cursor, char ret_digest[STORE_KEY_DIGEST_BYTES])
 {
     const char *start = cursor->bytes, *space = memchr(start, ' ', (size_t)(cursor->end - start));
 
@@ -59,25 +59,25 @@ static bool read_digest(struct cursor *cursor, char ret_digest[GC_KEY_DIGEST_BYT
     if (skip_text(cursor, NO_DIGEST " "))
         return true;
     cursor->bytes = space ? space + 1 : cursor->end;
-    return space && gc_key_parse_digest(start, (size_t)(space - start), ret_digest);
+    return space && store_key_parse_digest(start, (size_t)(space - start), ret_digest);
 }
 
 /* Accepts only the registry's own keys, because a collector deletes and writes what a record lists. */
-static bool is_valid_entry(const struct gc_entry *entry, const struct gc_parsed_key *parsed)
+static bool is_valid_entry(const struct gc_entry *entry, const struct store_parsed_key *parsed)
 {
-    if (parsed->kind == GC_KEY_BLOB_DATA)
+    if (parsed->kind == STORE_KEY_BLOB_DATA)
         return strcmp(entry->digest, parsed->digest) == 0;
-    if (parsed->repo_prefix_length == 0 || parsed->kind == GC_KEY_DIRECTORY)
+    if (parsed->repo_prefix_length == 0 || parsed->kind == STORE_KEY_DIRECTORY)
         return false;
-    if (parsed->kind != GC_KEY_OTHER)
+    if (parsed->kind != STORE_KEY_OTHER)
         return entry->digest[0] != '\0';
     return entry->round == GC_ENTRY_NO_ROUND && entry->digest[0] == '\0' &&
-           strcmp(entry->key + parsed->repo_prefix_length, GC_KEY_LAYERS_DIR) == 0;
+           strcmp(entry->key + parsed->repo_prefix_length, STORE_KEY_LAYERS_DIR) == 0;
 }
 
 static int parse_entry(struct cursor *cursor, gc_journal_entry_callback *callback, void *owner)
 {
-    char key[GC_KEY_BYTES], digest[GC_KEY_DIGEST_BYTES];
+    char key[STORE_KEY_BYTES], digest[STORE_KEY_DIGEST_BYTES];
     struct gc_entry entry = {.key = key, .digest = digest};
     uint64_t round, key_length, text_length;
 
@@ -92,7 +92,7 @@ static int parse_entry(struct cursor *cursor, gc_journal_entry_callback *callbac
     key[key_length] = '\0';
     CLEANUP(cleanup_free_string)
     char *text = strndup(cursor->bytes + key_length, text_length);
-    const struct gc_parsed_key parsed = gc_key_parse(key);
+    const struct store_parsed_key parsed = store_key_parse(key);
     cursor->bytes += key_length + text_length;
     entry.text = text;
     entry.round = (uint8_t)round;
@@ -145,7 +145,7 @@ int gc_journal_append(const struct gc_mark_state *mark, struct gc_journal *journ
         return gc_graph_fail_no_memory(mark);
     *copy = *entry;
     copy->next = NULL;
-    copy->kind = (uint8_t)gc_key_parse(copy->key).kind;
+    copy->kind = (uint8_t)store_key_parse(copy->key).kind;
     *(journal->entries ? &journal->last_entry->next : &journal->entries) = copy;
     journal->last_entry = copy;
     return 0;
@@ -154,10 +154,10 @@ int gc_journal_append(const struct gc_mark_state *mark, struct gc_journal *journ
 int gc_journal_append_data(const struct gc_mark_state *mark, struct gc_journal *journal,
                            struct gc_blob *blob, unsigned round)
 {
-    const char *hex = blob->digest + strlen(GC_KEY_SHA256_PREFIX);
-    char key[GC_KEY_BYTES];
+    const char *hex = blob->digest + strlen(STORE_KEY_SHA256_PREFIX);
+    char key[STORE_KEY_BYTES];
 
-    snprintf(key, sizeof(key), GC_KEY_BLOBS_DIR "sha256/%.2s/%.64s/data", hex, hex);
+    snprintf(key, sizeof(key), STORE_KEY_BLOBS_DIR "sha256/%.2s/%.64s/data", hex, hex);
     return gc_journal_append(mark, journal,
                              &(struct gc_entry){.key = arena_strdup(mark->arena, key),
                                                 .digest = blob->digest,
@@ -216,10 +216,10 @@ static int record_file(const struct lister *lister, const char *name, bool is_st
 
 static int record_copy(const struct lister *lister, const char *name, uint64_t size_bytes)
 {
-    char text[GC_KEY_DIGEST_BYTES], digest[GC_KEY_DIGEST_BYTES];
+    char text[STORE_KEY_DIGEST_BYTES], digest[STORE_KEY_DIGEST_BYTES];
 
-    if (strbuf_format_exact(text, sizeof(text), GC_KEY_SHA256_PREFIX "%s", name) < 0 ||
-        !gc_key_parse_digest(text, strlen(text), digest))
+    if (strbuf_format_exact(text, sizeof(text), STORE_KEY_SHA256_PREFIX "%s", name) < 0 ||
+        !store_key_parse_digest(text, strlen(text), digest))
         return 0;
     struct gc_blob *blob = gc_graph_add_blob(lister->mark, digest);
     if (!blob)
@@ -229,8 +229,8 @@ static int record_copy(const struct lister *lister, const char *name, uint64_t s
     return gc_journal_append_data(lister->mark, &lister->listing->trash, blob, 0);
 }
 
-static int handle_listing_entry(void *owner, const struct gc_store_request *request,
-                                const struct gc_store_listing_entry *entry)
+static int handle_listing_entry(void *owner, const struct store_request *request,
+                                const struct store_listing_entry *entry)
 {
     const char *name = entry->key + strlen(request->key);
 
@@ -239,7 +239,7 @@ static int handle_listing_entry(void *owner, const struct gc_store_request *requ
     return record_file(owner, name, strcmp(request->key, STATE_DIR) == 0, entry->written_ns);
 }
 
-static int handle_lookup(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_lookup(void *owner, const struct store_request *request, const char *bytes,
                          size_t length)
 {
     (void)request;
@@ -248,17 +248,17 @@ static int handle_lookup(void *owner, const struct gc_store_request *request, co
     return 0;
 }
 
-static int look_up(struct gc_store *store, const char *key, bool *ret_exists)
+static int look_up(struct store *store, const char *key, bool *ret_exists)
 {
-    const struct gc_store_handlers handlers = {.owner = ret_exists, .on_read = handle_lookup};
+    const struct store_handlers handlers = {.owner = ret_exists, .on_read = handle_lookup};
 
-    return gc_store_run_request(store, GC_STORE_READ_FIRST_BYTES, key, &handlers);
+    return store_run_request(store, STORE_READ_FIRST_BYTES, key, &handlers);
 }
 
 /* A Garage node that was down still lists the states and copies that were deleted meanwhile. */
-static int drop_deleted_files(struct gc_store *store, struct gc_journal_listing *listing)
+static int drop_deleted_files(struct store *store, struct gc_journal_listing *listing)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     int r = 0;
 
     for (struct gc_journal *each = listing->journals; each && r == 0; each = each->next) {
@@ -282,14 +282,14 @@ int gc_journal_list(struct gc_mark_state *mark, struct gc_journal_listing *ret_l
 {
     static const char *const directories[] = {RECORD_DIR, STATE_DIR, GC_JOURNAL_TRASH_DIR};
     struct lister lister = {mark, ret_listing};
-    const struct gc_store_handlers handlers = {.owner = &lister, .on_entry = handle_listing_entry};
+    const struct store_handlers handlers = {.owner = &lister, .on_entry = handle_listing_entry};
     int r = 0;
 
     *ret_listing = (struct gc_journal_listing){.trash.deletes_layer_data = true};
     for (size_t i = 0; i < ARRAY_SIZE(directories) && r == 0; i++)
-        r = gc_store_enqueue(mark->store, GC_STORE_LIST_RECURSIVE, NULL, "%s", directories[i]);
+        r = store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s", directories[i]);
     if (r == 0)
-        r = gc_store_run_requests(mark->store, &handlers);
+        r = store_run_requests(mark->store, &handlers);
     return r < 0 ? r : drop_deleted_files(mark->store, ret_listing);
 }
 
@@ -308,13 +308,13 @@ bool gc_journal_is_expired(const struct gc_journal *journal, int64_t keep_delete
 }
 
 struct reader {
-    struct gc_store *store;
+    struct store *store;
     const struct gc_journal *journal;
     gc_journal_entry_callback *callback;
     void *owner;
 };
 
-static int describe_error(struct gc_store *store, const char *key, int result)
+static int describe_error(struct store *store, const char *key, int result)
 {
     if (result == -ENOMEM)
         return err_set(store->err, ENOMEM, "out of memory");
@@ -325,7 +325,7 @@ static int describe_error(struct gc_store *store, const char *key, int result)
 }
 
 /* A missing part was deleted by a collector that runs meanwhile, or that was interrupted. */
-static int handle_part(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_part(void *owner, const struct store_request *request, const char *bytes,
                        size_t length)
 {
     const struct reader *reader = owner;
@@ -337,17 +337,17 @@ static int handle_part(void *owner, const struct gc_store_request *request, cons
                           gc_journal_parse_record(bytes, length, reader->callback, reader->owner));
 }
 
-int gc_journal_read(struct gc_store *store, const struct gc_journal *journal,
+int gc_journal_read(struct store *store, const struct gc_journal *journal,
                     gc_journal_entry_callback *callback, void *owner)
 {
     struct reader reader = {store, journal, callback, owner};
-    const struct gc_store_handlers handlers = {.owner = &reader, .on_read = handle_part};
+    const struct store_handlers handlers = {.owner = &reader, .on_read = handle_part};
     int r = 0;
 
     /* One part at a time, which keeps the order of the entries and bounds the memory. */
     for (unsigned part = 0; part < journal->part_count && r == 0; part++) {
-        r = gc_store_enqueue(store, GC_STORE_READ, NULL, RECORD_DIR "%s.%u", journal->id, part);
-        r = r < 0 ? r : gc_store_run_requests(store, &handlers);
+        r = store_enqueue(store, STORE_READ, NULL, RECORD_DIR "%s.%u", journal->id, part);
+        r = r < 0 ? r : store_run_requests(store, &handlers);
     }
     return r;
 }
@@ -367,22 +367,22 @@ static int load_entry(void *owner, const struct gc_entry *stored)
 
     entry.key = arena_strdup(mark->arena, stored->key);
     entry.text = arena_strdup(mark->arena, stored->text);
-    entry.blob = entry.kind == GC_KEY_OTHER ? NULL : gc_graph_add_blob(mark, stored->digest);
+    entry.blob = entry.kind == STORE_KEY_OTHER ? NULL : gc_graph_add_blob(mark, stored->digest);
     entry.digest = entry.blob ? entry.blob->digest : "";
-    if (entry.kind != GC_KEY_BLOB_DATA)
+    if (entry.kind != STORE_KEY_BLOB_DATA)
         entry.repository = gc_graph_add_repository(mark, stored->key,
-                                                   gc_key_parse(stored->key).repo_prefix_length);
-    if (!entry.text || (entry.kind != GC_KEY_OTHER && !entry.blob) ||
-        (entry.kind != GC_KEY_BLOB_DATA && !entry.repository))
+                                                   store_key_parse(stored->key).repo_prefix_length);
+    if (!entry.text || (entry.kind != STORE_KEY_OTHER && !entry.blob) ||
+        (entry.kind != STORE_KEY_BLOB_DATA && !entry.repository))
         return gc_graph_fail_no_memory(mark);
-    if (entry.kind == GC_KEY_BLOB_DATA && entry.text[0] != '\0')
+    if (entry.kind == STORE_KEY_BLOB_DATA && entry.text[0] != '\0')
         r = gc_mark_add_known_manifest(mark, entry.blob, entry.text);
-    else if (entry.kind != GC_KEY_BLOB_DATA && entry.kind != GC_KEY_OTHER)
+    else if (entry.kind != STORE_KEY_BLOB_DATA && entry.kind != STORE_KEY_OTHER)
         r = gc_mark_add_known_link(mark, stored->key, entry.blob, &entry.link);
     return r < 0 ? r : gc_journal_append(mark, loader->journal, &entry);
 }
 
-static int handle_state(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_state(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
     const struct loader *loader = owner;
@@ -395,32 +395,32 @@ static int handle_state(void *owner, const struct gc_store_request *request, con
 int gc_journal_load(struct gc_mark_state *mark, struct gc_journal *journal)
 {
     struct loader loader = {mark, journal};
-    const struct gc_store_handlers handlers = {.owner = &loader, .on_read = handle_state};
+    const struct store_handlers handlers = {.owner = &loader, .on_read = handle_state};
     int r = gc_journal_read(mark->store, journal, load_entry, &loader);
 
     if (r == 0)
-        r = gc_store_enqueue(mark->store, GC_STORE_READ, NULL, STATE_DIR "%s", journal->id);
+        r = store_enqueue(mark->store, STORE_READ, NULL, STATE_DIR "%s", journal->id);
     if (r == 0)
-        r = gc_store_run_requests(mark->store, &handlers);
+        r = store_run_requests(mark->store, &handlers);
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 
 /* Closes `out`, which is NULL or a stream from open_memstream() for `*content`, and writes that. */
-static int write_stream(struct gc_store *store, const char *key, FILE *out, char **content)
+static int write_stream(struct store *store, const char *key, FILE *out, char **content)
 {
     const bool has_failed = !out || ferror(out);
 
     if ((out && fclose(out) != 0) || has_failed)
         return err_set(store->err, ENOMEM, "out of memory");
-    const int r = gc_store_enqueue_write(store, key, *content);
-    return r < 0 ? r : gc_store_run_requests(store, NULL);
+    const int r = store_enqueue_write(store, key, *content);
+    return r < 0 ? r : store_run_requests(store, NULL);
 }
 
 /* Writes the next part, and advances `*cursor` past its entries. */
-static int save_part(struct gc_store *store, struct gc_journal *journal,
+static int save_part(struct store *store, struct gc_journal *journal,
                      const struct gc_entry **cursor)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     size_t length;
     CLEANUP(cleanup_free_string)
     char *content = NULL;
@@ -442,7 +442,7 @@ static int save_part(struct gc_store *store, struct gc_journal *journal,
     return r;
 }
 
-int gc_journal_save_record(struct gc_store *store, struct gc_journal *journal)
+int gc_journal_save_record(struct store *store, struct gc_journal *journal)
 {
     struct strbuf id = strbuf_from_buffer(journal->id, sizeof(journal->id));
     int r = 0;
@@ -450,15 +450,15 @@ int gc_journal_save_record(struct gc_store *store, struct gc_journal *journal)
     strbuf_format(&id, "%0*" PRId64 "-%08x", START_DIGITS, journal->start_ns, randombytes_random());
     for (const struct gc_entry *cursor = journal->entries; cursor && r == 0;)
         r = save_part(store, journal, &cursor);
-    if (!gc_store_is_out_of_space(r))
+    if (!store_is_out_of_space(r))
         return r;
     const int delete_result = gc_journal_delete_record(store, journal);
     return delete_result < 0 ? delete_result : r;
 }
 
-int gc_journal_save_state(struct gc_store *store, struct gc_journal *journal)
+int gc_journal_save_state(struct store *store, struct gc_journal *journal)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     size_t length, position = 0;
 
     if (journal->part_count == 0)
@@ -478,48 +478,48 @@ int gc_journal_save_state(struct gc_store *store, struct gc_journal *journal)
     return r;
 }
 
-static int run_deletions(struct gc_store *store, const char *directory)
+static int run_deletions(struct store *store, const char *directory)
 {
-    const int r = gc_store_run_requests(store, NULL);
+    const int r = store_run_requests(store, NULL);
 
-    return r < 0 ? r : gc_store_purge_versions(store, directory);
+    return r < 0 ? r : store_purge_versions(store, directory);
 }
 
-int gc_journal_delete_state(struct gc_store *store, struct gc_journal *journal)
+int gc_journal_delete_state(struct store *store, struct gc_journal *journal)
 {
     if (!journal->has_state)
         return 0;
-    const int r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, STATE_DIR "%s", journal->id);
+    const int r = store_enqueue(store, STORE_DELETE, NULL, STATE_DIR "%s", journal->id);
     journal->has_state = false;
     return r < 0 ? r : run_deletions(store, STATE_DIR);
 }
 
-int gc_journal_delete_record(struct gc_store *store, struct gc_journal *journal)
+int gc_journal_delete_record(struct store *store, struct gc_journal *journal)
 {
     int r = 0;
 
     if (journal->part_count == 0)
         return 0;
     while (journal->part_count > 0 && r == 0)
-        r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, RECORD_DIR "%s.%u", journal->id,
-                             --journal->part_count);
+        r = store_enqueue(store, STORE_DELETE, NULL, RECORD_DIR "%s.%u", journal->id,
+                          --journal->part_count);
     return r < 0 ? r : run_deletions(store, RECORD_DIR);
 }
 
-void gc_journal_format_trash_key(const struct gc_blob *blob, char ret_key[GC_KEY_BYTES])
+void gc_journal_format_trash_key(const struct gc_blob *blob, char ret_key[STORE_KEY_BYTES])
 {
-    snprintf(ret_key, GC_KEY_BYTES, GC_JOURNAL_TRASH_DIR "%.64s",
-             blob->digest + strlen(GC_KEY_SHA256_PREFIX));
+    snprintf(ret_key, STORE_KEY_BYTES, GC_JOURNAL_TRASH_DIR "%.64s",
+             blob->digest + strlen(STORE_KEY_SHA256_PREFIX));
 }
 
-int gc_journal_delete_copies(struct gc_store *store, const struct gc_journal *journal)
+int gc_journal_delete_copies(struct store *store, const struct gc_journal *journal)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     int r = 0;
 
     for (const struct gc_entry *entry = journal->entries; entry && r == 0; entry = entry->next) {
         gc_journal_format_trash_key(entry->blob, key);
-        r = gc_store_enqueue(store, GC_STORE_DELETE, NULL, "%s", key);
+        r = store_enqueue(store, STORE_DELETE, NULL, "%s", key);
     }
     return r < 0 ? r : run_deletions(store, GC_JOURNAL_TRASH_DIR);
 }

@@ -64,7 +64,7 @@ int gc_journal_parse_record(const char *bytes, size_t length, gc_journal_entry_c
 int gc_journal_parse_state(struct gc_journal *journal, const char *bytes, size_t length);
 
 /* Calls `callback` for each entry of the record. Returns -EBADMSG if the record is damaged. */
-int gc_journal_read(struct gc_store *store, const struct gc_journal *journal,
+int gc_journal_read(struct store *store, const struct gc_journal *journal,
                     gc_journal_entry_callback *callback, void *owner);
 
 /* Reads the record and the state of an unfinished removal into `journal`. */
@@ -79,14 +79,14 @@ int gc_journal_append_data(const struct gc_mark_state *mark, struct gc_journal *
                            struct gc_blob *blob, unsigned round);
 
 /* Gives the journal an ID, and writes its record. */
-int gc_journal_save_record(struct gc_store *store, struct gc_journal *journal);
+int gc_journal_save_record(struct store *store, struct gc_journal *journal);
 
 /* These have no effect unless the record or the state is in the storage. */
-int gc_journal_save_state(struct gc_store *store, struct gc_journal *journal);
-int gc_journal_delete_state(struct gc_store *store, struct gc_journal *journal);
-int gc_journal_delete_record(struct gc_store *store, struct gc_journal *journal);
+int gc_journal_save_state(struct store *store, struct gc_journal *journal);
+int gc_journal_delete_state(struct store *store, struct gc_journal *journal);
+int gc_journal_delete_record(struct store *store, struct gc_journal *journal);
 
-void gc_journal_format_trash_key(const struct gc_blob *blob, char ret_key[GC_KEY_BYTES]);
-int gc_journal_delete_copies(struct gc_store *store, const struct gc_journal *journal);
+void gc_journal_format_trash_key(const struct gc_blob *blob, char ret_key[STORE_KEY_BYTES]);
+int gc_journal_delete_copies(struct store *store, const struct gc_journal *journal);
 
 #endif

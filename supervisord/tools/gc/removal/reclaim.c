@@ -50,7 +50,7 @@ static int flag_blob(void *owner, const struct gc_entry *entry)
         return 0;
     blob->is_named_by_record = true;
     blob->last_recorded_ns = MAX(blob->last_recorded_ns, reader->written_ns);
-    blob->is_recorded |= entry->kind == GC_KEY_BLOB_DATA && entry->round == GC_ENTRY_NO_ROUND;
+    blob->is_recorded |= entry->kind == STORE_KEY_BLOB_DATA && entry->round == GC_ENTRY_NO_ROUND;
     blob->is_undoable |= !reader->is_expired;
     return 0;
 }
@@ -137,7 +137,7 @@ static int delete_without_copy(struct reclamation *reclamation, struct gc_blob *
     if (r < 0 || !is_reclaimable(blob))
         return r;
     reclamation->has_deleted_without_copy = true;
-    r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
+    r = store_enqueue_blob_request(gc_run->store, STORE_DELETE, NULL, blob->digest);
     if (r == 0)
         r = gc_lease_run_deletions(gc_run);
     if (r < 0)
@@ -153,12 +153,12 @@ static int copy_to_trash(struct gc_run *gc_run, struct gc_journal *trash, struct
 {
     const struct monotime start = monotime_now();
     struct gc_journal single = {.entries = NULL};
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     int r = gc_journal_append_data(&gc_run->mark, &single, blob, 0);
 
     gc_journal_format_trash_key(blob, key);
     if (r == 0)
-        r = gc_store_copy(gc_run->store, single.entries->key, key, blob->size_bytes);
+        r = store_copy(gc_run->store, single.entries->key, key, blob->size_bytes);
     gc_run->report->waiting_ns += monotime_since(start, monotime_now());
     return r < 0 ? r : gc_journal_append(&gc_run->mark, trash, single.entries);
 }
@@ -177,7 +177,7 @@ static enum copy_result classify_copy(int status, unsigned failed_copy_count)
         return COPY_DONE;
     if (status == -ENOENT)
         return COPY_SOURCE_GONE;
-    if (gc_store_is_out_of_space(status))
+    if (store_is_out_of_space(status))
         return COPY_NO_SPACE;
     if (status == -EIO && failed_copy_count <= FAILED_COPIES_MAX)
         return COPY_SOURCE_DAMAGED;

@@ -39,24 +39,24 @@ static int announce(struct gc_run *gc_run, const struct gc_journal *journal)
     int r = 0;
 
     for (const struct gc_entry *entry = journal->entries; entry && r == 0; entry = entry->next) {
-        if (entry->is_revived || entry->kind == GC_KEY_BLOB_DATA || entry->text[0] == '\0')
+        if (entry->is_revived || entry->kind == STORE_KEY_BLOB_DATA || entry->text[0] == '\0')
             continue;
-        gc_run->report->removed_tag_count += entry->kind == GC_KEY_TAG_CURRENT_LINK;
-        gc_run->report->removed_repository_count += entry->kind == GC_KEY_OTHER;
+        gc_run->report->removed_tag_count += entry->kind == STORE_KEY_TAG_CURRENT_LINK;
+        gc_run->report->removed_repository_count += entry->kind == STORE_KEY_OTHER;
         r = gc_channel_send_removal(gc_run, entry->key, entry->blob, entry->text);
-        if (r == 0 && entry->kind == GC_KEY_TAG_CURRENT_LINK)
+        if (r == 0 && entry->kind == STORE_KEY_TAG_CURRENT_LINK)
             r = announce_dangling_tag(gc_run, (const struct gc_tag *)entry->link);
     }
     return r;
 }
 
-static void prune_directories(struct gc_store *store, const struct gc_repository *repository)
+static void prune_directories(struct store *store, const struct gc_repository *repository)
 {
-    static const char *const names[] = {GC_KEY_MANIFESTS_DIR, GC_KEY_LAYERS_DIR,
-                                        GC_KEY_UPLOADS_DIR};
+    static const char *const names[] = {STORE_KEY_MANIFESTS_DIR, STORE_KEY_LAYERS_DIR,
+                                        STORE_KEY_UPLOADS_DIR};
 
     for (size_t i = 0; i < ARRAY_SIZE(names) && store->driver->prune; i++) {
-        char directory[GC_KEY_BYTES + sizeof(GC_KEY_MANIFESTS_DIR)];
+        char directory[STORE_KEY_BYTES + sizeof(STORE_KEY_MANIFESTS_DIR)];
 
         snprintf(directory, sizeof(directory), "%s%s", repository->prefix, names[i]);
         store->driver->prune(store, directory, true);
@@ -75,7 +75,7 @@ static int finish(struct gc_run *gc_run, struct gc_journal *journal)
     (void)gc_tag_record_note_rollback(&gc_run->mark, gc_run->start_ns,
                                       gc_run->job->settings.keep_deleted_ns);
     for (const struct gc_entry *entry = journal->entries; entry; entry = entry->next) {
-        if (entry->kind != GC_KEY_OTHER || entry->is_revived)
+        if (entry->kind != STORE_KEY_OTHER || entry->is_revived)
             continue;
         prune_directories(gc_run->store, entry->repository);
         entry->repository->is_removed = true;
@@ -88,7 +88,7 @@ static int save_record(struct gc_run *gc_run, struct gc_journal *journal)
 {
     const int r = gc_journal_save_record(gc_run->store, journal);
 
-    if (!gc_store_is_out_of_space(r))
+    if (!store_is_out_of_space(r))
         return r;
     if (gc_run->job->settings.keep_deleted_ns == 0 || gc_run->job->task == GC_TASK_VERIFY)
         return 0;

@@ -95,11 +95,11 @@ static bool has_lost_manifest_returned(struct gc_blob *target)
 
 static bool is_written_again(const struct gc_entry *entry)
 {
-    if (entry->kind == GC_KEY_OTHER)
+    if (entry->kind == STORE_KEY_OTHER)
         return has_live_link(entry->repository);
     if (has_lost_manifest_returned(entry->blob))
         return true;
-    if (entry->kind == GC_KEY_TAG_CURRENT_LINK &&
+    if (entry->kind == STORE_KEY_TAG_CURRENT_LINK &&
         find_newest_history_link((struct gc_tag *)entry->link))
         return true;
     const uint64_t stamp =
@@ -129,7 +129,7 @@ static bool revive_image(const struct gc_repository *repository, struct gc_blob 
             continue;
         has_changed |= revive(blob->data_entry);
         for (const struct gc_link_file *link = blob->links; link; link = link->next)
-            if (link->repository == repository && link->kind != GC_KEY_TAG_HISTORY_LINK)
+            if (link->repository == repository && link->kind != STORE_KEY_TAG_HISTORY_LINK)
                 has_changed |= revive(link->entry);
     }
     return has_changed;
@@ -146,7 +146,7 @@ static bool revive_subject(const struct gc_blob *referrer)
     bool has_changed = false;
 
     for (const struct gc_reference *ref = referrer->references; ref; ref = ref->next)
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT && referrer->is_written_during_gc)
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT && referrer->is_written_during_gc)
             has_changed |= revive(gc_plan_resolve_digest_alias(ref->blob)->data_entry);
     return has_changed;
 }
@@ -170,11 +170,11 @@ static bool revive_from_tag(const struct gc_tag *tag)
 
 static bool revive_from_link(const struct gc_link_file *link)
 {
-    if (!is_live(link) || link->kind == GC_KEY_TAG_HISTORY_LINK)
+    if (!is_live(link) || link->kind == STORE_KEY_TAG_HISTORY_LINK)
         return false;
-    if (link->kind == GC_KEY_TAG_CURRENT_LINK)
+    if (link->kind == STORE_KEY_TAG_CURRENT_LINK)
         return revive_from_tag((const struct gc_tag *)link);
-    if (link->kind == GC_KEY_LAYER_LINK)
+    if (link->kind == STORE_KEY_LAYER_LINK)
         return revive(link->blob->data_entry);
     const bool has_changed = revive_subject(link->blob);
     return revive_image(link->repository, link->blob) || has_changed;
@@ -186,7 +186,7 @@ static bool has_revived_subject(const struct gc_blob *referrer)
         const struct gc_blob *subject = gc_plan_resolve_digest_alias(ref->blob);
 
         /* A subject that was absent has no entry. */
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT &&
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT &&
             (has_revived_data(subject) || subject->is_written_during_gc))
             return true;
     }
@@ -202,21 +202,21 @@ static bool follows_revived_repository(const struct gc_entry *entry)
         return false;
     if (repository->stamp == GC_ENTRY_STAMP_REQUESTED)
         return true;
-    return entry->kind == GC_KEY_LAYER_LINK && !entry->blob->data_entry;
+    return entry->kind == STORE_KEY_LAYER_LINK && !entry->blob->data_entry;
 }
 
 /* Returns true if the entry belongs to something that is revived. */
 static bool follows_revived_entry(const struct gc_entry *entry)
 {
-    if (entry->kind == GC_KEY_BLOB_DATA)
+    if (entry->kind == STORE_KEY_BLOB_DATA)
         return entry->blob->is_manifest && has_revived_subject(entry->blob);
     if (follows_revived_repository(entry))
         return true;
     /* While a manifest has data, nothing would show a push whose revision link is then deleted. */
-    if (entry->kind == GC_KEY_REVISION_LINK)
+    if (entry->kind == STORE_KEY_REVISION_LINK)
         return has_revived_data(entry->blob);
     const struct gc_tag *tag =
-        entry->kind == GC_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)entry->link : NULL;
+        entry->kind == STORE_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)entry->link : NULL;
     return tag && tag->signed_blob && has_revived_data(tag->signed_blob);
 }
 
@@ -237,7 +237,7 @@ void gc_revival_update(const struct gc_blob_graph *graph, struct gc_entry *entri
 /* A restored history link would have a new time, and would then pass for the tag's last push. */
 bool gc_revival_must_restore(const struct gc_entry *entry)
 {
-    if (!entry->is_revived || entry->kind == GC_KEY_TAG_HISTORY_LINK)
+    if (!entry->is_revived || entry->kind == STORE_KEY_TAG_HISTORY_LINK)
         return false;
     /* The collector's own write may have replaced that of a later push. */
     if (entry->written_target && entry->written_target != gc_revival_get_last_push(entry))
@@ -255,7 +255,7 @@ void gc_revival_forget_deleted(const struct gc_entry *entries, struct gc_blob_to
             entry->link->fingerprint = 0;
         else
             gc_plan_record_blob_deleted(entry->blob, deleted);
-        if (entry->kind == GC_KEY_TAG_CURRENT_LINK)
+        if (entry->kind == STORE_KEY_TAG_CURRENT_LINK)
             gc_plan_record_tag_removed((struct gc_tag *)entry->link);
     }
 }

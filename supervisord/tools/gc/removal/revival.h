@@ -41,7 +41,7 @@ struct gc_entry {
         stamp; /* The link's fingerprint or the data's write time when the key was condemned. */
     uint8_t round;
 
-    uint8_t kind;  /* An enum gc_key_kind; GC_KEY_OTHER for a repository. */
+    uint8_t kind;  /* An enum store_key_kind; STORE_KEY_OTHER for a repository. */
     uint8_t state; /* An enum gc_entry_state. */
     bool is_revived;
     bool was_in_interrupted_round;

@@ -25,22 +25,22 @@ struct sweep {
 static int restore_data(struct gc_run *gc_run, const struct gc_entry *entry)
 {
     struct gc_blob *blob = entry->blob;
-    char source[GC_KEY_BYTES];
+    char source[STORE_KEY_BYTES];
 
     blob->has_stored_data = true;
     if (blob->content_state == GC_CONTENT_MISSING)
         blob->content_state = GC_CONTENT_UNREAD;
     if (entry->text)
-        return gc_store_enqueue_write(gc_run->store, entry->key, entry->text);
+        return store_enqueue_write(gc_run->store, entry->key, entry->text);
     gc_journal_format_trash_key(blob, source);
-    return gc_store_copy(gc_run->store, source, entry->key, blob->size_bytes);
+    return store_copy(gc_run->store, source, entry->key, blob->size_bytes);
 }
 
 static int restore_link(struct gc_run *gc_run, struct gc_entry *entry)
 {
     struct gc_blob *target = entry->blob;
 
-    if (entry->kind == GC_KEY_TAG_CURRENT_LINK) {
+    if (entry->kind == STORE_KEY_TAG_CURRENT_LINK) {
         struct gc_tag *tag = (struct gc_tag *)entry->link;
 
         target = gc_revival_get_last_push(entry);
@@ -48,11 +48,11 @@ static int restore_link(struct gc_run *gc_run, struct gc_entry *entry)
         tag->is_written_back = true;
     }
     entry->link->fingerprint = GC_LINK_FINGERPRINT_UNLISTED;
-    return gc_store_enqueue_write(gc_run->store, entry->key, target->digest);
+    return store_enqueue_write(gc_run->store, entry->key, target->digest);
 }
 
 static int restore_keys_of_kind(struct gc_run *gc_run, struct gc_entry *entries,
-                                enum gc_key_kind kind)
+                                enum store_key_kind kind)
 {
     int r = 0;
 
@@ -67,7 +67,7 @@ static int restore_keys_of_kind(struct gc_run *gc_run, struct gc_entry *entries,
         entry->state = GC_ENTRY_UNTOUCHED;
         gc_run->report->restored_key_count++;
     }
-    return r < 0 ? r : gc_store_run_requests(gc_run->store, NULL);
+    return r < 0 ? r : store_run_requests(gc_run->store, NULL);
 }
 
 /* Finds the pushes that the writes to the tags may have replaced. */
@@ -85,8 +85,9 @@ static int list_restored_tags(struct gc_mark_state *mark, const struct gc_entry 
 static int restore_revived_keys(struct gc_run *gc_run, struct gc_entry *entries)
 {
     /* The order of a push, so that no tag leads to an incomplete image. */
-    static const enum gc_key_kind order[] = {GC_KEY_BLOB_DATA, GC_KEY_LAYER_LINK,
-                                             GC_KEY_REVISION_LINK, GC_KEY_TAG_CURRENT_LINK};
+    static const enum store_key_kind order[] = {STORE_KEY_BLOB_DATA, STORE_KEY_LAYER_LINK,
+                                                STORE_KEY_REVISION_LINK,
+                                                STORE_KEY_TAG_CURRENT_LINK};
     uint64_t count_before;
     int r;
 
@@ -215,10 +216,10 @@ static bool must_delete(const struct sweep *sweep, const struct gc_entry *entry)
 
 static int queue_witness_listing(struct gc_mark_state *mark, const struct gc_entry *entry)
 {
-    if (entry->kind == GC_KEY_TAG_CURRENT_LINK)
+    if (entry->kind == STORE_KEY_TAG_CURRENT_LINK)
         return gc_mark_queue_tag_listing(mark, (const struct gc_tag *)entry->link);
     /* Every rescan lists the witnesses in a repository that is being removed. */
-    return entry->kind == GC_KEY_REVISION_LINK && entry->blob->data_entry
+    return entry->kind == STORE_KEY_REVISION_LINK && entry->blob->data_entry
                ? gc_mark_queue_blob_listing(mark, entry->blob)
                : 0;
 }
@@ -237,7 +238,7 @@ static int delete_slice(struct sweep *sweep, struct gc_entry **cursor)
         if (must_delete(sweep, *cursor))
             slice[count++] = *cursor;
     for (size_t i = 0; i < count && r == 0; i++)
-        r = gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", slice[i]->key);
+        r = store_enqueue(gc_run->store, STORE_DELETE, NULL, "%s", slice[i]->key);
     if (r == 0)
         r = gc_lease_run_deletions(gc_run);
     if (r < 0)
@@ -288,7 +289,7 @@ static int run_round(struct sweep *sweep)
     int r = gc_journal_save_state(gc_run->store, sweep->journal);
 
     /* Freeing space matters more than the chance that another collector must take over. */
-    if (gc_store_is_out_of_space(r))
+    if (store_is_out_of_space(r))
         r = 0;
     while (r == 0 && cursor && !gc_lease_is_stopping(gc_run)) {
         r = delete_slice(sweep, &cursor);
@@ -330,7 +331,7 @@ static int take_over(struct sweep *sweep)
         /* The old collector may also have ended between restoring a tag and checking it. */
         entry->was_in_interrupted_round =
             entry->round == journal->round ||
-            (entry->round < journal->round && entry->kind == GC_KEY_TAG_CURRENT_LINK);
+            (entry->round < journal->round && entry->kind == STORE_KEY_TAG_CURRENT_LINK);
     }
     int r = restore_revived_keys(sweep->gc_run, journal->entries);
     if (r == 0)

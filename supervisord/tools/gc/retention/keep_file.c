@@ -20,7 +20,7 @@ static void pin_digest(const struct gc_mark_state *mark, const char *repository,
     blob = gc_plan_resolve_digest_alias(blob);
     blob->is_pinned = true;
     for (struct gc_link_file *link = blob->links; link; link = link->next)
-        link->is_pinned |= link->kind == GC_KEY_REVISION_LINK &&
+        link->is_pinned |= link->kind == STORE_KEY_REVISION_LINK &&
                            (!repository || strcmp(link->repository->name, repository) == 0);
 }
 
@@ -28,7 +28,7 @@ static void pin_digest(const struct gc_mark_state *mark, const char *repository,
 static bool pin_image(const struct gc_mark_state *mark, const char *repository, const char *tag,
                       const char *digest)
 {
-    if (!gc_key_is_valid_name(repository, tag ? tag : "latest"))
+    if (!store_key_is_valid_name(repository, tag ? tag : "latest"))
         return false;
     struct gc_tag *stored_tag = tag ? gc_graph_find_tag(mark, repository, tag) : NULL;
     if (stored_tag)
@@ -41,17 +41,17 @@ static bool pin_image(const struct gc_mark_state *mark, const char *repository, 
 /* Parses DIGEST or [SCHEME://][HOST/]REPOSITORY[:TAG][@DIGEST]. */
 static bool pin_reference(const struct gc_mark_state *mark, char *text)
 {
-    char digest[GC_KEY_DIGEST_BYTES], *scheme_end = strstr(text, "://");
+    char digest[STORE_KEY_DIGEST_BYTES], *scheme_end = strstr(text, "://");
     char *name = scheme_end ? scheme_end + strlen("://") : text;
     const char *at = strchr(name, '@'), *digest_text = at ? at + 1 : name;
-    const bool has_digest = gc_key_parse_digest(digest_text, strlen(digest_text), digest) &&
-                            gc_key_is_supported_digest(digest);
+    const bool has_digest = store_key_parse_digest(digest_text, strlen(digest_text), digest) &&
+                            store_key_is_supported_digest(digest);
 
     if (has_digest && (!at || at == name)) {
         pin_digest(mark, NULL, digest);
         return true;
     }
-    if (at ? !has_digest : string_has_prefix(name, GC_KEY_SHA256_PREFIX))
+    if (at ? !has_digest : string_has_prefix(name, STORE_KEY_SHA256_PREFIX))
         return false;
     name[strcspn(name, "@")] = '\0';
     const size_t host_length = strspn(name, HOST_CHARACTERS);
@@ -103,7 +103,7 @@ int gc_keep_file_load(const struct gc_mark_state *mark, const char *path)
 {
     struct err *err = mark->store->err;
     struct file file;
-    int r = file_read(path, GC_STORE_OBJECT_BYTES_MAX, &file, err);
+    int r = file_read(path, STORE_OBJECT_BYTES_MAX, &file, err);
 
     if (r == 0) {
         r = gc_keep_file_parse(mark, file.bytes, file.length_bytes);

@@ -53,12 +53,12 @@ bool gc_rules_is_ordinary_tag(const struct gc_mark_state *mark, const struct gc_
 
 static bool is_subject_to_rules(const struct gc_mark_state *mark, const struct gc_tag_entry *entry)
 {
-    char signed_digest[GC_KEY_DIGEST_BYTES];
+    char signed_digest[STORE_KEY_DIGEST_BYTES];
 
     if (entry->stored_tag)
         return gc_rules_is_ordinary_tag(mark, entry->stored_tag);
     return entry->state == GC_TAG_RESTORED &&
-           !gc_key_parse_signature_tag(entry->tag, strlen(entry->tag), signed_digest);
+           !store_key_parse_signature_tag(entry->tag, strlen(entry->tag), signed_digest);
 }
 
 bool gc_rules_is_in_keep_tags(const struct settings_gc *settings, const struct gc_tag_entry *entry)

@@ -22,7 +22,7 @@ static int add_image(struct gc_catalog *catalog, const struct gc_catalog_image *
 
     if (!image || !model->repository || !model->tag || !model->reason || !model->manifest)
         return gc_graph_fail_no_memory(mark);
-    if (!gc_key_is_valid_name(model->repository, model->tag[0] != '\0' ? model->tag : "latest"))
+    if (!store_key_is_valid_name(model->repository, model->tag[0] != '\0' ? model->tag : "latest"))
         return 0;
     *image = *model;
     image->next = catalog->unsorted;
@@ -30,7 +30,7 @@ static int add_image(struct gc_catalog *catalog, const struct gc_catalog_image *
     catalog->count++;
     /* A manifest that a client has deleted is plain data, which the scan has not read. */
     image->manifest->is_child_manifest |= image->manifest->has_stored_data;
-    return gc_unrecorded_add_former_link(mark, image->repository, GC_KEY_REVISIONS_DIR,
+    return gc_unrecorded_add_former_link(mark, image->repository, STORE_KEY_REVISIONS_DIR,
                                          image->manifest);
 }
 
@@ -49,10 +49,10 @@ static int add_recorded_entry(void *owner, const struct gc_entry *entry)
 {
     const struct record_reader *reader = owner;
     struct gc_mark_state *mark = &reader->catalog->gc_run->mark;
-    const struct gc_parsed_key key = gc_key_parse(entry->key);
-    char tag[GC_KEY_BYTES] = "";
+    const struct store_parsed_key key = store_key_parse(entry->key);
+    char tag[STORE_KEY_BYTES] = "";
 
-    if (key.kind == GC_KEY_OTHER || key.kind == GC_KEY_TAG_HISTORY_LINK)
+    if (key.kind == STORE_KEY_OTHER || key.kind == STORE_KEY_TAG_HISTORY_LINK)
         return 0;
     struct gc_blob *blob = gc_graph_add_blob(mark, entry->digest),
                    *named_blob = key.digest[0] != '\0' ? gc_graph_add_blob(mark, key.digest) : blob;
@@ -61,14 +61,14 @@ static int add_recorded_entry(void *owner, const struct gc_entry *entry)
     blob->last_recorded_ns = MAX(blob->last_recorded_ns, reader->journal->written_ns);
     if (named_blob != blob && !named_blob->alias_target)
         named_blob->alias_target = blob;
-    if (key.kind == GC_KEY_BLOB_DATA)
+    if (key.kind == STORE_KEY_BLOB_DATA)
         return add_recorded_manifest(mark, blob, entry->text);
     const struct gc_repository *repository =
         gc_graph_add_repository(mark, entry->key, key.repo_prefix_length);
     if (!repository)
         return gc_graph_fail_no_memory(mark);
-    if (key.kind == GC_KEY_LAYER_LINK)
-        return gc_unrecorded_add_former_link(mark, repository->name, GC_KEY_LAYERS_DIR, blob);
+    if (key.kind == STORE_KEY_LAYER_LINK)
+        return gc_unrecorded_add_former_link(mark, repository->name, STORE_KEY_LAYERS_DIR, blob);
     memcpy(tag, entry->key + key.tag_offset, key.tag_length);
     return add_image(reader->catalog,
                      &(struct gc_catalog_image){.repository = repository->name,
@@ -212,8 +212,8 @@ static bool is_known_manifest(struct gc_blob *blob)
 
 bool gc_catalog_is_child(const struct gc_pull_dependency *dependency)
 {
-    return dependency->kind == GC_DESCRIPTOR_MANIFEST ||
-           (dependency->kind == GC_DESCRIPTOR_OTHER_INDEX_ENTRY &&
+    return dependency->kind == STORE_DESCRIPTOR_MANIFEST ||
+           (dependency->kind == STORE_DESCRIPTOR_OTHER_INDEX_ENTRY &&
             is_known_manifest(dependency->blob));
 }
 

@@ -33,10 +33,10 @@ struct restoration {
     int64_t oldest_selected_ns;
 };
 
-__attribute__((format(printf, 2, 3))) static const char *format_key(char key[GC_KEY_BYTES],
+__attribute__((format(printf, 2, 3))) static const char *format_key(char key[STORE_KEY_BYTES],
                                                                     const char *format, ...)
 {
-    struct strbuf text = strbuf_from_buffer(key, GC_KEY_BYTES);
+    struct strbuf text = strbuf_from_buffer(key, STORE_KEY_BYTES);
     va_list arguments;
 
     va_start(arguments, format);
@@ -47,28 +47,28 @@ __attribute__((format(printf, 2, 3))) static const char *format_key(char key[GC_
 }
 
 static const char *format_link_key(const char *repository, const char *directory,
-                                   const char *digest, char key[GC_KEY_BYTES])
+                                   const char *digest, char key[STORE_KEY_BYTES])
 {
     const int length = (int)strcspn(digest, ":");
 
-    return format_key(key, GC_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository, directory,
+    return format_key(key, STORE_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link", repository, directory,
                       length, digest, digest + length + 1);
 }
 
 /* Returns the key of the image's tag, or else of its revision link. */
-static const char *format_image_key(const struct gc_catalog_image *image, char key[GC_KEY_BYTES])
+static const char *format_image_key(const struct gc_catalog_image *image, char key[STORE_KEY_BYTES])
 {
     if (image->tag[0] == '\0')
-        return format_link_key(image->repository, GC_KEY_REVISIONS_DIR, image->manifest->digest,
+        return format_link_key(image->repository, STORE_KEY_REVISIONS_DIR, image->manifest->digest,
                                key);
-    return format_key(key, GC_KEY_REPOSITORIES_DIR "%s/" GC_KEY_TAGS_DIR "%s/current/link",
+    return format_key(key, STORE_KEY_REPOSITORIES_DIR "%s/" STORE_KEY_TAGS_DIR "%s/current/link",
                       image->repository, image->tag);
 }
 
 /* Sets `was_present` and `replaces_tag`. */
 static void look_up_image(const struct gc_mark_state *mark, struct gc_catalog_image *image)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     const struct gc_link_file *link = gc_graph_find_link(mark, format_image_key(image, key));
     const bool exists = link && link->fingerprint != 0 && !gc_plan_is_leftover_link(link);
 
@@ -124,7 +124,7 @@ static bool matches_names(const struct gc_restore_target *target,
 static bool has_subject(const struct gc_blob *manifest)
 {
     for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT)
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT)
             return true;
     return false;
 }
@@ -196,7 +196,7 @@ static int plan_link(struct restoration *restoration, const char *key, struct gc
                      enum step step)
 {
     struct gc_mark_state *mark = &restoration->gc_run->mark;
-    const struct gc_parsed_key parsed = gc_key_parse(key);
+    const struct store_parsed_key parsed = store_key_parse(key);
     struct gc_link_file *link = step >= STEP_SIGNATURE_TAGS
                                     ? (struct gc_link_file *)gc_graph_add_tag(mark, key, &parsed)
                                     : gc_graph_add_link(mark, key, &parsed);
@@ -219,8 +219,9 @@ static int plan_blob(struct restoration *restoration, const char *repository, st
                      enum step step)
 {
     struct gc_blob *data = gc_plan_resolve_digest_alias(blob);
-    const char *directory = step == STEP_LAYER_LINKS ? GC_KEY_LAYERS_DIR : GC_KEY_REVISIONS_DIR;
-    char key[GC_KEY_BYTES];
+    const char *directory =
+        step == STEP_LAYER_LINKS ? STORE_KEY_LAYERS_DIR : STORE_KEY_REVISIONS_DIR;
+    char key[STORE_KEY_BYTES];
 
     if (data->recorded_content && !data->data_entry) {
         const int r =
@@ -257,11 +258,11 @@ static int plan_manifests(struct restoration *restoration, const struct gc_catal
 
 static int plan_tag(struct restoration *restoration, const struct gc_catalog_image *image)
 {
-    char directory[GC_KEY_BYTES], key[GC_KEY_BYTES], signed_digest[GC_KEY_DIGEST_BYTES];
+    char directory[STORE_KEY_BYTES], key[STORE_KEY_BYTES], signed_digest[STORE_KEY_DIGEST_BYTES];
     const bool is_signature =
-        gc_key_parse_signature_tag(image->tag, strlen(image->tag), signed_digest);
+        store_key_parse_signature_tag(image->tag, strlen(image->tag), signed_digest);
 
-    format_key(directory, GC_KEY_TAGS_DIR "%s/index/", image->tag);
+    format_key(directory, STORE_KEY_TAGS_DIR "%s/index/", image->tag);
     format_link_key(image->repository, directory, image->manifest->digest, key);
     const int r = plan_link(restoration, key, image->manifest, STEP_TAG_HISTORY_LINKS);
     if (r < 0)
@@ -303,9 +304,9 @@ static int plan_image(struct restoration *restoration, struct gc_catalog_image *
 
 static bool is_planned(const struct gc_mark_state *mark, const char *repository, const char *digest)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     const struct gc_link_file *link =
-        gc_graph_find_link(mark, format_link_key(repository, GC_KEY_REVISIONS_DIR, digest, key));
+        gc_graph_find_link(mark, format_link_key(repository, STORE_KEY_REVISIONS_DIR, digest, key));
 
     return link && link->entry;
 }
@@ -315,7 +316,7 @@ static bool is_attached_to_plan(const struct restoration *restoration, size_t i)
 {
     const struct gc_mark_state *mark = &restoration->gc_run->mark;
     struct gc_catalog_image *const *images = restoration->catalog.images, *image = images[i];
-    char signed_digest[GC_KEY_DIGEST_BYTES];
+    char signed_digest[STORE_KEY_DIGEST_BYTES];
 
     if (image->is_selected || (i > 0 && gc_catalog_have_same_name(images[i - 1], image)))
         return false;
@@ -324,11 +325,11 @@ static bool is_attached_to_plan(const struct restoration *restoration, size_t i)
         return false;
     for (const struct gc_reference *ref = image->manifest->references; ref && image->tag[0] == '\0';
          ref = ref->next)
-        if (ref->kind == GC_REFERENCE_OCI_SUBJECT &&
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT &&
             is_planned(mark, image->repository, ref->blob->digest))
             return true;
     /* A signature that a client deleted before the image was withdrawn on purpose. */
-    if (!gc_key_parse_signature_tag(image->tag, strlen(image->tag), signed_digest) ||
+    if (!store_key_parse_signature_tag(image->tag, strlen(image->tag), signed_digest) ||
         (image->source > GC_CATALOG_EXPIRED && image->deleted_ns < restoration->oldest_selected_ns))
         return false;
     look_up_image(mark, image);
@@ -382,7 +383,7 @@ static int check_tags_are_unchanged(struct restoration *restoration)
 
 static int write_plan(struct restoration *restoration)
 {
-    struct gc_store *store = restoration->gc_run->store;
+    struct store *store = restoration->gc_run->store;
     int r = 0;
 
     restoration->gc_run->report->phase = GC_PHASE_SWEEPING;
@@ -391,9 +392,9 @@ static int write_plan(struct restoration *restoration)
             r = check_tags_are_unchanged(restoration);
         for (const struct gc_entry *each = restoration->plan.entries; each && r == 0;
              each = each->next)
-            r = each->round == step ? gc_store_enqueue_write(store, each->key, each->text) : 0;
+            r = each->round == step ? store_enqueue_write(store, each->key, each->text) : 0;
         if (r == 0)
-            r = gc_store_run_requests(store, NULL);
+            r = store_run_requests(store, NULL);
     }
     return r;
 }

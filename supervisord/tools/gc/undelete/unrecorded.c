@@ -12,15 +12,15 @@ int gc_unrecorded_add_former_link(struct gc_mark_state *mark, const char *reposi
                                   const char *directory, const struct gc_blob *blob)
 {
     const int length = (int)strcspn(blob->digest, ":");
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
 
     /* No storage can have had a longer key. */
-    if (strbuf_format_exact(key, sizeof(key), GC_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link",
+    if (strbuf_format_exact(key, sizeof(key), STORE_KEY_REPOSITORIES_DIR "%s/%s%.*s/%s/link",
                             repository, directory, length, blob->digest,
                             blob->digest + length + 1) < 0)
         return 0;
-    const struct gc_parsed_key parsed = gc_key_parse(key);
-    if (parsed.kind != GC_KEY_LAYER_LINK && parsed.kind != GC_KEY_REVISION_LINK)
+    const struct store_parsed_key parsed = store_key_parse(key);
+    if (parsed.kind != STORE_KEY_LAYER_LINK && parsed.kind != STORE_KEY_REVISION_LINK)
         return 0;
     return gc_graph_add_link(mark, key, &parsed) ? 0 : gc_graph_fail_no_memory(mark);
 }
@@ -28,7 +28,7 @@ int gc_unrecorded_add_former_link(struct gc_mark_state *mark, const char *reposi
 static bool may_be_deleted_manifest(const struct gc_blob *blob)
 {
     for (const struct gc_link_file *link = blob->links; link; link = link->next)
-        if (link->kind == GC_KEY_LAYER_LINK)
+        if (link->kind == STORE_KEY_LAYER_LINK)
             return false;
     return blob->has_stored_data && blob->size_bytes <= MANIFEST_BYTES_MAX;
 }
@@ -37,7 +37,7 @@ static bool is_linked_in(const struct gc_repository *repository, struct gc_blob 
 {
     for (const struct gc_link_file *link = gc_plan_resolve_digest_alias(blob)->links; link;
          link = link->next)
-        if (link->repository == repository && link->kind != GC_KEY_TAG_HISTORY_LINK)
+        if (link->repository == repository && link->kind != STORE_KEY_TAG_HISTORY_LINK)
             return true;
     return false;
 }
@@ -50,7 +50,7 @@ static bool was_deleted_from(const struct gc_repository *repository, struct gc_b
     for (const struct gc_pull_dependency *part = manifest->dependencies; part; part = part->next)
         if (!is_linked_in(repository, part->blob))
             return false;
-    return gc_key_is_valid_name(repository->name, "latest");
+    return store_key_is_valid_name(repository->name, "latest");
 }
 
 /* That is usually the config, which fewer repositories share than a layer. The list is reversed. */
@@ -76,7 +76,7 @@ static int find_repositories(struct gc_mark_state *mark, struct gc_blob *manifes
 
         if (!was_deleted_from(link->repository, manifest))
             continue;
-        r = gc_unrecorded_add_former_link(mark, repository, GC_KEY_REVISIONS_DIR, manifest);
+        r = gc_unrecorded_add_former_link(mark, repository, STORE_KEY_REVISIONS_DIR, manifest);
         if (r == 0)
             r = callback(owner, repository, manifest);
     }

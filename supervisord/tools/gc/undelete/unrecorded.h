@@ -13,7 +13,7 @@
 
 #include "supervisord/tools/gc/graph.h"
 
-/* Adds a former link to the graph. `directory` is GC_KEY_LAYERS_DIR or GC_KEY_REVISIONS_DIR. */
+/* Adds a former link to the graph. `directory` is STORE_KEY_LAYERS_DIR or STORE_KEY_REVISIONS_DIR. */
 int gc_unrecorded_add_former_link(struct gc_mark_state *mark, const char *repository,
                                   const char *directory, const struct gc_blob *blob);
 

@@ -22,10 +22,10 @@ struct checksum_run {
     struct blob_reader readers[BLOBS_PER_BATCH_MAX];
 };
 
-static const struct gc_store_read_failure short_read = {
-    .kind = GC_STORE_FAILURE_DATA, .reason = "the size differs from the listing"};
-static const struct gc_store_read_failure not_found = {.kind = GC_STORE_FAILURE_DATA,
-                                                       .reason = "listed but not found"};
+static const struct store_read_failure short_read = {.kind = STORE_FAILURE_DATA,
+                                                     .reason = "the size differs from the listing"};
+static const struct store_read_failure not_found = {.kind = STORE_FAILURE_DATA,
+                                                    .reason = "listed but not found"};
 
 void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length)
 {
@@ -33,7 +33,7 @@ void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length)
 
     if (bytes_per_s == 0)
         return;
-    gc_store_sleep_until(gc_run->next_blob_read_at);
+    store_sleep_until(gc_run->next_blob_read_at);
     gc_run->next_blob_read_at =
         monotime_add(monotime_now(), (int64_t)length * NS_PER_S / bytes_per_s);
 }
@@ -54,13 +54,13 @@ static void finish_blob(struct blob_reader *reader)
     crypto_hash_sha256_final(&reader->hash, hash);
     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
     memcpy(&blob->checksum_prefix, hash, sizeof(blob->checksum_prefix));
-    blob->checksum_state = strcmp(hex, blob->digest + strlen(GC_KEY_SHA256_PREFIX)) == 0
+    blob->checksum_state = strcmp(hex, blob->digest + strlen(STORE_KEY_SHA256_PREFIX)) == 0
                                ? GC_CHECKSUM_CORRECT
                                : GC_CHECKSUM_WRONG;
 }
 
-static int handle_read_error(void *owner, const struct gc_store_request *request,
-                             const struct gc_store_read_failure *failure)
+static int handle_read_error(void *owner, const struct store_request *request,
+                             const struct store_read_failure *failure)
 {
     const struct checksum_run *run = owner;
     const struct blob_reader *reader = request->context;
@@ -76,7 +76,7 @@ static int handle_read_error(void *owner, const struct gc_store_request *request
     return 0;
 }
 
-static int handle_chunk(void *owner, const struct gc_store_request *request, const char *bytes,
+static int handle_chunk(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
     struct checksum_run *run = owner;
@@ -87,15 +87,14 @@ static int handle_chunk(void *owner, const struct gc_store_request *request, con
     if (!bytes)
         return handle_read_error(owner, request, &not_found);
     /* A server that ignores the range sends the whole object. */
-    if (length != MIN(remaining_bytes, GC_STORE_CHUNK_BYTES) && length != remaining_bytes)
+    if (length != MIN(remaining_bytes, STORE_CHUNK_BYTES) && length != remaining_bytes)
         return handle_read_error(owner, request, &short_read);
     crypto_hash_sha256_update(&reader->hash, (const uint8_t *)bytes, length);
     reader->offset += length;
     run->gc_run->report->checksummed_bytes += length;
     gc_checksum_limit_rate(run->gc_run, length);
     if (reader->offset < blob->size_bytes)
-        return gc_store_enqueue_chunk_read(run->gc_run->store, reader, blob->digest,
-                                           reader->offset);
+        return store_enqueue_chunk_read(run->gc_run->store, reader, blob->digest, reader->offset);
     finish_blob(reader);
     return 0;
 }
@@ -103,7 +102,7 @@ static int handle_chunk(void *owner, const struct gc_store_request *request, con
 /* Reads one batch of blobs, and advances `*cursor` past them. */
 static int read_batch(struct checksum_run *run, struct gc_blob **cursor)
 {
-    const struct gc_store_handlers handlers = {
+    const struct store_handlers handlers = {
         .owner = run, .on_read = handle_chunk, .on_read_error = handle_read_error};
     int r = 0;
 
@@ -115,9 +114,9 @@ static int read_batch(struct checksum_run *run, struct gc_blob **cursor)
         *reader = (struct blob_reader){.blob = *cursor};
         reader->blob->read_failure = NULL;
         crypto_hash_sha256_init(&reader->hash);
-        r = gc_store_enqueue_chunk_read(run->gc_run->store, reader, reader->blob->digest, 0);
+        r = store_enqueue_chunk_read(run->gc_run->store, reader, reader->blob->digest, 0);
     }
-    return r < 0 ? r : gc_store_run_requests(run->gc_run->store, &handlers);
+    return r < 0 ? r : store_run_requests(run->gc_run->store, &handlers);
 }
 
 int gc_checksum_read_blobs(struct gc_run *gc_run)
@@ -133,19 +132,19 @@ int gc_checksum_read_blobs(struct gc_run *gc_run)
     return r;
 }
 
-int gc_checksum_queue_link(struct gc_store *store, struct gc_link_file *link)
+int gc_checksum_queue_link(struct store *store, struct gc_link_file *link)
 {
-    if ((link->kind != GC_KEY_LAYER_LINK && link->kind != GC_KEY_REVISION_LINK) ||
-        link->fingerprint == 0 || !gc_key_is_sha256(gc_key_parse(link->key).digest))
+    if ((link->kind != STORE_KEY_LAYER_LINK && link->kind != STORE_KEY_REVISION_LINK) ||
+        link->fingerprint == 0 || !store_key_is_sha256(store_key_parse(link->key).digest))
         return 0;
-    return gc_store_enqueue(store, GC_STORE_READ, link, "%s", link->key);
+    return store_enqueue(store, STORE_READ, link, "%s", link->key);
 }
 
-static int handle_link_content(void *owner, const struct gc_store_request *request,
-                               const char *bytes, size_t length)
+static int handle_link_content(void *owner, const struct store_request *request, const char *bytes,
+                               size_t length)
 {
     struct gc_link_file *link = request->context;
-    const struct gc_parsed_key key = gc_key_parse(link->key);
+    const struct store_parsed_key key = store_key_parse(link->key);
 
     if (bytes && length != strlen(key.digest) && !link->has_unexpected_size)
         return gc_mark_record_link_failure(owner, request, &short_read);
@@ -159,9 +158,9 @@ static int handle_link_content(void *owner, const struct gc_store_request *reque
 
 int gc_checksum_read_links(struct gc_mark_state *mark)
 {
-    const struct gc_store_handlers handlers = {.owner = mark,
-                                               .on_read = handle_link_content,
-                                               .on_read_error = gc_mark_record_link_failure};
+    const struct store_handlers handlers = {.owner = mark,
+                                            .on_read = handle_link_content,
+                                            .on_read_error = gc_mark_record_link_failure};
 
-    return gc_store_run_requests(mark->store, &handlers);
+    return store_run_requests(mark->store, &handlers);
 }

@@ -21,7 +21,7 @@ void gc_checksum_limit_rate(struct gc_run *gc_run, size_t length);
 bool gc_checksum_is_unreadable(const struct gc_blob *blob);
 
 /* Queues a read of a layer or revision link, unless its path has another digest than a sha256. */
-int gc_checksum_queue_link(struct gc_store *store, struct gc_link_file *link);
+int gc_checksum_queue_link(struct store *store, struct gc_link_file *link);
 
 /* Reads the queued links, and sets their `is_damaged` and `read_failure`. */
 int gc_checksum_read_links(struct gc_mark_state *mark);

@@ -39,8 +39,8 @@ static bool is_bad_link(const struct gc_link_file *link)
 /* A link is rewritten if its path shows its content. A deletion could hit a push that has healed it. */
 static bool can_rewrite(const struct gc_link_file *link)
 {
-    return strcmp(gc_key_parse(link->key).digest, link->blob->digest) == 0 &&
-           gc_key_is_sha256(link->blob->digest);
+    return strcmp(store_key_parse(link->key).digest, link->blob->digest) == 0 &&
+           store_key_is_sha256(link->blob->digest);
 }
 
 /* Fills the batch with blobs that need repair, and advances `*cursor` past them. */
@@ -136,11 +136,11 @@ static int queue_repair(struct gc_run *gc_run, const struct gc_blob *blob)
     for (const struct gc_link_file *link = blob->links; link && r == 0; link = link->next)
         if (is_bad_link(link))
             r = can_rewrite(link)
-                    ? gc_store_enqueue_write(gc_run->store, link->key, blob->digest)
-                    : gc_store_enqueue(gc_run->store, GC_STORE_DELETE, NULL, "%s", link->key);
+                    ? store_enqueue_write(gc_run->store, link->key, blob->digest)
+                    : store_enqueue(gc_run->store, STORE_DELETE, NULL, "%s", link->key);
     return r < 0 || !must_delete_data(blob)
                ? r
-               : gc_store_enqueue_blob_request(gc_run->store, GC_STORE_DELETE, NULL, blob->digest);
+               : store_enqueue_blob_request(gc_run->store, STORE_DELETE, NULL, blob->digest);
 }
 
 static void record_repair(struct gc_blob *blob)
@@ -176,7 +176,7 @@ static int repair_blobs(struct gc_run *gc_run, const struct blob_batch *batch)
     int r = relist_blobs(gc_run, batch);
 
     if (r == 0)
-        r = read_corrupt_blobs_again(gc_run, batch, GC_STORE_CHUNK_BYTES);
+        r = read_corrupt_blobs_again(gc_run, batch, STORE_CHUNK_BYTES);
     if (r == 0)
         r = read_damaged_links_again(gc_run, batch);
     if (r == 0 && has_lost_object(batch))
@@ -209,7 +209,7 @@ static bool is_lost(const struct gc_tag *tag)
            is_lost_manifest(gc_plan_resolve_digest_alias(tag->target));
 }
 
-static int handle_manifest_lookup(void *owner, const struct gc_store_request *request,
+static int handle_manifest_lookup(void *owner, const struct store_request *request,
                                   const char *bytes, size_t length)
 {
     struct gc_blob *manifest = request->context;
@@ -224,14 +224,14 @@ static int handle_manifest_lookup(void *owner, const struct gc_store_request *re
 /* Looks for the lost manifests once more, in case they were restored meanwhile. */
 static int look_up_lost_manifests(struct gc_run *gc_run)
 {
-    const struct gc_store_handlers handlers = {.on_read = handle_manifest_lookup};
+    const struct store_handlers handlers = {.on_read = handle_manifest_lookup};
     int r = 0;
 
     for (struct gc_blob *blob = gc_run->mark.graph.blobs; blob && r == 0; blob = blob->next)
         if (is_lost_manifest(blob))
-            r = gc_store_enqueue_blob_request(gc_run->store, GC_STORE_READ_FIRST_BYTES, blob,
-                                              blob->digest);
-    return r < 0 ? r : gc_store_run_requests(gc_run->store, &handlers);
+            r = store_enqueue_blob_request(gc_run->store, STORE_READ_FIRST_BYTES, blob,
+                                           blob->digest);
+    return r < 0 ? r : store_run_requests(gc_run->store, &handlers);
 }
 
 static int remove_lost_images(struct gc_run *gc_run)

@@ -6,7 +6,7 @@
  * the object would then destroy data that can still return. An object therefore counts as lost only
  * if, in each of several rounds:
  *
- * - the read that failed fails again, in a way that suggests damage (enum gc_store_failure_kind);
+ * - the read that failed fails again, in a way that suggests damage (enum store_failure_kind);
  * - reads of the largest intact blob succeed before and after that, each at the first attempt;
  * - reghad finds all storage nodes up, before and after the reads.
  *

@@ -12,7 +12,7 @@
 
 /* Time for the registry to finish a request that changes several files, before the second look. */
 #define RECHECK_DELAY_NS NS_PER_S
-#define LINK_KEY_BYTES   (GC_KEY_BYTES + GC_KEY_DIGEST_BYTES + 32)
+#define LINK_KEY_BYTES   (STORE_KEY_BYTES + STORE_KEY_DIGEST_BYTES + 32)
 
 #define REMEDY_PUSH        "push the image again"
 #define REMEDY_REPAIR      "run reghactl verify --repair, then push the image again"
@@ -55,8 +55,8 @@ struct finding {
     enum defect defect;
     /* A tag's current link, or an untagged manifest's revision link; NULL for an unused blob. */
     const struct gc_link_file *image;
-    const struct gc_pull_dependency *dependency;      /* NULL for a defect of the tag's link. */
-    const struct gc_store_read_failure *read_failure; /* NULL if there is none or it is unknown. */
+    const struct gc_pull_dependency *dependency;   /* NULL for a defect of the tag's link. */
+    const struct store_read_failure *read_failure; /* NULL if there is none or it is unknown. */
 };
 
 typedef int finding_callback(struct gc_run *gc_run, const struct finding *finding);
@@ -74,13 +74,13 @@ static void format_link_key(const struct gc_link_file *image, const struct gc_bl
 static const char *get_link_directory(const struct gc_run *gc_run,
                                       const struct gc_pull_dependency *dependency, size_t i)
 {
-    if (dependency->kind == GC_DESCRIPTOR_BLOB)
-        return i == 0 ? GC_KEY_LAYERS_DIR : NULL;
+    if (dependency->kind == STORE_DESCRIPTOR_BLOB)
+        return i == 0 ? STORE_KEY_LAYERS_DIR : NULL;
     if (i == 0)
-        return GC_KEY_REVISIONS_DIR;
-    return i == 1 && (dependency->kind != GC_DESCRIPTOR_MANIFEST ||
+        return STORE_KEY_REVISIONS_DIR;
+    return i == 1 && (dependency->kind != STORE_DESCRIPTOR_MANIFEST ||
                       gc_run->config->may_serve_layer_as_manifest)
-               ? GC_KEY_LAYERS_DIR
+               ? STORE_KEY_LAYERS_DIR
                : NULL;
 }
 
@@ -117,7 +117,7 @@ static enum defect check_stored_data(const struct gc_blob *blob)
 static enum defect check_data(const struct gc_pull_dependency *dependency)
 {
     const struct gc_blob *blob = gc_plan_resolve_digest_alias(dependency->blob);
-    const bool is_manifest = dependency->kind == GC_DESCRIPTOR_MANIFEST;
+    const bool is_manifest = dependency->kind == STORE_DESCRIPTOR_MANIFEST;
 
     if (blob->has_stored_data && check_stored_data(blob) != DEFECT_NONE)
         return check_stored_data(blob);
@@ -140,7 +140,7 @@ static int check_dependency(struct gc_run *gc_run, const struct gc_link_file *im
     if (finding.defect == DEFECT_UNREADABLE_DATA)
         finding.read_failure = blob->read_failure;
     /* An alias has no data of its own, and only its link names the blob. */
-    if (finding.defect == DEFECT_MISSING_DATA && !gc_key_is_sha256(blob->digest) &&
+    if (finding.defect == DEFECT_MISSING_DATA && !store_key_is_sha256(blob->digest) &&
         check_link(gc_run, &finding, blob) == DEFECT_UNREADABLE_LINK)
         finding.defect = DEFECT_UNREADABLE_LINK;
     if (finding.defect == DEFECT_NONE)
@@ -159,7 +159,7 @@ static struct gc_blob *list_pulled_manifests(struct gc_blob *root)
     for (const struct gc_blob *manifest = root; manifest; manifest = manifest->next_reachable)
         for (const struct gc_pull_dependency *entry = manifest->dependencies; entry;
              entry = entry->next)
-            if (entry->kind != GC_DESCRIPTOR_BLOB)
+            if (entry->kind != STORE_DESCRIPTOR_BLOB)
                 gc_plan_visit(&walk, gc_plan_resolve_digest_alias(entry->blob));
     return gc_plan_end_walk(&walk);
 }
@@ -180,8 +180,8 @@ static int check_image(struct gc_run *gc_run, const struct gc_link_file *image,
                        struct gc_blob *root, finding_callback *callback)
 {
     int r = check_dependency(
-        gc_run, image, &(struct gc_pull_dependency){.blob = root, .kind = GC_DESCRIPTOR_MANIFEST},
-        callback);
+        gc_run, image,
+        &(struct gc_pull_dependency){.blob = root, .kind = STORE_DESCRIPTOR_MANIFEST}, callback);
 
     for (const struct gc_blob *manifest = list_pulled_manifests(gc_plan_resolve_digest_alias(root));
          manifest; manifest = manifest->next_reachable)
@@ -220,7 +220,7 @@ static int check_tag(struct gc_run *gc_run, const struct gc_tag *tag, finding_ca
 static bool is_settled_revision(const struct gc_link_file *link)
 {
     return gc_plan_is_revision_link(link) && !link->blob->is_written_during_gc &&
-           gc_key_is_sha256(gc_key_parse(link->key).digest);
+           store_key_is_sha256(store_key_parse(link->key).digest);
 }
 
 static bool is_untagged_image(const struct gc_link_file *link)
@@ -285,7 +285,7 @@ static int read_blobs(struct gc_run *gc_run)
             blob->content_state == GC_CONTENT_UNREADABLE ||
             blob->content_state == GC_CONTENT_MISSING ||
             (blob->is_child_manifest && blob->content_state == GC_CONTENT_NOT_JSON &&
-             blob->size_bytes <= GC_STORE_CHUNK_BYTES);
+             blob->size_bytes <= STORE_CHUNK_BYTES);
 
         if (blob->has_stored_data && blob->content_state != GC_CONTENT_VALID_MANIFEST &&
             (gc_run->job->is_deep || is_suspect))
@@ -464,7 +464,7 @@ static const char *get_remedy(const struct gc_run *gc_run, const struct finding 
 
     if (defect == DEFECT_UNREADABLE_DATA && !finding->read_failure)
         return REMEDY_READ;
-    if (finding->read_failure && finding->read_failure->kind == GC_STORE_FAILURE_OTHER)
+    if (finding->read_failure && finding->read_failure->kind == STORE_FAILURE_OTHER)
         return REMEDY_READ;
     /* After a repair, only the push is left to do. */
     if ((defect == DEFECT_MISSING_DATA || defect == DEFECT_MISSING_LINK) && !gc_run->job->dry_run &&
@@ -494,13 +494,13 @@ static void describe_untagged_image(const struct gc_link_file *link,
 static int report_finding(struct gc_run *gc_run, const struct finding *finding)
 {
     const struct gc_pull_dependency *dependency = finding->dependency;
-    char subject[GC_KEY_DIGEST_BYTES + 16] = "";
+    char subject[STORE_KEY_DIGEST_BYTES + 16] = "";
     struct gc_storage_problem problem;
 
     if (dependency) {
         gc_plan_resolve_digest_alias(dependency->blob)->is_defect_reported = true;
         GC_PROBLEM_FORMAT(subject, "%s %s ",
-                          dependency->kind == GC_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
+                          dependency->kind == STORE_DESCRIPTOR_MANIFEST ? "manifest" : "blob",
                           dependency->blob->digest);
     }
     gc_problem_init_from_key(finding->image ? finding->image->key : "", &problem);
@@ -508,7 +508,7 @@ static int report_finding(struct gc_run *gc_run, const struct finding *finding)
                       finding->read_failure ? ": " : "",
                       finding->read_failure ? finding->read_failure->reason : "");
     GC_PROBLEM_FORMAT(problem.remedy, "%s", get_remedy(gc_run, finding));
-    if (finding->image && finding->image->kind == GC_KEY_REVISION_LINK)
+    if (finding->image && finding->image->kind == STORE_KEY_REVISION_LINK)
         describe_untagged_image(finding->image, &problem);
     return send_finding(gc_run, &problem);
 }

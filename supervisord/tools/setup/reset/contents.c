@@ -36,8 +36,8 @@ static int ignore_progress(void *owner)
     return 0;
 }
 
-static int check_blob(void *owner, const struct gc_store_request *request,
-                      const struct gc_store_listing_entry *entry)
+static int check_blob(void *owner, const struct store_request *request,
+                      const struct store_listing_entry *entry)
 {
     (void)request;
     if (entry->is_directory || setup_http_is_probe_blob(entry->key))
@@ -48,8 +48,8 @@ static int check_blob(void *owner, const struct gc_store_request *request,
 /* Unlike tags and repositories, blobs also show an image that was deleted. */
 int setup_contents_check_no_blobs(const struct backup_location *location, struct err *err)
 {
-    const struct gc_store_handlers handlers = {.owner = err, .on_entry = check_blob};
-    struct gc_store *store = NULL;
+    const struct store_handlers handlers = {.owner = err, .on_entry = check_blob};
+    struct store *store = NULL;
     int r = backup_location_open(location, &store, err);
 
     if (r == 0) {
@@ -58,8 +58,8 @@ int setup_contents_check_no_blobs(const struct backup_location *location, struct
         r = store->driver->detect_properties(store);
     }
     if (r == 0)
-        r = gc_store_run_request(store, GC_STORE_LIST_RECURSIVE, "blobs/", &handlers);
-    gc_store_close(store);
+        r = store_run_request(store, STORE_LIST_RECURSIVE, "blobs/", &handlers);
+    store_close(store);
     return r;
 }
 

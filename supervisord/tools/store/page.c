@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/page.h"
+#include "supervisord/tools/store/page.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -144,17 +144,17 @@ enum listing_entry_kind {
  * Reads an entry's IsLatest and VersionId elements. If IsLatest is missing, the entry counts as the
  * latest version. That is the safe default, because only older versions may be deleted.
  */
-static void read_entry_version(struct text_slice element, struct gc_store_listing_entry *entry)
+static void read_entry_version(struct text_slice element, struct store_listing_entry *entry)
 {
     entry->is_latest_version = !find_string(element, "<IsLatest>false</IsLatest>");
     (void)read_element_text(element, "VersionId", entry->version_id, sizeof(entry->version_id));
 }
 
 static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
-                       gc_page_entry_callback *callback, void *owner)
+                       store_page_entry_callback *callback, void *owner)
 {
-    char key[GC_KEY_BYTES];
-    struct gc_store_listing_entry entry = {.key = key, .is_latest_version = true};
+    char key[STORE_KEY_BYTES];
+    struct store_listing_entry entry = {.key = key, .is_latest_version = true};
 
     if (!read_element_text(element, kind == LISTING_ENTRY_DIRECTORY ? "Prefix" : "Key", key,
                            sizeof(key)))
@@ -171,7 +171,7 @@ static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
 }
 
 static bool read_next_page_cursor(struct text_slice page, bool is_version_listing,
-                                  struct gc_page_cursor *ret_next_cursor)
+                                  struct store_page_cursor *ret_next_cursor)
 {
     char is_truncated_text[8];
     const bool has_token =
@@ -188,8 +188,8 @@ static bool read_next_page_cursor(struct text_slice page, bool is_version_listin
            strcmp(is_truncated_text, has_token ? "true" : "false") == 0;
 }
 
-int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *callback, void *owner,
-                  struct gc_page_cursor *ret_next_cursor)
+int store_page_parse(const struct store_listing_page *page, store_page_entry_callback *callback,
+                     void *owner, struct store_page_cursor *ret_next_cursor)
 {
     static const struct {
         const char *name;
@@ -218,10 +218,10 @@ int gc_page_parse(const struct gc_listing_page *page, gc_page_entry_callback *ca
     return r == 0 && !page->is_version_listing && count != declared_key_count ? -EBADMSG : r;
 }
 
-static int parse_upload(struct text_slice element, gc_page_entry_callback *callback, void *owner)
+static int parse_upload(struct text_slice element, store_page_entry_callback *callback, void *owner)
 {
-    char key[GC_KEY_BYTES], id[GC_PAGE_UPLOAD_ID_BYTES];
-    struct gc_store_listing_entry entry = {.key = key, .upload_id = id};
+    char key[STORE_KEY_BYTES], id[STORE_PAGE_UPLOAD_ID_BYTES];
+    struct store_listing_entry entry = {.key = key, .upload_id = id};
 
     /* The registry's keys are plain ASCII, so this upload belongs to another program. */
     if (!read_element_text(element, "Key", key, sizeof(key)))
@@ -232,9 +232,9 @@ static int parse_upload(struct text_slice element, gc_page_entry_callback *callb
                : -EBADMSG;
 }
 
-static int parse_part(struct text_slice element, gc_page_entry_callback *callback, void *owner)
+static int parse_part(struct text_slice element, store_page_entry_callback *callback, void *owner)
 {
-    struct gc_store_listing_entry entry = {.key = ""};
+    struct store_listing_entry entry = {.key = ""};
 
     return read_element_number(element, "Size", &entry.size_bytes) &&
                    read_element_time(element, "LastModified", &entry.written_ns)
@@ -244,7 +244,7 @@ static int parse_part(struct text_slice element, gc_page_entry_callback *callbac
 
 /* Unlike in a listing of objects, the last page may have markers too. */
 static bool read_multipart_cursor(struct text_slice page, bool has_parts,
-                                  struct gc_page_cursor *ret_cursor)
+                                  struct store_page_cursor *ret_cursor)
 {
     ret_cursor->token[0] = ret_cursor->version_id[0] = '\0';
     (void)read_element_text(page, "NextUploadIdMarker", ret_cursor->upload_id,
@@ -256,8 +256,9 @@ static bool read_multipart_cursor(struct text_slice page, bool has_parts,
                              ret_cursor->token, sizeof(ret_cursor->token));
 }
 
-int gc_page_parse_multipart(const struct gc_multipart_page *page, gc_page_entry_callback *callback,
-                            void *owner, struct gc_page_cursor *ret_next_cursor)
+int store_page_parse_multipart(const struct store_multipart_page *page,
+                               store_page_entry_callback *callback, void *owner,
+                               struct store_page_cursor *ret_next_cursor)
 {
     struct text_slice rest = {page->bytes, page->bytes + page->length}, element;
     int r = read_multipart_cursor(rest, page->has_parts, ret_next_cursor) ? 0 : -EBADMSG;
@@ -268,7 +269,7 @@ int gc_page_parse_multipart(const struct gc_multipart_page *page, gc_page_entry_
     return r;
 }
 
-bool gc_page_read_element(const char *xml, const char *name, char *ret_text, size_t size_bytes)
+bool store_page_read_element(const char *xml, const char *name, char *ret_text, size_t size_bytes)
 {
     return read_element_text((struct text_slice){xml, xml + strlen(xml)}, name, ret_text,
                              size_bytes);

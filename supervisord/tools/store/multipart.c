@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/multipart.h"
+#include "supervisord/tools/store/multipart.h"
 
 #include <errno.h>
 #include <string.h>
@@ -12,41 +12,42 @@
 
 struct upload_filter {
     const char *root;
-    gc_page_entry_callback *callback;
+    store_page_entry_callback *callback;
     void *owner;
 };
 
 /* Status 404 is no error, because it means that there is no such upload. */
-static int send_request(struct gc_multipart_client *client, const struct gc_http_request *request,
-                        const char *subject)
+static int send_request(struct store_multipart_client *client,
+                        const struct store_http_request *request, const char *subject)
 {
-    const struct gc_http_response *response = &client->http.response;
-    int r = gc_store_wait_for_turn(client->http.store);
+    const struct store_http_response *response = &client->http.response;
+    int r = store_wait_for_turn(client->http.store);
 
     client->is_run_aborted = r < 0;
     if (r == 0)
-        r = gc_http_perform(&client->http, request);
+        r = store_http_perform(&client->http, request);
     if (r < 0 || response->status / 100 == 2 || response->status == 404)
         return r;
-    return gc_http_set_error(&client->http, subject, request->method ? "aborted" : "listed");
+    return store_http_set_error(&client->http, subject, request->method ? "aborted" : "listed");
 }
 
 /* Lists the parts of an upload if `request` has a key, and otherwise uploads. */
-static int list_pages(struct gc_multipart_client *client, struct gc_http_request request,
-                      gc_page_entry_callback *callback, void *owner)
+static int list_pages(struct store_multipart_client *client, struct store_http_request request,
+                      store_page_entry_callback *callback, void *owner)
 {
-    const struct gc_http_response *response = &client->http.response;
+    const struct store_http_response *response = &client->http.response;
     const char *subject = request.key ? "the parts of a multipart upload" : "multipart uploads";
-    struct gc_page_cursor cursor = {.token = ""}, next;
+    struct store_page_cursor cursor = {.token = ""}, next;
     int r = 0;
 
     for (int page = 0; page < PAGES_MAX; page++) {
         r = send_request(client, &request, subject);
         if (r < 0 || response->status == 404)
             return r;
-        r = gc_page_parse_multipart(
-            &(struct gc_multipart_page){response->body, response->body_bytes, request.key != NULL},
-            callback, owner, &next);
+        r = store_page_parse_multipart(&(struct store_multipart_page){response->body,
+                                                                      response->body_bytes,
+                                                                      request.key != NULL},
+                                       callback, owner, &next);
         if (r < 0)
             break;
         if (next.token[0] == '\0')
@@ -64,7 +65,7 @@ static int list_pages(struct gc_multipart_client *client, struct gc_http_request
                : r;
 }
 
-static int pass_on_if_below_root(void *owner, struct gc_store_listing_entry *entry)
+static int pass_on_if_below_root(void *owner, struct store_listing_entry *entry)
 {
     const struct upload_filter *filter = owner;
 
@@ -74,12 +75,12 @@ static int pass_on_if_below_root(void *owner, struct gc_store_listing_entry *ent
     return filter->callback(filter->owner, entry);
 }
 
-int gc_multipart_list(struct gc_multipart_client *client, const char *prefix,
-                      gc_page_entry_callback *callback, void *owner)
+int store_multipart_list(struct store_multipart_client *client, const char *prefix,
+                         store_page_entry_callback *callback, void *owner)
 {
-    const struct gc_store *store = client->http.store;
-    char full_prefix[2 * GC_KEY_BYTES];
-    const struct gc_http_request request = {
+    const struct store *store = client->http.store;
+    char full_prefix[2 * STORE_KEY_BYTES];
+    const struct store_http_request request = {
         .query_parameter = {"uploads", ""},
         .more_parameters = {{"prefix", store->is_minio && prefix[0] == '\0' ? NULL : full_prefix}}};
 
@@ -89,29 +90,31 @@ int gc_multipart_list(struct gc_multipart_client *client, const char *prefix,
                       &(struct upload_filter){store->prefix, callback, owner});
 }
 
-static int add_part(void *owner, struct gc_store_listing_entry *part)
+static int add_part(void *owner, struct store_listing_entry *part)
 {
-    struct gc_multipart_upload *upload = owner;
+    struct store_multipart_upload *upload = owner;
 
     upload->size_bytes += part->size_bytes;
     upload->written_ns = MAX(upload->written_ns, part->written_ns);
     return 0;
 }
 
-int gc_multipart_list_parts(struct gc_multipart_client *client, struct gc_multipart_upload *upload)
+int store_multipart_list_parts(struct store_multipart_client *client,
+                               struct store_multipart_upload *upload)
 {
-    const struct gc_http_request request = {.key = upload->key,
-                                            .query_parameter = {"uploadId", upload->id}};
+    const struct store_http_request request = {.key = upload->key,
+                                               .query_parameter = {"uploadId", upload->id}};
     const int r = list_pages(client, request, add_part, upload);
 
     upload->is_gone = client->http.response.status == 404;
     return r;
 }
 
-int gc_multipart_abort(struct gc_multipart_client *client, const struct gc_multipart_upload *upload)
+int store_multipart_abort(struct store_multipart_client *client,
+                          const struct store_multipart_upload *upload)
 {
-    const struct gc_http_request request = {"DELETE", upload->key,
-                                            .query_parameter = {"uploadId", upload->id}};
+    const struct store_http_request request = {"DELETE", upload->key,
+                                               .query_parameter = {"uploadId", upload->id}};
 
     return send_request(client, &request, "a multipart upload");
 }

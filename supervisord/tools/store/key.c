@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/key.h"
+#include "supervisord/tools/store/key.h"
 
 #include <string.h>
 
@@ -43,7 +43,8 @@ static size_t get_digest_hex_length(const char *algorithm)
  * Parses "ALGORITHM", `separator` and "HEX", and advances the cursor. Unknown algorithms are
  * accepted, so that links written by a future registry version still protect their blobs.
  */
-static bool parse_digest(const char **cursor, char separator, char ret_digest[GC_KEY_DIGEST_BYTES])
+static bool parse_digest(const char **cursor, char separator,
+                         char ret_digest[STORE_KEY_DIGEST_BYTES])
 {
     const size_t algorithm_length = strspn(*cursor, LOWER_ALPHANUMERIC),
                  expected_digit_count = get_digest_hex_length(*cursor);
@@ -65,39 +66,39 @@ static bool parse_digest(const char **cursor, char separator, char ret_digest[GC
 }
 
 /* Parses "/ALGORITHM/HEX/link" at the end of a key. Returns `kind` if the whole pattern matches. */
-static enum gc_key_kind parse_link_path(const char *rest, enum gc_key_kind kind,
-                                        struct gc_parsed_key *parsed_key)
+static enum store_key_kind parse_link_path(const char *rest, enum store_key_kind kind,
+                                           struct store_parsed_key *parsed_key)
 {
     if (*rest == '\0')
-        return GC_KEY_DIRECTORY;
+        return STORE_KEY_DIRECTORY;
     if (!skip_prefix(&rest, "/"))
-        return GC_KEY_OTHER;
+        return STORE_KEY_OTHER;
     if (get_digest_hex_length(rest) != 0 && rest[strspn(rest, LOWER_ALPHANUMERIC)] == '\0')
-        return GC_KEY_DIRECTORY;
+        return STORE_KEY_DIRECTORY;
     if (!parse_digest(&rest, '/', parsed_key->digest))
-        return GC_KEY_OTHER;
-    if (*rest == '\0' && gc_key_is_supported_digest(parsed_key->digest))
-        return GC_KEY_DIRECTORY;
-    return strcmp(rest, "/link") == 0 ? kind : GC_KEY_OTHER;
+        return STORE_KEY_OTHER;
+    if (*rest == '\0' && store_key_is_supported_digest(parsed_key->digest))
+        return STORE_KEY_DIRECTORY;
+    return strcmp(rest, "/link") == 0 ? kind : STORE_KEY_OTHER;
 }
 
 /* Parses the part of a key that follows "blobs". */
-static enum gc_key_kind parse_blob_path(const char *rest, struct gc_parsed_key *parsed_key)
+static enum store_key_kind parse_blob_path(const char *rest, struct store_parsed_key *parsed_key)
 {
     if (*rest == '\0' || strcmp(rest, "/sha256") == 0)
-        return GC_KEY_DIRECTORY;
+        return STORE_KEY_DIRECTORY;
     if (!skip_prefix(&rest, "/sha256/") || strspn(rest, HEX_DIGITS) != 2)
-        return GC_KEY_OTHER;
+        return STORE_KEY_OTHER;
     if (rest[2] == '\0')
-        return GC_KEY_DIRECTORY;
+        return STORE_KEY_DIRECTORY;
     const char *hex = rest + 3;
     if (rest[2] != '/' || strspn(hex, HEX_DIGITS) != SHA256_HEX_LENGTH || memcmp(rest, hex, 2) != 0)
-        return GC_KEY_OTHER;
-    memcpy(parsed_key->digest, GC_KEY_SHA256_PREFIX, strlen(GC_KEY_SHA256_PREFIX));
-    memcpy(parsed_key->digest + strlen(GC_KEY_SHA256_PREFIX), hex, SHA256_HEX_LENGTH);
+        return STORE_KEY_OTHER;
+    memcpy(parsed_key->digest, STORE_KEY_SHA256_PREFIX, strlen(STORE_KEY_SHA256_PREFIX));
+    memcpy(parsed_key->digest + strlen(STORE_KEY_SHA256_PREFIX), hex, SHA256_HEX_LENGTH);
     if (hex[SHA256_HEX_LENGTH] == '\0')
-        return GC_KEY_DIRECTORY;
-    return strcmp(hex + SHA256_HEX_LENGTH, "/data") == 0 ? GC_KEY_BLOB_DATA : GC_KEY_OTHER;
+        return STORE_KEY_DIRECTORY;
+    return strcmp(hex + SHA256_HEX_LENGTH, "/data") == 0 ? STORE_KEY_BLOB_DATA : STORE_KEY_OTHER;
 }
 
 static bool is_valid_tag(const char *tag, size_t length)
@@ -106,8 +107,8 @@ static bool is_valid_tag(const char *tag, size_t length)
            strspn(tag, ALPHANUMERIC "_.-") == length;
 }
 
-static enum gc_key_kind parse_tag_path(const char *key, const char *tag,
-                                       struct gc_parsed_key *parsed_key)
+static enum store_key_kind parse_tag_path(const char *key, const char *tag,
+                                          struct store_parsed_key *parsed_key)
 {
     const size_t length = strcspn(tag, "/");
     const char *rest = tag + length;
@@ -115,32 +116,33 @@ static enum gc_key_kind parse_tag_path(const char *key, const char *tag,
     parsed_key->tag_offset = (size_t)(tag - key);
     parsed_key->tag_length = length;
     if (*rest == '\0' || strcmp(rest, "/current") == 0)
-        return is_valid_tag(tag, length) ? GC_KEY_DIRECTORY : GC_KEY_OTHER;
+        return is_valid_tag(tag, length) ? STORE_KEY_DIRECTORY : STORE_KEY_OTHER;
     if (strcmp(rest, "/current/link") == 0)
-        return GC_KEY_TAG_CURRENT_LINK;
+        return STORE_KEY_TAG_CURRENT_LINK;
     /*
-     * Directories below a tag's index/ are not reported as GC_KEY_DIRECTORY. Their links keep no
+     * Directories below a tag's index/ are not reported as STORE_KEY_DIRECTORY. Their links keep no
      * blob alive, so it is harmless if they are missing from a listing.
      */
-    return skip_prefix(&rest, "/index") && parse_link_path(rest, GC_KEY_TAG_HISTORY_LINK,
-                                                           parsed_key) == GC_KEY_TAG_HISTORY_LINK
-               ? GC_KEY_TAG_HISTORY_LINK
-               : GC_KEY_OTHER;
+    return skip_prefix(&rest, "/index") && parse_link_path(rest, STORE_KEY_TAG_HISTORY_LINK,
+                                                           parsed_key) == STORE_KEY_TAG_HISTORY_LINK
+               ? STORE_KEY_TAG_HISTORY_LINK
+               : STORE_KEY_OTHER;
 }
 
-static enum gc_key_kind parse_repository_subpath(const char *key, struct gc_parsed_key *parsed_key)
+static enum store_key_kind parse_repository_subpath(const char *key,
+                                                    struct store_parsed_key *parsed_key)
 {
     const char *rest = key + parsed_key->repo_prefix_length;
 
     if (skip_prefix(&rest, "_layers"))
-        return parse_link_path(rest, GC_KEY_LAYER_LINK, parsed_key);
-    if (skip_prefix(&rest, GC_KEY_MANIFESTS_DIR "revisions"))
-        return parse_link_path(rest, GC_KEY_REVISION_LINK, parsed_key);
-    if (skip_prefix(&rest, GC_KEY_TAGS_DIR))
+        return parse_link_path(rest, STORE_KEY_LAYER_LINK, parsed_key);
+    if (skip_prefix(&rest, STORE_KEY_MANIFESTS_DIR "revisions"))
+        return parse_link_path(rest, STORE_KEY_REVISION_LINK, parsed_key);
+    if (skip_prefix(&rest, STORE_KEY_TAGS_DIR))
         return parse_tag_path(key, rest, parsed_key);
-    return strcmp(rest, "_manifests") == 0 || strcmp(rest, GC_KEY_MANIFESTS_DIR "tags") == 0
-               ? GC_KEY_DIRECTORY
-               : GC_KEY_OTHER;
+    return strcmp(rest, "_manifests") == 0 || strcmp(rest, STORE_KEY_MANIFESTS_DIR "tags") == 0
+               ? STORE_KEY_DIRECTORY
+               : STORE_KEY_OTHER;
 }
 
 /*
@@ -179,20 +181,20 @@ static bool is_valid_repository_name(const char *name)
     return true;
 }
 
-bool gc_key_is_valid_repository(const char *repository)
+bool store_key_is_valid_repository(const char *repository)
 {
     return strlen(repository) <= REPOSITORY_LENGTH_MAX && !strstr(repository, "/_") &&
            is_valid_repository_name(repository);
 }
 
-bool gc_key_is_valid_name(const char *repository, const char *tag)
+bool store_key_is_valid_name(const char *repository, const char *tag)
 {
-    return gc_key_is_valid_repository(repository) && is_valid_tag(tag, strlen(tag));
+    return store_key_is_valid_repository(repository) && is_valid_tag(tag, strlen(tag));
 }
 
-struct gc_parsed_key gc_key_parse(const char *key)
+struct store_parsed_key store_key_parse(const char *key)
 {
-    struct gc_parsed_key parsed_key = {.kind = GC_KEY_OTHER};
+    struct store_parsed_key parsed_key = {.kind = STORE_KEY_OTHER};
     const char *rest = key, *name_end = strstr(key, "/_");
 
     /*
@@ -204,19 +206,21 @@ struct gc_parsed_key gc_key_parse(const char *key)
     if (skip_prefix(&rest, "blobs")) {
         parsed_key.kind = parse_blob_path(rest, &parsed_key);
     } else if (strcmp(key, "repositories") == 0) {
-        parsed_key.kind = GC_KEY_DIRECTORY;
-    } else if (skip_prefix(&rest, GC_KEY_REPOSITORIES_DIR) && *rest != '_') {
+        parsed_key.kind = STORE_KEY_DIRECTORY;
+    } else if (skip_prefix(&rest, STORE_KEY_REPOSITORIES_DIR) && *rest != '_') {
         parsed_key.repo_prefix_length = name_end ? (size_t)(name_end + 1 - key) : 0;
-        parsed_key.kind = name_end ? parse_repository_subpath(key, &parsed_key) : GC_KEY_DIRECTORY;
-        if (parsed_key.kind == GC_KEY_DIRECTORY && !is_valid_repository_name(rest))
-            parsed_key.kind = GC_KEY_OTHER;
+        parsed_key.kind =
+            name_end ? parse_repository_subpath(key, &parsed_key) : STORE_KEY_DIRECTORY;
+        if (parsed_key.kind == STORE_KEY_DIRECTORY && !is_valid_repository_name(rest))
+            parsed_key.kind = STORE_KEY_OTHER;
     }
     return parsed_key;
 }
 
-bool gc_key_parse_digest(const char *bytes, size_t length, char ret_digest[GC_KEY_DIGEST_BYTES])
+bool store_key_parse_digest(const char *bytes, size_t length,
+                            char ret_digest[STORE_KEY_DIGEST_BYTES])
 {
-    char string[GC_KEY_DIGEST_BYTES] = "";
+    char string[STORE_KEY_DIGEST_BYTES] = "";
     const char *cursor = string;
 
     if (length >= sizeof(string))
@@ -225,25 +229,25 @@ bool gc_key_parse_digest(const char *bytes, size_t length, char ret_digest[GC_KE
     return parse_digest(&cursor, ':', ret_digest) && cursor == string + length;
 }
 
-bool gc_key_is_sha256(const char *digest)
+bool store_key_is_sha256(const char *digest)
 {
-    return skip_prefix(&digest, GC_KEY_SHA256_PREFIX);
+    return skip_prefix(&digest, STORE_KEY_SHA256_PREFIX);
 }
 
-bool gc_key_is_supported_digest(const char *digest)
+bool store_key_is_supported_digest(const char *digest)
 {
     return get_digest_hex_length(digest) != 0;
 }
 
-const char *gc_key_signature_suffix(size_t i)
+const char *store_key_signature_suffix(size_t i)
 {
     static const char suffixes[][6] = {"", ".sig", ".att", ".sbom"};
 
     return i < ARRAY_SIZE(suffixes) ? suffixes[i] : NULL;
 }
 
-bool gc_key_parse_signature_tag(const char *tag, size_t length,
-                                char ret_signed_digest[GC_KEY_DIGEST_BYTES])
+bool store_key_parse_signature_tag(const char *tag, size_t length,
+                                   char ret_signed_digest[STORE_KEY_DIGEST_BYTES])
 {
     char string[TAG_LENGTH_MAX + 1] = "";
     const char *cursor = string;
@@ -251,10 +255,10 @@ bool gc_key_parse_signature_tag(const char *tag, size_t length,
     if (length > TAG_LENGTH_MAX)
         return false;
     memcpy(string, tag, length);
-    if (!parse_digest(&cursor, '-', ret_signed_digest) || !gc_key_is_sha256(ret_signed_digest))
+    if (!parse_digest(&cursor, '-', ret_signed_digest) || !store_key_is_sha256(ret_signed_digest))
         return false;
-    for (size_t i = 0; gc_key_signature_suffix(i); i++)
-        if (strcmp(cursor, gc_key_signature_suffix(i)) == 0)
+    for (size_t i = 0; store_key_signature_suffix(i); i++)
+        if (strcmp(cursor, store_key_signature_suffix(i)) == 0)
             return true;
     return false;
 }

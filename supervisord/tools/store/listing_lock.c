@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/listing_lock.h"
+#include "supervisord/tools/store/listing_lock.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 
 #include "base/macro.h"
 
-#define DIRECTORY         GC_LISTING_LOCK_DIRECTORY
+#define DIRECTORY         STORE_LISTING_LOCK_DIRECTORY
 #define RENEWAL_SUFFIX    ".renewed"
 #define HOLDER_CHARACTERS "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_-"
 #define CLAIMS_MAX        64
@@ -21,12 +21,12 @@
 #define POLL_INTERVAL_NS      (100 * NS_PER_MS)
 
 struct claim {
-    char key[GC_LISTING_LOCK_KEY_BYTES];
+    char key[STORE_LISTING_LOCK_KEY_BYTES];
     int64_t expiry_s; /* By the storage's clock, including the margin. */
 };
 
 struct claims {
-    const struct gc_store *store;
+    const struct store *store;
     struct claim entries[CLAIMS_MAX];
     size_t count;
 };
@@ -37,7 +37,7 @@ static size_t get_holder_prefix_length(const char *key)
     return strcspn(key, ".") + 1;
 }
 
-static int record_claim(void *owner, struct gc_store_listing_entry *entry)
+static int record_claim(void *owner, struct store_listing_entry *entry)
 {
     struct claims *claims = owner;
     const size_t prefix_length = strlen(claims->store->prefix);
@@ -68,21 +68,21 @@ static int record_claim(void *owner, struct gc_store_listing_entry *entry)
     return 0;
 }
 
-static int list_claims(struct gc_listing_lock *lock, struct claims *ret_claims)
+static int list_claims(struct store_listing_lock *lock, struct claims *ret_claims)
 {
-    const struct gc_http_response *response = &lock->http.response;
-    struct gc_page_cursor next;
-    const int r = gc_http_perform(
+    const struct store_http_response *response = &lock->http.response;
+    struct store_page_cursor next;
+    const int r = store_http_perform(
         &lock->http,
-        &(struct gc_http_request){.key = DIRECTORY, .listing_kind = GC_HTTP_LIST_OBJECTS});
+        &(struct store_http_request){.key = DIRECTORY, .listing_kind = STORE_HTTP_LIST_OBJECTS});
 
     *ret_claims = (struct claims){.store = lock->http.store};
     if (r < 0)
         return r;
     if (response->status != 200)
-        return gc_http_set_error(&lock->http, DIRECTORY, "listed");
-    if (gc_page_parse(&(struct gc_listing_page){response->body, response->body_bytes, false},
-                      record_claim, ret_claims, &next) < 0 ||
+        return store_http_set_error(&lock->http, DIRECTORY, "listed");
+    if (store_page_parse(&(struct store_listing_page){response->body, response->body_bytes, false},
+                         record_claim, ret_claims, &next) < 0 ||
         next.token[0] != '\0' || response->date_header_s <= 0)
         return err_set(lock->http.store->err, EPROTO,
                        "the listing of " DIRECTORY
@@ -90,13 +90,13 @@ static int list_claims(struct gc_listing_lock *lock, struct claims *ret_claims)
     return 0;
 }
 
-static bool delete_claim(struct gc_listing_lock *lock, const char *claim_key)
+static bool delete_claim(struct store_listing_lock *lock, const char *claim_key)
 {
-    char renewal_key[GC_LISTING_LOCK_KEY_BYTES + sizeof(RENEWAL_SUFFIX)];
+    char renewal_key[STORE_LISTING_LOCK_KEY_BYTES + sizeof(RENEWAL_SUFFIX)];
 
     snprintf(renewal_key, sizeof(renewal_key), "%s" RENEWAL_SUFFIX, claim_key);
-    return gc_http_try_delete(&lock->http, claim_key, NULL) &&
-           gc_http_try_delete(&lock->http, renewal_key, NULL);
+    return store_http_try_delete(&lock->http, claim_key, NULL) &&
+           store_http_try_delete(&lock->http, renewal_key, NULL);
 }
 
 /*
@@ -104,7 +104,7 @@ static bool delete_claim(struct gc_listing_lock *lock, const char *claim_key)
  * is the only one, -EAGAIN if it should wait for the others to disappear, and -EBUSY if it must
  * withdraw.
  */
-static int check_claims(struct gc_listing_lock *lock)
+static int check_claims(struct store_listing_lock *lock)
 {
     struct err *err = lock->http.store->err;
     struct claims claims;
@@ -125,7 +125,7 @@ static int check_claims(struct gc_listing_lock *lock)
         if (order == 0)
             continue;
         if (is_dead && !delete_claim(lock, claim->key))
-            return gc_http_set_error(&lock->http, claim->key, "deleted");
+            return store_http_set_error(&lock->http, claim->key, "deleted");
         r = err_set(err, is_dead || order > 0 ? EAGAIN : EBUSY,
                     "the garbage collector of %.*s has the lock; if it has died, the lock "
                     "expires in %lld s",
@@ -140,10 +140,10 @@ static int check_claims(struct gc_listing_lock *lock)
 }
 
 /* Writes the claim or its renewal, and advances both expiry times. */
-static int write_and_extend(struct gc_listing_lock *lock, const char *key)
+static int write_and_extend(struct store_listing_lock *lock, const char *key)
 {
     const struct monotime start = monotime_now();
-    const int r = gc_http_put(&lock->http, key, "", NULL);
+    const int r = store_http_put(&lock->http, key, "", NULL);
 
     if (r < 0)
         return r;
@@ -155,16 +155,16 @@ static int write_and_extend(struct gc_listing_lock *lock, const char *key)
     return 0;
 }
 
-static int renew_claim(struct gc_listing_lock *lock)
+static int renew_claim(struct store_listing_lock *lock)
 {
     const struct monotime previous_expiry = lock->expires_at;
     const int64_t previous_storage_expiry_s = lock->storage_expiry_s;
-    char renewal_key[GC_LISTING_LOCK_KEY_BYTES + sizeof(RENEWAL_SUFFIX)];
+    char renewal_key[STORE_LISTING_LOCK_KEY_BYTES + sizeof(RENEWAL_SUFFIX)];
     struct err *err = lock->http.store->err;
 
     snprintf(renewal_key, sizeof(renewal_key), "%s" RENEWAL_SUFFIX, lock->claim_key);
     int r = write_and_extend(lock, renewal_key);
-    lock->has_claim = !gc_store_is_out_of_space(r);
+    lock->has_claim = !store_is_out_of_space(r);
     if (r < 0)
         return r;
     /* The storage's clock is checked too, because this machine's clock stops in a suspension. */
@@ -173,31 +173,31 @@ static int renew_claim(struct gc_listing_lock *lock)
         return err_set(
             err, EBUSY,
             "the lock was renewed too late, so another garbage collector may have taken it");
-    r = gc_http_perform(&lock->http, &(struct gc_http_request){.key = lock->claim_key});
+    r = store_http_perform(&lock->http, &(struct store_http_request){.key = lock->claim_key});
     if (r < 0 || lock->http.response.status == 200)
         return r;
-    return gc_http_is_not_found(&lock->http)
+    return store_http_is_not_found(&lock->http)
                ? err_set(err, EBUSY, "another garbage collector has taken the lock")
-               : gc_http_set_error(&lock->http, lock->claim_key, "read");
+               : store_http_set_error(&lock->http, lock->claim_key, "read");
 }
 
 /* Waits for the other claims to disappear even if the storage has no space for this one. */
-static int claim_lock(struct gc_listing_lock *lock)
+static int claim_lock(struct store_listing_lock *lock)
 {
     const struct monotime give_up_at = monotime_add(monotime_now(), CONTENTION_TIMEOUT_NS);
-    struct gc_store *store = lock->http.store;
+    struct store *store = lock->http.store;
 
-    gc_listing_lock_release(lock);
+    store_listing_lock_release(lock);
     snprintf(lock->claim_key, sizeof(lock->claim_key), DIRECTORY "%s.%d.%08x%08x", lock->holder,
              (int)lock->lifetime_s, randombytes_random(), randombytes_random());
     const int write_result = write_and_extend(lock, lock->claim_key);
     const struct err write_err = *store->err;
-    int r = gc_store_is_out_of_space(write_result) ? 0 : write_result;
+    int r = store_is_out_of_space(write_result) ? 0 : write_result;
 
     lock->has_claim = write_result == 0;
     while (r == 0 && (r = check_claims(lock)) == -EAGAIN &&
            !monotime_is_deadline_reached(give_up_at, monotime_now())) {
-        gc_store_sleep_until(monotime_add(monotime_now(), POLL_INTERVAL_NS));
+        store_sleep_until(monotime_add(monotime_now(), POLL_INTERVAL_NS));
         r = store->on_progress(store->owner);
     }
     /* A claim that has not won must not be renewed as if it had. */
@@ -208,7 +208,8 @@ static int claim_lock(struct gc_listing_lock *lock)
     return lock->has_claim ? renew_claim(lock) : write_result;
 }
 
-int gc_listing_lock_acquire(struct gc_listing_lock *lock, const char *holder, int64_t lifetime_ns)
+int store_listing_lock_acquire(struct store_listing_lock *lock, const char *holder,
+                               int64_t lifetime_ns)
 {
     snprintf(lock->holder, sizeof(lock->holder), "%s", holder);
     for (char *c = lock->holder; *(c += strspn(c, HOLDER_CHARACTERS)) != '\0';)
@@ -217,14 +218,14 @@ int gc_listing_lock_acquire(struct gc_listing_lock *lock, const char *holder, in
     return claim_lock(lock);
 }
 
-int gc_listing_lock_renew(struct gc_listing_lock *lock)
+int store_listing_lock_renew(struct store_listing_lock *lock)
 {
     const int r = lock->has_claim ? renew_claim(lock) : 0;
 
     return lock->has_claim ? r : claim_lock(lock);
 }
 
-void gc_listing_lock_release(struct gc_listing_lock *lock)
+void store_listing_lock_release(struct store_listing_lock *lock)
 {
     if (lock->claim_key[0] != '\0')
         (void)delete_claim(lock, lock->claim_key);

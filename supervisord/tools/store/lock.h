@@ -7,39 +7,39 @@
  * writing 0 seconds, because MinIO ignores the condition of a DELETE. Functions return 0, or a
  * negative errno with a message in `store->err`.
  */
-#ifndef SUPERVISORD_GC_STORE_LOCK_H
-#define SUPERVISORD_GC_STORE_LOCK_H
+#ifndef SUPERVISORD_STORE_LOCK_H
+#define SUPERVISORD_STORE_LOCK_H
 
-#include "supervisord/tools/gc/store/http.h"
+#include "supervisord/tools/store/http.h"
 
-#define GC_LOCK_OWNER_NAME_BYTES 128
+#define STORE_LOCK_OWNER_NAME_BYTES 128
 
 /* To initialize the lock, zero it and set `http`. */
-struct gc_lock {
+struct store_lock {
     /* A separate connection, because the lock is renewed while other requests run. */
-    struct gc_http_client http;
-    char owner_name[GC_LOCK_OWNER_NAME_BYTES];
+    struct store_http_client http;
+    char owner_name[STORE_LOCK_OWNER_NAME_BYTES];
     long lifetime_s;
-    char etag[GC_STORE_HEADER_VALUE_BYTES]; /* Of the last own write; "" if the lock is not held. */
+    char etag[STORE_HEADER_VALUE_BYTES]; /* Of the last own write; "" if the lock is not held. */
     /* RFC 9110, 13.1.1 quotes the ETag in If-Match, but Ceph 16 and 18 accept it only unquoted. */
     bool omits_etag_quotes;
     /* Version of the lock object that the next write replaces. */
-    char version_id[GC_STORE_HEADER_VALUE_BYTES];
+    char version_id[STORE_HEADER_VALUE_BYTES];
     /* The storage has refused to delete an old version of the lock object. */
     bool cannot_delete_versions;
 };
 
 /* Acquires the lock, and verifies that a write succeeds exactly if its condition holds. */
-int gc_lock_acquire(struct gc_lock *lock, const char *owner_name, int64_t lifetime_ns);
-int gc_lock_renew(struct gc_lock *lock);
+int store_lock_acquire(struct store_lock *lock, const char *owner_name, int64_t lifetime_ns);
+int store_lock_renew(struct store_lock *lock);
 
 /* Releases the lock if it is held. If that fails, the lock expires by itself. */
-void gc_lock_release(struct gc_lock *lock);
+void store_lock_release(struct store_lock *lock);
 
 /*
  * Returns true if the S3 version ID is never reused. The ID "null" is reused by every write while
  * versioning is suspended.
  */
-bool gc_lock_is_unique_version_id(const char *version_id);
+bool store_lock_is_unique_version_id(const char *version_id);
 
 #endif

@@ -14,18 +14,18 @@
  *
  * Functions return 0, or a negative errno with a message in `store->err`.
  */
-#ifndef SUPERVISORD_GC_STORE_LISTING_LOCK_H
-#define SUPERVISORD_GC_STORE_LISTING_LOCK_H
+#ifndef SUPERVISORD_STORE_LISTING_LOCK_H
+#define SUPERVISORD_STORE_LISTING_LOCK_H
 
-#include "supervisord/tools/gc/store/http.h"
+#include "supervisord/tools/store/http.h"
 
-#define GC_LISTING_LOCK_DIRECTORY "regha/gc-locks/"
-#define GC_LISTING_LOCK_KEY_BYTES 160
+#define STORE_LISTING_LOCK_DIRECTORY "regha/gc-locks/"
+#define STORE_LISTING_LOCK_KEY_BYTES 160
 
 /* To initialize the lock, zero it and set `http`. */
-struct gc_listing_lock {
-    struct gc_http_client http;
-    char claim_key[GC_LISTING_LOCK_KEY_BYTES]; /* Empty before the first write. */
+struct store_listing_lock {
+    struct store_http_client http;
+    char claim_key[STORE_LISTING_LOCK_KEY_BYTES]; /* Empty before the first write. */
     char holder[101];
     bool has_claim;
     int64_t lifetime_s;
@@ -34,10 +34,11 @@ struct gc_listing_lock {
     int64_t storage_expiry_s;
 };
 
-int gc_listing_lock_acquire(struct gc_listing_lock *lock, const char *holder, int64_t lifetime_ns);
-int gc_listing_lock_renew(struct gc_listing_lock *lock);
+int store_listing_lock_acquire(struct store_listing_lock *lock, const char *holder,
+                               int64_t lifetime_ns);
+int store_listing_lock_renew(struct store_listing_lock *lock);
 
 /* Deletes this collector's claim, if it has one. If that fails, the claim expires by itself. */
-void gc_listing_lock_release(struct gc_listing_lock *lock);
+void store_listing_lock_release(struct store_listing_lock *lock);
 
 #endif

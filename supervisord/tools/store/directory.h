@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * directory - regha-gc's storage driver for a directory, which the nodes may share over NFS.
+ * directory - the storage driver for a directory, which the nodes may share over NFS.
  *
  * The gc lock is an fcntl(2) lock, so it is released when the process exits. Symbolic links are
  * listed as special files and block garbage collection, because the registry follows them, possibly
  * to another registry's blobs.
  */
-#ifndef SUPERVISORD_GC_STORE_DIRECTORY_H
-#define SUPERVISORD_GC_STORE_DIRECTORY_H
+#ifndef SUPERVISORD_STORE_DIRECTORY_H
+#define SUPERVISORD_STORE_DIRECTORY_H
 
 #include <sys/types.h>
 
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
-#define GC_DIRECTORY_TREE "docker/registry/v2"
+#define STORE_DIRECTORY_TREE "docker/registry/v2"
 
-struct gc_directory_params {
+struct store_directory_params {
     const char *root;
     const char *tree;   /* The directory below `root` to which the keys are relative. */
     mode_t create_mode; /* Unless it is 0, a missing tree is created. `root` must exist. */
@@ -25,10 +25,10 @@ struct gc_directory_params {
 };
 
 /* Creates the driver. `err` must outlive `*ret_store`. */
-int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_store **ret_store,
-                           struct err *err);
+int store_directory_open_tree(const struct store_directory_params *params, struct store **ret_store,
+                              struct err *err);
 
-/* Does that for the existing GC_DIRECTORY_TREE below `root`. */
-int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err);
+/* Does that for the existing STORE_DIRECTORY_TREE below `root`. */
+int store_directory_open(const char *root, struct store **ret_store, struct err *err);
 
 #endif

@@ -1,33 +1,33 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * http - sends one S3 request of regha-gc and stores the response.
+ * http - sends one S3 request and stores the response.
  *
  * Functions return 0, or a negative errno with a message in `store->err`.
  */
-#ifndef SUPERVISORD_GC_STORE_HTTP_H
-#define SUPERVISORD_GC_STORE_HTTP_H
+#ifndef SUPERVISORD_STORE_HTTP_H
+#define SUPERVISORD_STORE_HTTP_H
 
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
 #include "base/net/s3_response.h"
-#include "supervisord/tools/gc/store/page.h"
+#include "supervisord/tools/store/page.h"
 
 /* An S3 response. Members for absent headers are "" or 0. */
-struct gc_http_response {
+struct store_http_response {
     CURLcode curl_result;
     long status; /* HTTP status code; 0 if no complete response was received. */
     char *body;  /* NUL-terminated. */
     size_t body_bytes;
     enum s3_response_limit limit;
-    char etag[GC_STORE_HEADER_VALUE_BYTES];
-    char version_id[GC_STORE_HEADER_VALUE_BYTES];
-    char server_header[GC_STORE_HEADER_VALUE_BYTES];
+    char etag[STORE_HEADER_VALUE_BYTES];
+    char version_id[STORE_HEADER_VALUE_BYTES];
+    char server_header[STORE_HEADER_VALUE_BYTES];
     bool has_minio_error_header;
     bool is_delete_marker;
     int64_t date_header_s, last_modified_s;
     bool is_slow;       /* The request had `extra_timeout_ns`. */
     int progress_error; /* The error with which on_progress() has aborted the request. */
-    char *buffer;       /* See struct gc_http_request. */
+    char *buffer;       /* See struct store_http_request. */
     size_t buffer_bytes, buffered_bytes;
 };
 
@@ -35,27 +35,32 @@ struct gc_http_response {
  * An HTTP client that reuses its connection. To initialize it, zero it and set `store` and
  * `config`.
  */
-struct gc_http_client {
-    struct gc_store *store;
+struct store_http_client {
+    struct store *store;
     const struct s3_config *config;
     CURL *curl;
     struct curl_slist *headers;
-    struct gc_http_response response;
+    struct store_http_response response;
 };
 
-enum gc_http_listing_kind { GC_HTTP_NO_LISTING, GC_HTTP_LIST_OBJECTS, GC_HTTP_LIST_VERSIONS };
+enum store_http_listing_kind {
+    STORE_HTTP_NO_LISTING,
+    STORE_HTTP_LIST_OBJECTS,
+    STORE_HTTP_LIST_VERSIONS
+};
 
-struct gc_http_request {
+struct store_http_request {
     const char *method; /* HTTP method; NULL means GET. */
     /*
      * Object key or listing prefix, relative to `store->prefix`. NULL addresses the bucket itself.
      */
     const char *key;
     struct s3_parameter query_parameter;
-    struct s3_parameter more_parameters[3]; /* Only with GC_HTTP_NO_LISTING. */
-    enum gc_http_listing_kind listing_kind;
+    struct s3_parameter more_parameters[3]; /* Only with STORE_HTTP_NO_LISTING. */
+    enum store_http_listing_kind listing_kind;
     bool is_non_recursive;
-    const struct gc_page_cursor *cursor; /* Where a listing continues; NULL for the first page. */
+    const struct store_page_cursor
+        *cursor; /* Where a listing continues; NULL for the first page. */
     const char *extra_header;
     const char *copy_source; /* See struct s3_request. */
     /*
@@ -73,47 +78,47 @@ struct gc_http_request {
 
 /*
  * Prepares the libcurl handle for a request. The caller runs the transfer and then calls
- * gc_http_finish().
+ * store_http_finish().
  */
-int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request);
-void gc_http_finish(struct gc_http_client *http, CURLcode code);
+int store_http_prepare(struct store_http_client *http, const struct store_http_request *request);
+void store_http_finish(struct store_http_client *http, CURLcode code);
 
 /*
  * Returns the time at which to repeat the last request, or MONOTIME_NEVER if its result is final.
  * No retry starts after `give_up_at` or `store->deadline`.
  */
-struct monotime gc_http_get_retry_time(const struct gc_http_client *http, unsigned attempt_count,
-                                       struct monotime give_up_at);
+struct monotime store_http_get_retry_time(const struct store_http_client *http,
+                                          unsigned attempt_count, struct monotime give_up_at);
 
 /*
  * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one
  * with an error status.
  */
-int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request);
+int store_http_perform(struct store_http_client *http, const struct store_http_request *request);
 
 /*
  * Writes an object. `condition` is a header such as If-Match, or NULL. Returns -EBUSY if the
  * condition fails.
  */
-int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
-                const char *condition);
+int store_http_put(struct store_http_client *http, const char *key, const char *content,
+                   const char *condition);
 
 /*
  * Deletes an object, or only one version if `version_id` is set. Meant for best-effort cleanup, so
  * it does not change `store->err`.
  */
-bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id);
+bool store_http_try_delete(struct store_http_client *http, const char *key, const char *version_id);
 
 /* True if the response is the S3 error NoSuchKey. */
-bool gc_http_is_not_found(const struct gc_http_client *http);
+bool store_http_is_not_found(const struct store_http_client *http);
 
 /*
  * Sets the error message "KEY cannot be ACTION: REASON" for a failed request, where `action` is a
  * word such as "read". Returns a negative errno: -ENOSPC for full drives, -EDQUOT for a quota and
  * -EAGAIN for throttling.
  */
-int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action);
+int store_http_set_error(const struct store_http_client *http, const char *key, const char *action);
 
-void gc_http_fini(struct gc_http_client *http);
+void store_http_fini(struct store_http_client *http);
 
 #endif

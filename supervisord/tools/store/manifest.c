@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/manifest.h"
+#include "supervisord/tools/store/manifest.h"
 
 #include <errno.h>
 #include <stdint.h>
@@ -7,10 +7,10 @@
 
 #include "base/macro.h"
 #include "base/text/ascii.h"
-#include "supervisord/tools/gc/key.h"
+#include "supervisord/tools/store/key.h"
 
 #define JSON_DEPTH_MAX        10000 /* The nesting limit of Go's encoding/json. */
-#define JSON_STRING_BYTES     GC_KEY_DIGEST_BYTES
+#define JSON_STRING_BYTES     STORE_KEY_DIGEST_BYTES
 #define NON_ASCII_PLACEHOLDER '?'
 
 enum manifest_part {
@@ -35,11 +35,11 @@ struct json_container {
 
 struct json_scanner {
     const char *start, *cursor, *end;
-    gc_manifest_reference_callback
+    store_manifest_reference_callback
         *callback; /* NULL during the first pass, which only validates. */
-    gc_manifest_descriptor_callback *descriptor_callback;
+    store_manifest_descriptor_callback *descriptor_callback;
     void *owner;
-    struct gc_descriptor descriptor; /* The config, layer or index entry that is being read. */
+    struct store_descriptor descriptor; /* The config, layer or index entry that is being read. */
     bool has_urls;
     /* Name of the current JSON member in lower case; "" in an array. */
     char key[JSON_STRING_BYTES];
@@ -191,7 +191,7 @@ static int read_string_value(struct json_scanner *json_scanner)
 {
     struct json_container *container = get_current_container(json_scanner);
     const uint32_t offset = (uint32_t)(json_scanner->cursor - json_scanner->start);
-    char value[JSON_STRING_BYTES], digest[GC_KEY_DIGEST_BYTES];
+    char value[JSON_STRING_BYTES], digest[STORE_KEY_DIGEST_BYTES];
 
     if (!read_json_string(json_scanner, false, value))
         return -EBADMSG;
@@ -208,18 +208,18 @@ static int read_string_value(struct json_scanner *json_scanner)
     json_scanner->has_urls |= container->manifest_part == MANIFEST_PART_URL_LIST;
     if (container->manifest_part == MANIFEST_PART_ANNOTATIONS ||
         !(is_member_named(json_scanner, "digest") || is_member_named(json_scanner, "blobsum")) ||
-        !gc_key_parse_digest(value, strlen(value), digest))
+        !store_key_parse_digest(value, strlen(value), digest))
         return 0;
     if (is_descriptor(container->manifest_part))
         memcpy(json_scanner->descriptor.digest, digest, strlen(digest) + 1);
     if (!json_scanner->callback)
         return 0;
     if (container->manifest_part == MANIFEST_PART_SUBJECT)
-        return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_OCI_SUBJECT);
+        return json_scanner->callback(json_scanner->owner, digest, STORE_REFERENCE_OCI_SUBJECT);
     if (container->manifest_part == MANIFEST_PART_CHILD_ENTRY)
-        return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_CHILD_MANIFEST);
+        return json_scanner->callback(json_scanner->owner, digest, STORE_REFERENCE_CHILD_MANIFEST);
     container->digest_offset = offset;
-    return json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_BLOB);
+    return json_scanner->callback(json_scanner->owner, digest, STORE_REFERENCE_BLOB);
 }
 
 /* Returns 0 unless the characters are a plain decimal number of up to 18 digits. */
@@ -303,16 +303,16 @@ static int enter_json_container(struct json_scanner *json_scanner, enum manifest
 static int report_descriptor(struct json_scanner *json_scanner,
                              const struct json_container *container)
 {
-    struct gc_descriptor *descriptor = &json_scanner->descriptor;
+    struct store_descriptor *descriptor = &json_scanner->descriptor;
 
     if (!is_descriptor(container->manifest_part) || descriptor->digest[0] == '\0')
         return 0;
     if (container->manifest_part == MANIFEST_PART_BLOB_ENTRY)
         descriptor->kind =
-            json_scanner->has_urls ? GC_DESCRIPTOR_FOREIGN_LAYER : GC_DESCRIPTOR_BLOB;
+            json_scanner->has_urls ? STORE_DESCRIPTOR_FOREIGN_LAYER : STORE_DESCRIPTOR_BLOB;
     else
-        descriptor->kind = container->has_manifest_media_type ? GC_DESCRIPTOR_MANIFEST
-                                                              : GC_DESCRIPTOR_OTHER_INDEX_ENTRY;
+        descriptor->kind = container->has_manifest_media_type ? STORE_DESCRIPTOR_MANIFEST
+                                                              : STORE_DESCRIPTOR_OTHER_INDEX_ENTRY;
     return json_scanner->descriptor_callback(json_scanner->owner, descriptor);
 }
 
@@ -335,7 +335,7 @@ static int leave_json_container(struct json_scanner *json_scanner)
     const bool is_valid_string = read_json_string(json_scanner, false, digest);
     json_scanner->cursor = cursor;
     return is_valid_string
-               ? json_scanner->callback(json_scanner->owner, digest, GC_REFERENCE_CHILD_MANIFEST)
+               ? json_scanner->callback(json_scanner->owner, digest, STORE_REFERENCE_CHILD_MANIFEST)
                : -EBADMSG;
 }
 
@@ -388,8 +388,8 @@ static int scan_json_document(struct json_scanner *json_scanner)
     return r == 0 && json_scanner->cursor != json_scanner->end ? -EBADMSG : r;
 }
 
-int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_callback *callback,
-                      void *owner)
+int store_manifest_parse(const char *bytes, size_t length,
+                         store_manifest_reference_callback *callback, void *owner)
 {
     struct json_scanner json_scanner;
 
@@ -408,8 +408,8 @@ int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_ca
     return scan_json_document(&json_scanner);
 }
 
-int gc_manifest_list_descriptors(const char *bytes, size_t length,
-                                 gc_manifest_descriptor_callback *callback, void *owner)
+int store_manifest_list_descriptors(const char *bytes, size_t length,
+                                    store_manifest_descriptor_callback *callback, void *owner)
 {
     struct json_scanner json_scanner;
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/bucket.h"
+#include "supervisord/tools/store/bucket.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,9 +11,9 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/gc/store/copy.h"
-#include "supervisord/tools/gc/store/listing_lock.h"
-#include "supervisord/tools/gc/store/lock.h"
+#include "supervisord/tools/store/copy.h"
+#include "supervisord/tools/store/listing_lock.h"
+#include "supervisord/tools/store/lock.h"
 
 #define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
 #define RANGE_HEADER_BYTES        64
@@ -25,9 +25,9 @@
 
 struct request_slot {
     struct bucket *bucket;
-    struct gc_http_client http;
-    struct gc_store_request *request; /* The running request; NULL if this slot is free. */
-    struct gc_page_cursor cursor;
+    struct store_http_client http;
+    struct store_request *request; /* The running request; NULL if this slot is free. */
+    struct store_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
     unsigned attempt_count;
     struct monotime first_attempt_at;
@@ -35,21 +35,21 @@ struct request_slot {
 };
 
 struct bucket {
-    struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
+    struct store store; /* Must be first: the driver casts struct store to this struct. */
     enum store_kind kind;
-    char prefix[GC_KEY_BYTES];
+    char prefix[STORE_KEY_BYTES];
     bool may_have_versions; /* Bucket versioning is enabled, suspended or unknown. */
     CURLM *curl_multi;
-    const struct gc_store_handlers *handlers;
+    const struct store_handlers *handlers;
     struct request_slot slots[CONCURRENT_REQUESTS_MAX];
     /*
      * Clients for blocking requests. The second one deletes objects while a listing from the first
      * one is being parsed.
      */
-    struct gc_http_client blocking_http, cleanup_http;
-    struct gc_http_client copy_http; /* on_progress() may use the others during a copy. */
-    struct gc_lock lock;
-    struct gc_listing_lock listing_lock; /* Replaces `lock` without conditional writes. */
+    struct store_http_client blocking_http, cleanup_http;
+    struct store_http_client copy_http; /* on_progress() may use the others during a copy. */
+    struct store_lock lock;
+    struct store_listing_lock listing_lock; /* Replaces `lock` without conditional writes. */
 };
 
 /*
@@ -57,7 +57,7 @@ struct bucket {
  * with the requested prefix.
  */
 static bool strip_registry_key_prefix(const struct bucket *bucket,
-                                      struct gc_store_listing_entry *entry,
+                                      struct store_listing_entry *entry,
                                       const char *requested_prefix)
 {
     if (!string_has_prefix(entry->key, bucket->prefix))
@@ -73,23 +73,23 @@ static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
 
 /* Returns the kind of S3 listing that the slot's request needs, if any. */
 
-static enum gc_http_listing_kind get_listing_kind(const struct request_slot *slot)
+static enum store_http_listing_kind get_listing_kind(const struct request_slot *slot)
 {
-    const enum gc_store_operation operation = slot->request->verb;
+    const enum store_operation operation = slot->request->verb;
 
-    if (operation == GC_STORE_LIST_VERSIONS ||
-        (operation == GC_STORE_LIST_ONE_LEVEL && slot->bucket->store.must_list_versions))
-        return GC_HTTP_LIST_VERSIONS;
-    return operation == GC_STORE_LIST_RECURSIVE || operation == GC_STORE_LIST_ONE_LEVEL
-               ? GC_HTTP_LIST_OBJECTS
-               : GC_HTTP_NO_LISTING;
+    if (operation == STORE_LIST_VERSIONS ||
+        (operation == STORE_LIST_ONE_LEVEL && slot->bucket->store.must_list_versions))
+        return STORE_HTTP_LIST_VERSIONS;
+    return operation == STORE_LIST_RECURSIVE || operation == STORE_LIST_ONE_LEVEL
+               ? STORE_HTTP_LIST_OBJECTS
+               : STORE_HTTP_NO_LISTING;
 }
 
 /* Returns the request's Range header, or NULL if it needs none. */
-static const char *format_range_header(const struct gc_store_request *request,
+static const char *format_range_header(const struct store_request *request,
                                        char ret_header[RANGE_HEADER_BYTES])
 {
-    const uint64_t length = gc_store_get_range_length(request);
+    const uint64_t length = store_get_range_length(request);
 
     if (length == 0)
         return NULL;
@@ -98,42 +98,42 @@ static const char *format_range_header(const struct gc_store_request *request,
     return ret_header;
 }
 
-static const char *get_method(enum gc_store_operation operation)
+static const char *get_method(enum store_operation operation)
 {
-    if (operation == GC_STORE_WRITE || operation == GC_STORE_WRITE_PART)
+    if (operation == STORE_WRITE || operation == STORE_WRITE_PART)
         return "PUT";
-    return operation == GC_STORE_DELETE ? "DELETE" : "GET";
+    return operation == STORE_DELETE ? "DELETE" : "GET";
 }
 
 static int send_request_in_slot(struct request_slot *slot)
 {
     char range_header[RANGE_HEADER_BYTES], part_number[24];
-    struct gc_store *store = &slot->bucket->store;
-    const enum gc_store_operation operation = slot->request->verb;
-    struct gc_http_request request = {
+    struct store *store = &slot->bucket->store;
+    const enum store_operation operation = slot->request->verb;
+    struct store_http_request request = {
         .method = get_method(operation),
         .key = slot->request->key,
         .body = slot->request->content,
         .listing_kind = get_listing_kind(slot),
-        .is_non_recursive = operation == GC_STORE_LIST_ONE_LEVEL,
+        .is_non_recursive = operation == STORE_LIST_ONE_LEVEL,
         .cursor = &slot->cursor,
         .extra_header = format_range_header(slot->request, range_header),
-        .expires_at_storage_deadline = operation == GC_STORE_DELETE,
+        .expires_at_storage_deadline = operation == STORE_DELETE,
         .buffer = slot->request->buffer,
         .data_bytes = slot->request->length,
     };
 
-    if (operation == GC_STORE_WRITE_PART) {
-        const struct gc_store_upload *upload = slot->request->context;
+    if (operation == STORE_WRITE_PART) {
+        const struct store_upload *upload = slot->request->context;
 
         snprintf(part_number, sizeof(part_number), "%" PRIu64,
-                 slot->request->offset / GC_STORE_PART_BYTES + 1);
+                 slot->request->offset / STORE_PART_BYTES + 1);
         request.query_parameter = (struct s3_parameter){"uploadId", upload->id};
         request.more_parameters[0] = (struct s3_parameter){"partNumber", part_number};
     }
-    int r = gc_store_begin_request(store);
+    int r = store_begin_request(store);
     if (r == 0)
-        r = gc_http_prepare(&slot->http, &request);
+        r = store_http_prepare(&slot->http, &request);
     if (r < 0)
         return r;
     if (curl_multi_add_handle(slot->bucket->curl_multi, slot->http.curl) != CURLM_OK)
@@ -141,7 +141,7 @@ static int send_request_in_slot(struct request_slot *slot)
     if (slot->attempt_count++ == 0)
         slot->first_attempt_at = monotime_now();
     slot->retry_at.ns = 0;
-    store->unanswered_delete_count += operation == GC_STORE_DELETE;
+    store->unanswered_delete_count += operation == STORE_DELETE;
     return 0;
 }
 
@@ -157,10 +157,10 @@ static void release_slot(struct request_slot *slot)
     slot->attempt_count = 0;
 }
 
-static int handle_listing_entry(void *owner, struct gc_store_listing_entry *entry)
+static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
 {
     struct request_slot *slot = owner;
-    const struct gc_store_handlers *handlers = slot->bucket->handlers;
+    const struct store_handlers *handlers = slot->bucket->handlers;
 
     if (!strip_registry_key_prefix(slot->bucket, entry, slot->request->key))
         return -EBADMSG;
@@ -170,15 +170,15 @@ static int handle_listing_entry(void *owner, struct gc_store_listing_entry *entr
 
 static int handle_listing_page(struct request_slot *slot)
 {
-    const struct gc_http_response *response = &slot->http.response;
-    const struct gc_listing_page page = {response->body, response->body_bytes,
-                                         get_listing_kind(slot) == GC_HTTP_LIST_VERSIONS};
+    const struct store_http_response *response = &slot->http.response;
+    const struct store_listing_page page = {response->body, response->body_bytes,
+                                            get_listing_kind(slot) == STORE_HTTP_LIST_VERSIONS};
     const struct bucket *bucket = slot->bucket;
-    struct gc_page_cursor next_cursor;
+    struct store_page_cursor next_cursor;
 
     if (response->status != 200)
-        return gc_http_set_error(&slot->http, slot->request->key, "listed");
-    const int r = gc_page_parse(&page, handle_listing_entry, slot, &next_cursor);
+        return store_http_set_error(&slot->http, slot->request->key, "listed");
+    const int r = store_page_parse(&page, handle_listing_entry, slot, &next_cursor);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(bucket, slot->request->key) : r;
     if (next_cursor.token[0] != '\0' && strcmp(next_cursor.token, slot->cursor.token) == 0 &&
@@ -198,14 +198,14 @@ static int handle_listing_page(struct request_slot *slot)
  */
 static int handle_exact_key_response(struct request_slot *slot)
 {
-    const struct gc_store_handlers *handlers = slot->bucket->handlers;
-    const struct gc_http_response *response = &slot->http.response;
-    struct gc_store_listing_entry entry = {.key = slot->request->key, .is_latest_version = true};
+    const struct store_handlers *handlers = slot->bucket->handlers;
+    const struct store_http_response *response = &slot->http.response;
+    struct store_listing_entry entry = {.key = slot->request->key, .is_latest_version = true};
 
     if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
-        return gc_http_is_not_found(&slot->http)
+        return store_http_is_not_found(&slot->http)
                    ? 0
-                   : gc_http_set_error(&slot->http, entry.key, "read");
+                   : store_http_set_error(&slot->http, entry.key, "read");
     memcpy(entry.version_id, response->version_id, sizeof(entry.version_id));
     return handlers->on_entry(handlers->owner, slot->request, &entry);
 }
@@ -214,44 +214,44 @@ static int handle_exact_key_response(struct request_slot *slot)
  * Garage and MinIO close the connection if they cannot read the data, usually after the headers.
  * libcurl reports CURLE_SEND_ERROR once several reused connections were closed without a response.
  */
-static enum gc_store_failure_kind classify_read_failure(const struct gc_http_response *response)
+static enum store_failure_kind classify_read_failure(const struct store_http_response *response)
 {
     const CURLcode code = response->curl_result;
 
     if (code == CURLE_OPERATION_TIMEDOUT)
-        return GC_STORE_FAILURE_TIMEOUT;
+        return STORE_FAILURE_TIMEOUT;
     return response->status == 500 || code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR ||
                    code == CURLE_GOT_NOTHING || code == CURLE_SEND_ERROR
-               ? GC_STORE_FAILURE_DATA
-               : GC_STORE_FAILURE_OTHER;
+               ? STORE_FAILURE_DATA
+               : STORE_FAILURE_OTHER;
 }
 
 static int handle_read_error(struct request_slot *slot)
 {
-    const struct gc_http_response *response = &slot->http.response;
-    struct gc_store_read_failure failure = {.kind = classify_read_failure(response)};
+    const struct store_http_response *response = &slot->http.response;
+    struct store_read_failure failure = {.kind = classify_read_failure(response)};
 
     if (response->status != 0)
         snprintf(failure.reason, sizeof(failure.reason), "status %ld", response->status);
     else
         strbuf_format_message(failure.reason, sizeof(failure.reason), "%s",
                               curl_easy_strerror(response->curl_result));
-    return gc_store_handle_read_error(&slot->bucket->store, slot->bucket->handlers, slot->request,
-                                      &failure,
-                                      gc_http_set_error(&slot->http, slot->request->key, "read"));
+    return store_handle_read_error(&slot->bucket->store, slot->bucket->handlers, slot->request,
+                                   &failure,
+                                   store_http_set_error(&slot->http, slot->request->key, "read"));
 }
 
 static int handle_write_response(const struct request_slot *slot)
 {
-    const struct gc_store_request *request = slot->request;
-    const struct gc_http_response *response = &slot->http.response;
+    const struct store_request *request = slot->request;
+    const struct store_http_response *response = &slot->http.response;
 
     if (response->status != 200)
-        return gc_http_set_error(&slot->http, request->key, "written");
-    if (request->verb == GC_STORE_WRITE_PART) {
-        struct gc_store_upload *upload = request->context;
+        return store_http_set_error(&slot->http, request->key, "written");
+    if (request->verb == STORE_WRITE_PART) {
+        struct store_upload *upload = request->context;
 
-        memcpy(upload->etags[request->offset / GC_STORE_PART_BYTES], response->etag,
+        memcpy(upload->etags[request->offset / STORE_PART_BYTES], response->etag,
                sizeof(response->etag));
     }
     return 0;
@@ -259,21 +259,21 @@ static int handle_write_response(const struct request_slot *slot)
 
 static int handle_response(struct request_slot *slot)
 {
-    const struct gc_store_handlers *handlers = slot->bucket->handlers;
-    const struct gc_store_request *request = slot->request;
-    const struct gc_http_response *response = &slot->http.response;
-    const bool is_missing = gc_http_is_not_found(&slot->http),
-               is_partial_read = gc_store_get_range_length(request) > 0;
+    const struct store_handlers *handlers = slot->bucket->handlers;
+    const struct store_request *request = slot->request;
+    const struct store_http_response *response = &slot->http.response;
+    const bool is_missing = store_http_is_not_found(&slot->http),
+               is_partial_read = store_get_range_length(request) > 0;
 
-    if (request->verb == GC_STORE_DELETE)
+    if (request->verb == STORE_DELETE)
         return response->status == 204 || response->status == 200 || is_missing
                    ? 0
-                   : gc_http_set_error(&slot->http, request->key, "deleted");
-    if (request->verb == GC_STORE_WRITE || request->verb == GC_STORE_WRITE_PART)
+                   : store_http_set_error(&slot->http, request->key, "deleted");
+    if (request->verb == STORE_WRITE || request->verb == STORE_WRITE_PART)
         return handle_write_response(slot);
-    if (get_listing_kind(slot) != GC_HTTP_NO_LISTING)
+    if (get_listing_kind(slot) != STORE_HTTP_NO_LISTING)
         return handle_listing_page(slot);
-    if (request->verb == GC_STORE_LOOKUP_EXACT_KEY)
+    if (request->verb == STORE_LOOKUP_EXACT_KEY)
         return handle_exact_key_response(slot);
     /* A range request for an empty object fails with 416. */
     if (is_partial_read && response->status == 416)
@@ -283,10 +283,10 @@ static int handle_response(struct request_slot *slot)
         !(is_partial_read && response->status == 206))
         return handle_read_error(slot);
     if (request->buffer && !is_missing)
-        return gc_store_handle_read(&slot->bucket->store, handlers, request, request->buffer,
-                                    response->buffered_bytes);
-    return gc_store_handle_read(&slot->bucket->store, handlers, request,
-                                is_missing ? NULL : response->body, response->body_bytes);
+        return store_handle_read(&slot->bucket->store, handlers, request, request->buffer,
+                                 response->buffered_bytes);
+    return store_handle_read(&slot->bucket->store, handlers, request,
+                             is_missing ? NULL : response->body, response->body_bytes);
 }
 
 /*
@@ -295,7 +295,7 @@ static int handle_response(struct request_slot *slot)
  */
 static bool is_definitive_storage_response(const struct request_slot *slot)
 {
-    const struct gc_http_response *response = &slot->http.response;
+    const struct store_http_response *response = &slot->http.response;
 
     if (response->status < 500)
         return response->status != 0;
@@ -304,11 +304,11 @@ static bool is_definitive_storage_response(const struct request_slot *slot)
 
 static int finish_request_in_slot(struct request_slot *slot)
 {
-    const struct gc_store_handlers *handlers = slot->bucket->handlers;
+    const struct store_handlers *handlers = slot->bucket->handlers;
 
-    if (slot->request->verb == GC_STORE_DELETE && !is_definitive_storage_response(slot))
-        return gc_http_set_error(&slot->http, slot->request->key, "deleted");
-    const struct monotime retry_at = gc_http_get_retry_time(
+    if (slot->request->verb == STORE_DELETE && !is_definitive_storage_response(slot))
+        return store_http_set_error(&slot->http, slot->request->key, "deleted");
+    const struct monotime retry_at = store_http_get_retry_time(
         &slot->http, slot->attempt_count, monotime_add(slot->first_attempt_at, RETRY_TIMEOUT_NS));
     if (retry_at.ns != MONOTIME_NEVER.ns && !(handlers && handlers->is_single_attempt)) {
         slot->retry_at = retry_at;
@@ -340,7 +340,7 @@ static int start_queued_requests(struct bucket *bucket)
             slot->retry_at.ns != 0 && monotime_is_deadline_reached(slot->retry_at, now);
 
         if (is_retry_due ||
-            (!slot->request && !is_throttled && (slot->request = gc_store_dequeue(&bucket->store))))
+            (!slot->request && !is_throttled && (slot->request = store_dequeue(&bucket->store))))
             r = send_request_in_slot(slot);
         busy_slot_count += slot->request != NULL;
     }
@@ -358,10 +358,10 @@ static struct request_slot *get_next_finished_slot(struct bucket *bucket)
         return NULL;
     while (slot->http.curl != message->easy_handle)
         slot++;
-    gc_http_finish(&slot->http, message->data.result);
+    store_http_finish(&slot->http, message->data.result);
     curl_multi_remove_handle(bucket->curl_multi, slot->http.curl);
     bucket->store.unanswered_delete_count -=
-        slot->request->verb == GC_STORE_DELETE && is_definitive_storage_response(slot);
+        slot->request->verb == STORE_DELETE && is_definitive_storage_response(slot);
     return slot;
 }
 
@@ -403,7 +403,7 @@ static int process_transfers(struct bucket *bucket)
     return r;
 }
 
-static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
+static int run_requests(struct store *store, const struct store_handlers *handlers)
 {
     struct bucket *bucket = (struct bucket *)store;
     int r;
@@ -425,16 +425,15 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 struct own_objects_listing {
     struct bucket *bucket;
     const char *prefix;
-    enum gc_http_listing_kind kind;
+    enum store_http_listing_kind kind;
     /* Called for each entry of the listing; may be NULL. */
-    int (*on_entry)(struct own_objects_listing *listing,
-                    const struct gc_store_listing_entry *entry);
+    int (*on_entry)(struct own_objects_listing *listing, const struct store_listing_entry *entry);
     const char *expected_key;
     unsigned match_count; /* Number of entries that on_entry() has found or deleted. */
-    struct gc_page_cursor cursor, next; /* The start of the page, and of the following one. */
+    struct store_page_cursor cursor, next; /* The start of the page, and of the following one. */
 };
 
-static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *entry)
+static int handle_own_object_entry(void *owner, struct store_listing_entry *entry)
 {
     struct own_objects_listing *listing = owner;
 
@@ -449,33 +448,33 @@ static int handle_own_object_entry(void *owner, struct gc_store_listing_entry *e
  */
 static int list_own_objects(struct own_objects_listing *listing)
 {
-    struct gc_http_client *http = &listing->bucket->blocking_http;
-    int r = gc_http_perform(http, &(struct gc_http_request){.key = listing->prefix,
-                                                            .listing_kind = listing->kind,
-                                                            .cursor = &listing->cursor});
+    struct store_http_client *http = &listing->bucket->blocking_http;
+    int r = store_http_perform(http, &(struct store_http_request){.key = listing->prefix,
+                                                                  .listing_kind = listing->kind,
+                                                                  .cursor = &listing->cursor});
 
     listing->match_count = 0;
     if (r < 0)
         return r;
     if (http->response.status != 200) {
-        (void)gc_http_set_error(http, listing->prefix, "listed");
+        (void)store_http_set_error(http, listing->prefix, "listed");
         return -EBADMSG;
     }
-    const struct gc_listing_page page = {http->response.body, http->response.body_bytes,
-                                         listing->kind == GC_HTTP_LIST_VERSIONS};
-    r = gc_page_parse(&page, handle_own_object_entry, listing, &listing->next);
+    const struct store_listing_page page = {http->response.body, http->response.body_bytes,
+                                            listing->kind == STORE_HTTP_LIST_VERSIONS};
+    r = store_page_parse(&page, handle_own_object_entry, listing, &listing->next);
     if (r < 0)
         return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
     return listing->next.token[0] != '\0';
 }
 
 static int delete_listed_entry(struct own_objects_listing *listing,
-                               const struct gc_store_listing_entry *entry)
+                               const struct store_listing_entry *entry)
 {
     struct bucket *bucket = listing->bucket;
 
-    if (!gc_http_try_delete(&bucket->cleanup_http, entry->key,
-                            entry->version_id[0] != '\0' ? entry->version_id : NULL))
+    if (!store_http_try_delete(&bucket->cleanup_http, entry->key,
+                               entry->version_id[0] != '\0' ? entry->version_id : NULL))
         return -EBADMSG;
     listing->match_count++;
     return bucket->store.on_progress(bucket->store.owner);
@@ -487,13 +486,13 @@ static int delete_listed_entry(struct own_objects_listing *listing,
  * its delete marker is removed too.
  */
 static int delete_if_old_version(struct own_objects_listing *listing,
-                                 const struct gc_store_listing_entry *entry)
+                                 const struct store_listing_entry *entry)
 {
     const bool is_deleted_claim =
-        entry->is_delete_marker && string_has_prefix(entry->key, GC_LISTING_LOCK_DIRECTORY);
+        entry->is_delete_marker && string_has_prefix(entry->key, STORE_LISTING_LOCK_DIRECTORY);
 
     return (!entry->is_latest_version || is_deleted_claim) &&
-                   gc_lock_is_unique_version_id(entry->version_id)
+                   store_lock_is_unique_version_id(entry->version_id)
                ? delete_listed_entry(listing, entry)
                : 0;
 }
@@ -518,18 +517,18 @@ static int purge_old_versions(struct bucket *bucket, const char *prefix)
 {
     return bucket->may_have_versions
                ? delete_listed_objects((struct own_objects_listing){
-                     bucket, prefix, GC_HTTP_LIST_VERSIONS, .on_entry = delete_if_old_version})
+                     bucket, prefix, STORE_HTTP_LIST_VERSIONS, .on_entry = delete_if_old_version})
                : 0;
 }
 
 static int delete_if_not_latest(struct own_objects_listing *listing,
-                                const struct gc_store_listing_entry *entry)
+                                const struct store_listing_entry *entry)
 {
     return entry->is_latest_version ? 0 : delete_listed_entry(listing, entry);
 }
 
 static int delete_if_marker(struct own_objects_listing *listing,
-                            const struct gc_store_listing_entry *entry)
+                            const struct store_listing_entry *entry)
 {
     return entry->is_delete_marker ? delete_listed_entry(listing, entry) : 0;
 }
@@ -550,9 +549,9 @@ static int delete_in_all_pages(struct own_objects_listing listing)
 }
 
 /* Removing a delete marker would bring back an old version, so all of those must be gone first. */
-static int purge_versions(struct gc_store *store, const char *prefix)
+static int purge_versions(struct store *store, const char *prefix)
 {
-    struct own_objects_listing listing = {(struct bucket *)store, prefix, GC_HTTP_LIST_VERSIONS,
+    struct own_objects_listing listing = {(struct bucket *)store, prefix, STORE_HTTP_LIST_VERSIONS,
                                           .on_entry = delete_if_not_latest};
 
     if (!listing.bucket->may_have_versions)
@@ -564,30 +563,31 @@ static int purge_versions(struct gc_store *store, const char *prefix)
     return r == -EBADMSG ? 0 : r; /* The credentials may not list or delete versions. */
 }
 
-static int copy_object(struct gc_store *store, const char *source_key, const char *target_key,
+static int copy_object(struct store *store, const char *source_key, const char *target_key,
                        uint64_t size_bytes)
 {
-    return gc_copy_object(&((struct bucket *)store)->copy_http, source_key, target_key, size_bytes);
+    return store_copy_object(&((struct bucket *)store)->copy_http, source_key, target_key,
+                             size_bytes);
 }
 
-static int begin_upload(struct gc_store *store, struct gc_store_upload *upload)
+static int begin_upload(struct store *store, struct store_upload *upload)
 {
-    return gc_copy_begin_upload(&((struct bucket *)store)->copy_http, upload);
+    return store_copy_begin_upload(&((struct bucket *)store)->copy_http, upload);
 }
 
-static int complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+static int complete_upload(struct store *store, struct store_upload *upload)
 {
-    return gc_copy_complete_upload(&((struct bucket *)store)->copy_http, upload,
-                                   (uint64_t)upload->part_count * GC_STORE_PART_BYTES);
+    return store_copy_complete_upload(&((struct bucket *)store)->copy_http, upload,
+                                      (uint64_t)upload->part_count * STORE_PART_BYTES);
 }
 
-static void abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+static void abort_upload(struct store *store, struct store_upload *upload)
 {
-    gc_copy_abort_upload(&((struct bucket *)store)->copy_http, upload);
+    store_copy_abort_upload(&((struct bucket *)store)->copy_http, upload);
 }
 
 /* S3 acknowledges only durable writes. */
-static int skip_flush(struct gc_store *store)
+static int skip_flush(struct store *store)
 {
     (void)store;
     return 0;
@@ -598,11 +598,11 @@ static int skip_flush(struct gc_store *store)
  */
 static int delete_leftover_test_objects(struct bucket *bucket)
 {
-    struct own_objects_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_VERSIONS,
+    struct own_objects_listing listing = {bucket, LISTING_TEST_KEY_PREFIX, STORE_HTTP_LIST_VERSIONS,
                                           .on_entry = delete_listed_entry};
     const int r = bucket->may_have_versions ? delete_listed_objects(listing) : 0;
 
-    listing.kind = GC_HTTP_LIST_OBJECTS;
+    listing.kind = STORE_HTTP_LIST_OBJECTS;
     return r < 0 ? r : delete_listed_objects(listing);
 }
 
@@ -610,8 +610,8 @@ static int delete_leftover_test_objects(struct bucket *bucket)
 
 static int request_bucket_setting(struct bucket *bucket, const char *name)
 {
-    return gc_http_perform(&bucket->blocking_http,
-                           &(struct gc_http_request){.query_parameter = {name, ""}});
+    return store_http_perform(&bucket->blocking_http,
+                              &(struct store_http_request){.query_parameter = {name, ""}});
 }
 
 /*
@@ -620,7 +620,7 @@ static int request_bucket_setting(struct bucket *bucket, const char *name)
  */
 static int read_versioning_state(struct bucket *bucket)
 {
-    const struct gc_http_response *response = &bucket->blocking_http.response;
+    const struct store_http_response *response = &bucket->blocking_http.response;
     const int r = request_bucket_setting(bucket, "versioning");
 
     if (r < 0)
@@ -638,17 +638,17 @@ static int read_versioning_state(struct bucket *bucket)
  */
 static int identify_s3_product(struct bucket *bucket)
 {
-    struct gc_http_client *http = &bucket->blocking_http;
-    struct gc_http_request request = {"HEAD", .key = GC_OWN_OBJECTS_KEY_PREFIX "absent"};
+    struct store_http_client *http = &bucket->blocking_http;
+    struct store_http_request request = {"HEAD", .key = GC_OWN_OBJECTS_KEY_PREFIX "absent"};
     int r = 0;
 
     bucket->kind = store_kind_recognize(http->response.server_header, "");
-    if (bucket->kind == STORE_KIND_AUTO && (r = gc_http_perform(http, &request)) == 0 &&
+    if (bucket->kind == STORE_KIND_AUTO && (r = store_http_perform(http, &request)) == 0 &&
         http->response.has_minio_error_header)
         bucket->kind = STORE_KIND_MINIO;
     request.method = "GET";
     request.is_unsigned = true;
-    if (r == 0 && bucket->kind == STORE_KIND_AUTO && (r = gc_http_perform(http, &request)) == 0)
+    if (r == 0 && bucket->kind == STORE_KIND_AUTO && (r = store_http_perform(http, &request)) == 0)
         bucket->kind = store_kind_recognize("", http->response.body);
     const struct store_kind_info *info = store_kind_get(bucket->kind);
     bucket->store.kind = info;
@@ -658,7 +658,7 @@ static int identify_s3_product(struct bucket *bucket)
     return r;
 }
 
-static bool is_wrong_key_or_bucket(const struct gc_http_response *response)
+static bool is_wrong_key_or_bucket(const struct store_http_response *response)
 {
     return s3_response_has_code(response->body, "SignatureDoesNotMatch") ||
            s3_response_has_code(response->body, "InvalidAccessKeyId") ||
@@ -675,14 +675,14 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
     if (!bucket->store.may_hide_directories || !bucket->may_have_versions)
         return 0;
     const int r = list_own_objects(&(struct own_objects_listing){bucket, LISTING_TEST_KEY_PREFIX,
-                                                                 .kind = GC_HTTP_LIST_VERSIONS});
+                                                                 .kind = STORE_HTTP_LIST_VERSIONS});
     bucket->store.must_list_versions = r >= 0;
     if (r != -EBADMSG)
         return MIN(r, 0);
     if (!bucket->store.is_minio)
         return 0;
     if (is_wrong_key_or_bucket(&bucket->blocking_http.response))
-        return gc_http_set_error(&bucket->blocking_http, "the bucket", "listed");
+        return store_http_set_error(&bucket->blocking_http, "the bucket", "listed");
     return err_set(bucket->store.err, EACCES,
                    "cannot list object versions (status %ld), so a delete marker could hide "
                    "images on %s; grant s3:ListBucket and s3:ListBucketVersions to the "
@@ -690,7 +690,7 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
                    bucket->blocking_http.response.status, store_kind_get(bucket->kind)->product);
 }
 
-static int detect_bucket_properties(struct gc_store *store)
+static int detect_bucket_properties(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
     int r = read_versioning_state(bucket);
@@ -703,7 +703,7 @@ static int detect_bucket_properties(struct gc_store *store)
 /* Listing callback that counts the entries with the expected key. */
 
 static int count_entry_if_key_matches(struct own_objects_listing *listing,
-                                      const struct gc_store_listing_entry *entry)
+                                      const struct store_listing_entry *entry)
 {
     listing->match_count += strcmp(entry->key, listing->expected_key) == 0;
     return 0;
@@ -728,19 +728,19 @@ static int verify_test_object_is_listed(struct own_objects_listing listing)
 static void delete_test_object(struct bucket *bucket, const char *key, const char *version_id)
 {
     if (!bucket->may_have_versions ||
-        !gc_http_try_delete(&bucket->cleanup_http, key,
-                            version_id[0] != '\0' ? version_id : "null"))
-        (void)gc_http_try_delete(&bucket->cleanup_http, key, NULL);
+        !store_http_try_delete(&bucket->cleanup_http, key,
+                               version_id[0] != '\0' ? version_id : "null"))
+        (void)store_http_try_delete(&bucket->cleanup_http, key, NULL);
 }
 
 /*
  * Verifies that listings are up to date: writes a test object, lists it and deletes it. The object
  * listing always has the same URL, so this also detects a caching proxy.
  */
-static int check_listing_consistency(struct gc_store *store)
+static int check_listing_consistency(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
-    char key[sizeof(LISTING_TEST_KEY_PREFIX) + 16], version_id[GC_STORE_HEADER_VALUE_BYTES];
+    char key[sizeof(LISTING_TEST_KEY_PREFIX) + 16], version_id[STORE_HEADER_VALUE_BYTES];
     int r = 0;
 
     if (store->may_hide_directories &&
@@ -751,34 +751,35 @@ static int check_listing_consistency(struct gc_store *store)
     snprintf(key, sizeof(key), LISTING_TEST_KEY_PREFIX "%08x%08x", randombytes_random(),
              randombytes_random());
     if (r == 0)
-        r = gc_http_put(&bucket->blocking_http, key, "", NULL);
+        r = store_http_put(&bucket->blocking_http, key, "", NULL);
     if (r < 0)
-        return gc_store_is_out_of_space(r) ? 0 : r;
+        return store_is_out_of_space(r) ? 0 : r;
     memcpy(version_id, bucket->blocking_http.response.version_id, sizeof(version_id));
     r = verify_test_object_is_listed(
-        (struct own_objects_listing){bucket, LISTING_TEST_KEY_PREFIX, GC_HTTP_LIST_OBJECTS,
+        (struct own_objects_listing){bucket, LISTING_TEST_KEY_PREFIX, STORE_HTTP_LIST_OBJECTS,
                                      count_entry_if_key_matches, .expected_key = key});
     if (r == 0 && store->must_list_versions)
-        r = verify_test_object_is_listed((struct own_objects_listing){
-            bucket, key, GC_HTTP_LIST_VERSIONS, count_entry_if_key_matches, .expected_key = key});
+        r = verify_test_object_is_listed(
+            (struct own_objects_listing){bucket, key, STORE_HTTP_LIST_VERSIONS,
+                                         count_entry_if_key_matches, .expected_key = key});
     delete_test_object(bucket, key, version_id);
     return r;
 }
 
 /* Writes one of regha-gc's own objects and deletes its old versions. */
 
-static int write_object(struct gc_store *store, const char *key, const char *content)
+static int write_object(struct store *store, const char *key, const char *content)
 {
     struct bucket *bucket = (struct bucket *)store;
-    const int r = gc_http_put(&bucket->blocking_http, key, content, NULL);
+    const int r = store_http_put(&bucket->blocking_http, key, content, NULL);
 
     return r < 0 ? r : purge_old_versions(bucket, key);
 }
 
-static int read_storage_server_time(struct gc_store *store, int64_t *ret_ns)
+static int read_storage_server_time(struct store *store, int64_t *ret_ns)
 {
-    struct gc_http_client *http = &((struct bucket *)store)->blocking_http;
-    const int r = gc_http_perform(http, &(struct gc_http_request){.key = GC_STORE_LOCK_KEY});
+    struct store_http_client *http = &((struct bucket *)store)->blocking_http;
+    const int r = store_http_perform(http, &(struct store_http_request){.key = STORE_LOCK_KEY});
 
     if (r == 0 && (http->response.date_header_s <= 0 ||
                    __builtin_mul_overflow(http->response.date_header_s, NS_PER_S, ret_ns)))
@@ -795,10 +796,10 @@ static bool uses_listing_lock(const struct bucket *bucket)
             bucket->may_have_versions);
 }
 
-static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t lifetime_ns)
+static int acquire_lock(struct store *store, const char *lock_owner, int64_t lifetime_ns)
 {
     struct bucket *bucket = (struct bucket *)store;
-    const struct gc_http_response *response = &bucket->blocking_http.response;
+    const struct store_http_response *response = &bucket->blocking_http.response;
     int r = request_bucket_setting(bucket, "replication");
 
     if (r == 0 && !store->is_backup && response->status == 200 && strstr(response->body, "<Rule>"))
@@ -813,67 +814,67 @@ static int acquire_lock(struct gc_store *store, const char *lock_owner, int64_t 
         r = purge_old_versions(bucket, GC_OWN_OBJECTS_KEY_PREFIX);
     if (r == 0)
         r = uses_listing_lock(bucket)
-                ? gc_listing_lock_acquire(&bucket->listing_lock, lock_owner, lifetime_ns)
-                : gc_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
+                ? store_listing_lock_acquire(&bucket->listing_lock, lock_owner, lifetime_ns)
+                : store_lock_acquire(&bucket->lock, lock_owner, lifetime_ns);
     return r < 0 ? r : delete_leftover_test_objects(bucket);
 }
 
-static int renew_lock(struct gc_store *store)
+static int renew_lock(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
 
-    return uses_listing_lock(bucket) ? gc_listing_lock_renew(&bucket->listing_lock)
-                                     : gc_lock_renew(&bucket->lock);
+    return uses_listing_lock(bucket) ? store_listing_lock_renew(&bucket->listing_lock)
+                                     : store_lock_renew(&bucket->lock);
 }
 
-static void close_bucket(struct gc_store *store)
+static void close_bucket(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
 
     store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
     if (store->unanswered_delete_count == 0) {
-        gc_lock_release(&bucket->lock);
-        gc_listing_lock_release(&bucket->listing_lock);
+        store_lock_release(&bucket->lock);
+        store_listing_lock_release(&bucket->listing_lock);
     }
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
-        gc_http_fini(&bucket->slots[i].http);
-    gc_http_fini(&bucket->blocking_http);
-    gc_http_fini(&bucket->cleanup_http);
-    gc_http_fini(&bucket->copy_http);
-    gc_http_fini(&bucket->lock.http);
-    gc_http_fini(&bucket->listing_lock.http);
+        store_http_fini(&bucket->slots[i].http);
+    store_http_fini(&bucket->blocking_http);
+    store_http_fini(&bucket->cleanup_http);
+    store_http_fini(&bucket->copy_http);
+    store_http_fini(&bucket->lock.http);
+    store_http_fini(&bucket->listing_lock.http);
     curl_multi_cleanup(bucket->curl_multi);
     free(bucket);
 }
 
-static bool build_registry_key_prefix(const char *root_directory, char ret_prefix[GC_KEY_BYTES])
+static bool build_registry_key_prefix(const char *root_directory, char ret_prefix[STORE_KEY_BYTES])
 {
     const char *root = root_directory + strspn(root_directory, "/");
     size_t length = strlen(root);
 
     while (length > 0 && root[length - 1] == '/')
         length--;
-    return strbuf_format_exact(ret_prefix, GC_KEY_BYTES, "%.*s%sdocker/registry/v2/", (int)length,
-                               root, length > 0 ? "/" : "") == 0;
+    return strbuf_format_exact(ret_prefix, STORE_KEY_BYTES, "%.*s%sdocker/registry/v2/",
+                               (int)length, root, length > 0 ? "/" : "") == 0;
 }
 
-int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err)
+int store_bucket_open(const struct s3_config *config, struct store **ret_store, struct err *err)
 {
-    static const struct gc_store_driver driver = {detect_bucket_properties,
-                                                  run_requests,
-                                                  write_object,
-                                                  acquire_lock,
-                                                  renew_lock,
-                                                  check_listing_consistency,
-                                                  read_storage_server_time,
-                                                  close_bucket,
-                                                  NULL,
-                                                  copy_object,
-                                                  purge_versions,
-                                                  begin_upload,
-                                                  complete_upload,
-                                                  abort_upload,
-                                                  skip_flush};
+    static const struct store_driver driver = {detect_bucket_properties,
+                                               run_requests,
+                                               write_object,
+                                               acquire_lock,
+                                               renew_lock,
+                                               check_listing_consistency,
+                                               read_storage_server_time,
+                                               close_bucket,
+                                               NULL,
+                                               copy_object,
+                                               purge_versions,
+                                               begin_upload,
+                                               complete_upload,
+                                               abort_upload,
+                                               skip_flush};
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||
@@ -883,12 +884,12 @@ int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, 
         return err_set(err, ENOMEM,
                        "out of memory, or the storage option rootdirectory is too long");
     }
-    const struct gc_http_client http = {.store = &bucket->store, .config = config};
-    bucket->store = (struct gc_store){.driver = &driver,
-                                      .err = err,
-                                      .deadline = MONOTIME_NEVER,
-                                      .bucket = config->bucket,
-                                      .prefix = bucket->prefix};
+    const struct store_http_client http = {.store = &bucket->store, .config = config};
+    bucket->store = (struct store){.driver = &driver,
+                                   .err = err,
+                                   .deadline = MONOTIME_NEVER,
+                                   .bucket = config->bucket,
+                                   .prefix = bucket->prefix};
     bucket->blocking_http = bucket->cleanup_http = bucket->copy_http = http;
     bucket->lock.http = bucket->listing_lock.http = http;
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++) {

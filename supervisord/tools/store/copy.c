@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/copy.h"
+#include "supervisord/tools/store/copy.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,26 +13,26 @@
 
 #define PART_BYTES_MIN       ((uint64_t)32 * 1024 * 1024)
 #define PARTS_MAX            1024 /* S3 allows objects of 5 TiB, and parts of 5 GiB. */
-#define PART_ELEMENT_BYTES   (GC_STORE_HEADER_VALUE_BYTES + 64)
+#define PART_ELEMENT_BYTES   (STORE_HEADER_VALUE_BYTES + 64)
 #define COPY_BYTES_PER_S_MIN (1024 * 1024)
 #define EXTRA_TIMEOUT_MAX_S  86400
 
-static int send_request(struct gc_http_client *http, const struct gc_http_request *request)
+static int send_request(struct store_http_client *http, const struct store_http_request *request)
 {
-    int r = gc_store_wait_for_turn(http->store);
+    int r = store_wait_for_turn(http->store);
 
     if (r == 0)
-        r = gc_http_perform(http, request);
+        r = store_http_perform(http, request);
     if (r < 0 || http->response.status == 200)
         return r;
-    r = gc_http_set_error(http, request->key, "written as a copy");
-    return gc_http_is_not_found(http) ? -ENOENT : r;
+    r = store_http_set_error(http, request->key, "written as a copy");
+    return store_http_is_not_found(http) ? -ENOENT : r;
 }
 
-static int read_element(const struct gc_http_client *http, const char *name, char *ret_text,
+static int read_element(const struct store_http_client *http, const char *name, char *ret_text,
                         size_t size_bytes)
 {
-    return gc_page_read_element(http->response.body, name, ret_text, size_bytes)
+    return store_page_read_element(http->response.body, name, ret_text, size_bytes)
                ? 0
                : err_set(http->store->err, EBADMSG, "the storage's response to a copy has no %s",
                          name);
@@ -44,17 +44,17 @@ static int64_t get_extra_timeout_ns(uint64_t size_bytes)
            NS_PER_S;
 }
 
-int gc_copy_begin_upload(struct gc_http_client *http, struct gc_store_upload *upload)
+int store_copy_begin_upload(struct store_http_client *http, struct store_upload *upload)
 {
-    const struct gc_http_request request = {"POST", upload->key, .query_parameter = {"uploads", ""},
-                                            .body = ""};
+    const struct store_http_request request = {"POST", upload->key,
+                                               .query_parameter = {"uploads", ""}, .body = ""};
     const int r = send_request(http, &request);
 
     return r < 0 ? r : read_element(http, "UploadId", upload->id, sizeof(upload->id));
 }
 
-int gc_copy_complete_upload(struct gc_http_client *http, const struct gc_store_upload *upload,
-                            uint64_t size_bytes)
+int store_copy_complete_upload(struct store_http_client *http, const struct store_upload *upload,
+                               uint64_t size_bytes)
 {
     const size_t list_bytes = (upload->part_count + 1) * PART_ELEMENT_BYTES;
     CLEANUP(cleanup_free_string) char *body = malloc(list_bytes);
@@ -67,24 +67,24 @@ int gc_copy_complete_upload(struct gc_http_client *http, const struct gc_store_u
         strbuf_format(&list, "<Part><PartNumber>%zu</PartNumber><ETag>%s</ETag></Part>", i + 1,
                       upload->etags[i]);
     strbuf_add(&list, "</CompleteMultipartUpload>");
-    const struct gc_http_request request = {
+    const struct store_http_request request = {
         "POST", upload->key, .query_parameter = {"uploadId", upload->id}, .body = body,
         .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
     return send_request(http, &request);
 }
 
-void gc_copy_abort_upload(struct gc_http_client *http, const struct gc_store_upload *upload)
+void store_copy_abort_upload(struct store_http_client *http, const struct store_upload *upload)
 {
-    const struct gc_http_request request = {"DELETE", upload->key,
-                                            .query_parameter = {"uploadId", upload->id}};
+    const struct store_http_request request = {"DELETE", upload->key,
+                                               .query_parameter = {"uploadId", upload->id}};
     const struct err cause = *http->store->err;
 
-    (void)gc_http_perform(http, &request);
+    (void)store_http_perform(http, &request);
     *http->store->err = cause;
 }
 
-static int fill_upload(struct gc_http_client *http, struct gc_http_request request,
-                       uint64_t size_bytes, struct gc_store_upload *upload)
+static int fill_upload(struct store_http_client *http, struct store_http_request request,
+                       uint64_t size_bytes, struct store_upload *upload)
 {
     const uint64_t part_bytes = MAX(PART_BYTES_MIN, (size_bytes + PARTS_MAX - 1) / PARTS_MAX);
     char range[80], number[24];
@@ -103,42 +103,42 @@ static int fill_upload(struct gc_http_client *http, struct gc_http_request reque
         if (r < 0)
             return r;
     }
-    return gc_copy_complete_upload(http, upload, size_bytes);
+    return store_copy_complete_upload(http, upload, size_bytes);
 }
 
-static int copy_in_parts(struct gc_http_client *http, struct gc_http_request request,
+static int copy_in_parts(struct store_http_client *http, struct store_http_request request,
                          uint64_t size_bytes)
 {
-    struct gc_store_upload *upload =
-        calloc(1, sizeof(*upload) + PARTS_MAX * sizeof(upload->etags[0]));
+    struct store_upload *upload = calloc(1, sizeof(*upload) + PARTS_MAX * sizeof(upload->etags[0]));
 
     if (!upload)
         return err_set(http->store->err, ENOMEM, "out of memory");
     snprintf(upload->key, sizeof(upload->key), "%s", request.key);
-    int r = gc_copy_begin_upload(http, upload);
+    int r = store_copy_begin_upload(http, upload);
     if (r == 0) {
         r = fill_upload(http, request, size_bytes, upload);
         if (r < 0) /* The parts take space until the upload is aborted. */
-            gc_copy_abort_upload(http, upload);
+            store_copy_abort_upload(http, upload);
     }
     free(upload);
     return r;
 }
 
 /* Amazon S3 and Ceph limit a single copy to 5 GiB. Without a limit, one copy is much cheaper. */
-static bool is_rejected_as_too_large(const struct gc_http_response *response)
+static bool is_rejected_as_too_large(const struct store_http_response *response)
 {
     return response->status == 400 && (s3_response_has_code(response->body, "EntityTooLarge") ||
                                        s3_response_has_code(response->body, "InvalidRequest"));
 }
 
-int gc_copy_object(struct gc_http_client *http, const char *source_key, const char *target_key,
-                   uint64_t size_bytes)
+int store_copy_object(struct store_http_client *http, const char *source_key,
+                      const char *target_key, uint64_t size_bytes)
 {
-    char path[S3_NAME_BYTES + 2 * GC_KEY_BYTES], source[3 * sizeof(path)];
+    char path[S3_NAME_BYTES + 2 * STORE_KEY_BYTES], source[3 * sizeof(path)];
     struct strbuf encoded = strbuf_from_buffer(source, sizeof(source));
-    const struct gc_http_request request = {"PUT", target_key, .body = "", .copy_source = source,
-                                            .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
+    const struct store_http_request request = {"PUT", target_key, .body = "", .copy_source = source,
+                                               .extra_timeout_ns =
+                                                   get_extra_timeout_ns(size_bytes)};
 
     if (strbuf_format_exact(path, sizeof(path), "/%s/%s%s", http->store->bucket,
                             http->store->prefix, source_key) < 0)

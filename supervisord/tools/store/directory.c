@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/directory.h"
+#include "supervisord/tools/store/directory.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -21,13 +21,13 @@
 #define COPY_STEP_BYTES     ((size_t)16 * 1024 * 1024)
 
 struct directory_store {
-    struct gc_store store; /* Must be first: the driver casts struct gc_store to this struct. */
+    struct store store; /* Must be first: the driver casts struct store to this struct. */
     int tree_fd;
     uid_t uid;
     gid_t gid;
     int lock_fd;
     int clock_fd; /* The root directory, if there was no space for the lock file; else -1. */
-    char chunk[GC_STORE_CHUNK_BYTES];
+    char chunk[STORE_CHUNK_BYTES];
 };
 
 /*
@@ -52,7 +52,7 @@ static struct scope enter_user(uid_t uid, gid_t gid)
     return scope;
 }
 
-static struct scope enter_tree(struct gc_store *store)
+static struct scope enter_tree(struct store *store)
 {
     const struct directory_store *directory_store = (struct directory_store *)store;
     struct scope scope = enter_user(directory_store->uid, directory_store->gid);
@@ -91,7 +91,7 @@ static int64_t get_timestamp_ns(struct timespec timestamp)
  */
 static int open_dir_uncached(const char *key)
 {
-    char path[GC_KEY_BYTES + 2], *rest = path;
+    char path[STORE_KEY_BYTES + 2], *rest = path;
     int fd = AT_FDCWD;
 
     snprintf(path, sizeof(path), "./%s", key);
@@ -106,11 +106,10 @@ static int open_dir_uncached(const char *key)
     return fd;
 }
 
-static int handle_directory_entry(struct gc_store *store, const struct gc_store_request *request,
-                                  const struct gc_store_handlers *handlers, int fd,
-                                  const char *name)
+static int handle_directory_entry(struct store *store, const struct store_request *request,
+                                  const struct store_handlers *handlers, int fd, const char *name)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     struct stat file_stat;
 
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
@@ -123,25 +122,25 @@ static int handle_directory_entry(struct gc_store *store, const struct gc_store_
     if (strbuf_format_exact(key, sizeof(key), "%s%s%s", request->key, name,
                             is_directory ? "/" : "") < 0)
         return err_set(store->err, ENAMETOOLONG, "a path is too long: %s%s", request->key, name);
-    if (is_directory && request->verb == GC_STORE_LIST_RECURSIVE) {
-        const int r = gc_store_enqueue(store, GC_STORE_LIST_RECURSIVE, request->context, "%s", key);
+    if (is_directory && request->verb == STORE_LIST_RECURSIVE) {
+        const int r = store_enqueue(store, STORE_LIST_RECURSIVE, request->context, "%s", key);
 
         if (r < 0 || name[0] != '_')
             return r;
     }
-    struct gc_store_listing_entry entry = {.key = key,
-                                           .size_bytes = (uint64_t)file_stat.st_size,
-                                           .written_ns = get_timestamp_ns(file_stat.st_mtim),
-                                           .changed_ns = get_timestamp_ns(file_stat.st_ctim),
-                                           .is_directory = is_directory,
-                                           .is_special_file =
-                                               !is_directory && !S_ISREG(file_stat.st_mode)};
+    struct store_listing_entry entry = {.key = key,
+                                        .size_bytes = (uint64_t)file_stat.st_size,
+                                        .written_ns = get_timestamp_ns(file_stat.st_mtim),
+                                        .changed_ns = get_timestamp_ns(file_stat.st_ctim),
+                                        .is_directory = is_directory,
+                                        .is_special_file =
+                                            !is_directory && !S_ISREG(file_stat.st_mode)};
     snprintf(entry.etag, sizeof(entry.etag), "%llu", (unsigned long long)file_stat.st_ino);
     return handlers->on_entry(handlers->owner, request, &entry);
 }
 
-static int list_directory(struct gc_store *store, const struct gc_store_request *request,
-                          const struct gc_store_handlers *handlers)
+static int list_directory(struct store *store, const struct store_request *request,
+                          const struct store_handlers *handlers)
 {
     const int fd = open_dir_uncached(request->key);
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -168,24 +167,24 @@ static int list_directory(struct gc_store *store, const struct gc_store_request 
 }
 
 /* File systems report a failed checksum as EBADMSG, and damaged metadata as EUCLEAN. */
-static int handle_read_error(struct gc_store *store, const struct gc_store_request *request,
-                             const struct gc_store_handlers *handlers, int error)
+static int handle_read_error(struct store *store, const struct store_request *request,
+                             const struct store_handlers *handlers, int error)
 {
     const bool is_damage = error == -EIO || error == -EBADMSG || error == -EUCLEAN;
-    struct gc_store_read_failure failure = {.kind = is_damage ? GC_STORE_FAILURE_DATA
-                                                              : GC_STORE_FAILURE_OTHER};
+    struct store_read_failure failure = {.kind =
+                                             is_damage ? STORE_FAILURE_DATA : STORE_FAILURE_OTHER};
 
     strbuf_format_message(failure.reason, sizeof(failure.reason), "%s", strerror(-error));
-    return gc_store_handle_read_error(store, handlers, request, &failure, error);
+    return store_handle_read_error(store, handlers, request, &failure, error);
 }
 
-static int read_file(struct gc_store *store, const struct gc_store_request *request,
-                     const struct gc_store_handlers *handlers)
+static int read_file(struct store *store, const struct store_request *request,
+                     const struct store_handlers *handlers)
 {
     const int parent_fd = open_dir_uncached(request->key);
     struct file file;
     struct err read_err;
-    int r = file_read(request->key, GC_STORE_OBJECT_BYTES_MAX, &file, &read_err);
+    int r = file_read(request->key, STORE_OBJECT_BYTES_MAX, &file, &read_err);
 
     cleanup_close(&parent_fd);
     if (r == -ENOENT)
@@ -193,17 +192,17 @@ static int read_file(struct gc_store *store, const struct gc_store_request *requ
     if (r < 0)
         return handle_read_error(store, request, handlers,
                                  err_set(store->err, -r, "%s %s", request->key, read_err.text));
-    r = gc_store_handle_read(store, handlers, request, file.bytes, file.length_bytes);
+    r = store_handle_read(store, handlers, request, file.bytes, file.length_bytes);
     file_free(&file);
     return r;
 }
 
-static int read_part_of_file(struct gc_store *store, const struct gc_store_request *request,
-                             const struct gc_store_handlers *handlers)
+static int read_part_of_file(struct store *store, const struct store_request *request,
+                             const struct store_handlers *handlers)
 {
     const int parent_fd = open_dir_uncached(request->key);
     char *bytes = request->buffer ? request->buffer : ((struct directory_store *)store)->chunk;
-    const size_t size_bytes = gc_store_get_range_length(request);
+    const size_t size_bytes = store_get_range_length(request);
 
     cleanup_close(&parent_fd);
     CLEANUP(cleanup_close)
@@ -214,10 +213,10 @@ static int read_part_of_file(struct gc_store *store, const struct gc_store_reque
     if (length < 0)
         return handle_read_error(store, request, handlers,
                                  err_set_from_errno(store->err, "%s cannot be read", request->key));
-    return gc_store_handle_read(store, handlers, request, bytes, (size_t)length);
+    return store_handle_read(store, handlers, request, bytes, (size_t)length);
 }
 
-static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
+static int read_storage_clock(struct store *store, int64_t *ret_ns)
 {
     const struct directory_store *directory_store = (struct directory_store *)store;
     const int fd =
@@ -236,7 +235,7 @@ static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
         return err_set_from_errno(store->err,
                                   "cannot read the current time from the registry's file system");
     *ret_ns = get_timestamp_ns(lock_stat.st_mtim);
-    gc_store_record_storage_time(store, *ret_ns);
+    store_record_storage_time(store, *ret_ns);
     return 0;
 }
 
@@ -246,7 +245,7 @@ static int read_storage_clock(struct gc_store *store, int64_t *ret_ns)
  */
 static void remove_empty_directories(char *key)
 {
-    const size_t tag_offset = gc_key_parse(key).tag_offset;
+    const size_t tag_offset = store_key_parse(key).tag_offset;
 
     for (char *slash = strrchr(key, '/'); slash && slash > key + tag_offset;
          slash = strrchr(key, '/')) {
@@ -267,10 +266,10 @@ static int remove_if_empty_directory(const char *path, const struct stat *file_s
 }
 
 /* Errors are ignored: rmdir() cannot lose data, and a leftover empty directory is harmless. */
-static void prune(struct gc_store *store, const char *directory, bool include_parents)
+static void prune(struct store *store, const char *directory, bool include_parents)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
-    char path[GC_KEY_BYTES];
+    char path[STORE_KEY_BYTES];
 
     if (scope.result < 0 ||
         strbuf_format_exact(path, sizeof(path), "%.*s", (int)strlen(directory) - 1, directory) < 0)
@@ -284,7 +283,7 @@ static void prune(struct gc_store *store, const char *directory, bool include_pa
     }
 }
 
-static int delete_file(struct gc_store *store, char *key)
+static int delete_file(struct store *store, char *key)
 {
     int64_t unused_ns;
     /*
@@ -294,7 +293,7 @@ static int delete_file(struct gc_store *store, char *key)
     int r = read_storage_clock(store, &unused_ns);
 
     if (r == 0)
-        r = gc_store_check_storage_deadline(store);
+        r = store_check_storage_deadline(store);
     if (r < 0)
         return r;
     if (unlink(key) < 0 && errno != ENOENT) {
@@ -309,14 +308,14 @@ static int delete_file(struct gc_store *store, char *key)
     return 0;
 }
 
-static int set_write_error(struct gc_store *store, const char *key, int error)
+static int set_write_error(struct store *store, const char *key, int error)
 {
     /* -ENOENT would mean that the source of a copy is missing. */
     return err_set(store->err, error == -ENOENT ? EIO : -error, "%s cannot be written: %s", key,
                    strerror(-error));
 }
 
-static int write_queued_file(struct gc_store *store, const struct gc_store_request *request)
+static int write_queued_file(struct store *store, const struct store_request *request)
 {
     const char *key = request->key;
     struct file_replace_params params = {.path = key,
@@ -334,7 +333,7 @@ static int write_queued_file(struct gc_store *store, const struct gc_store_reque
     return r < 0 ? set_write_error(store, key, r) : 0;
 }
 
-static int copy_content(struct gc_store *store, int source_fd, const char *path)
+static int copy_content(struct store *store, int source_fd, const char *path)
 {
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
@@ -348,12 +347,12 @@ static int copy_content(struct gc_store *store, int source_fd, const char *path)
 }
 
 /* Uses a hard link if the file system allows it, because that needs neither time nor space. */
-static int copy_file(struct gc_store *store, const char *source_key, const char *target_key,
+static int copy_file(struct store *store, const char *source_key, const char *target_key,
                      uint64_t size_bytes)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
-    char path[GC_KEY_BYTES + sizeof(".new")];
-    int r = scope.result < 0 ? scope.result : gc_store_begin_request(store);
+    char path[STORE_KEY_BYTES + sizeof(".new")];
+    int r = scope.result < 0 ? scope.result : store_begin_request(store);
 
     (void)size_bytes;
     if (r < 0)
@@ -376,18 +375,18 @@ static int copy_file(struct gc_store *store, const char *source_key, const char 
 }
 
 struct upload_path {
-    char text[GC_KEY_BYTES + sizeof(GC_STORE_UPLOAD_SUFFIX)];
+    char text[STORE_KEY_BYTES + sizeof(STORE_UPLOAD_SUFFIX)];
 };
 
-static struct upload_path get_upload_path(const struct gc_store_upload *upload)
+static struct upload_path get_upload_path(const struct store_upload *upload)
 {
     struct upload_path path;
 
-    snprintf(path.text, sizeof(path.text), "%s" GC_STORE_UPLOAD_SUFFIX, upload->key);
+    snprintf(path.text, sizeof(path.text), "%s" STORE_UPLOAD_SUFFIX, upload->key);
     return path;
 }
 
-static int begin_upload(struct gc_store *store, struct gc_store_upload *upload)
+static int begin_upload(struct store *store, struct store_upload *upload)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
     const struct upload_path path = get_upload_path(upload);
@@ -400,9 +399,9 @@ static int begin_upload(struct gc_store *store, struct gc_store_upload *upload)
     return upload->fd < 0 ? set_write_error(store, upload->key, -errno) : 0;
 }
 
-static int write_part(struct gc_store *store, const struct gc_store_request *request)
+static int write_part(struct store *store, const struct store_request *request)
 {
-    const struct gc_store_upload *upload = request->context;
+    const struct store_upload *upload = request->context;
     const off_t offset = (off_t)request->offset;
     const int r = lseek(upload->fd, offset, SEEK_SET) < 0
                       ? -errno
@@ -415,7 +414,7 @@ static int write_part(struct gc_store *store, const struct gc_store_request *req
     return 0;
 }
 
-static int complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+static int complete_upload(struct store *store, struct store_upload *upload)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
@@ -427,7 +426,7 @@ static int complete_upload(struct gc_store *store, struct gc_store_upload *uploa
     return 0;
 }
 
-static void abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+static void abort_upload(struct store *store, struct store_upload *upload)
 {
     const struct err cause = *store->err;
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
@@ -440,30 +439,30 @@ static void abort_upload(struct gc_store *store, struct gc_store_upload *upload)
 }
 
 /* Each file was flushed before it got its name, but the directories were not. */
-static int flush(struct gc_store *store)
+static int flush(struct store *store)
 {
     return syncfs(((struct directory_store *)store)->tree_fd) < 0
                ? err_set_from_errno(store->err, "cannot flush the storage's file system")
                : 0;
 }
 
-static int run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
+static int run_requests(struct store *store, const struct store_handlers *handlers)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
     int r = scope.result;
 
-    while (r == 0 && store->queue && (r = gc_store_begin_request(store)) == 0) {
-        struct gc_store_request *request = gc_store_dequeue(store);
+    while (r == 0 && store->queue && (r = store_begin_request(store)) == 0) {
+        struct store_request *request = store_dequeue(store);
 
-        if (request->verb == GC_STORE_DELETE)
+        if (request->verb == STORE_DELETE)
             r = delete_file(store, request->key);
-        else if (request->verb == GC_STORE_WRITE)
+        else if (request->verb == STORE_WRITE)
             r = write_queued_file(store, request);
-        else if (request->verb == GC_STORE_WRITE_PART)
+        else if (request->verb == STORE_WRITE_PART)
             r = write_part(store, request);
-        else if (request->verb == GC_STORE_READ)
+        else if (request->verb == STORE_READ)
             r = read_file(store, request, handlers);
-        else if (gc_store_get_range_length(request) > 0)
+        else if (store_get_range_length(request) > 0)
             r = read_part_of_file(store, request, handlers);
         else
             r = list_directory(store, request, handlers);
@@ -473,7 +472,7 @@ static int run_requests(struct gc_store *store, const struct gc_store_handlers *
 }
 
 /* A backup's readers write without the lock, so they must not use its holder's temporary file. */
-static int write_file(struct gc_store *store, const char *key, const char *content)
+static int write_file(struct store *store, const char *key, const char *content)
 {
     const bool has_lock = ((struct directory_store *)store)->lock_fd >= 0;
     const struct file_replace_params target = {.path = key,
@@ -505,19 +504,19 @@ static int try_lock_file(int fd)
  * Touches the lock file and verifies that this process still holds the lock. The file's mtime
  * serves as the storage's clock. The file stays empty, so that it needs no space on a full disk.
  */
-static int touch_lock(struct gc_store *store)
+static int touch_lock(struct store *store)
 {
     const struct directory_store *directory_store = (struct directory_store *)store;
     struct stat locked_file_stat, lock_path_stat;
 
     if (futimens(directory_store->lock_fd, NULL) < 0 ||
         fstat(directory_store->lock_fd, &locked_file_stat) < 0 ||
-        stat(GC_STORE_LOCK_KEY, &lock_path_stat) < 0)
+        stat(STORE_LOCK_KEY, &lock_path_stat) < 0)
         return err_set_from_errno(store->err, "cannot renew the gc lock");
     if (locked_file_stat.st_ino != lock_path_stat.st_ino ||
         try_lock_file(directory_store->lock_fd) < 0)
         return err_set(store->err, EBUSY, "another garbage collector has taken the lock");
-    gc_store_record_storage_time(store, get_timestamp_ns(locked_file_stat.st_mtim));
+    store_record_storage_time(store, get_timestamp_ns(locked_file_stat.st_mtim));
     return 0;
 }
 
@@ -532,10 +531,10 @@ static int continue_without_lock_file(struct directory_store *directory_store, i
     const int r = read_storage_clock(&directory_store->store, &unused_ns);
     return r < 0 ? r
                  : err_set(directory_store->store.err, error,
-                           GC_STORE_LOCK_KEY " cannot be written: %s", strerror(error));
+                           STORE_LOCK_KEY " cannot be written: %s", strerror(error));
 }
 
-static int acquire_lock(struct gc_store *store, const char *holder, int64_t lifetime_ns)
+static int acquire_lock(struct store *store, const char *holder, int64_t lifetime_ns)
 {
     struct directory_store *directory_store = (struct directory_store *)store;
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
@@ -546,17 +545,17 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
         return scope.result;
     if (mkdir("regha", 0755) == 0 || errno == EEXIST)
         directory_store->lock_fd =
-            open(GC_STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
-    if (directory_store->lock_fd < 0 && gc_store_is_out_of_space(-errno))
+            open(STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+    if (directory_store->lock_fd < 0 && store_is_out_of_space(-errno))
         return continue_without_lock_file(directory_store, errno);
     if (directory_store->lock_fd < 0 && errno == EROFS && !store->is_backup)
         return err_set(
             store->err, EROFS,
             "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
     if (directory_store->lock_fd < 0)
-        return err_set_from_errno(store->err, GC_STORE_LOCK_KEY " cannot be written");
+        return err_set_from_errno(store->err, STORE_LOCK_KEY " cannot be written");
     CLEANUP(cleanup_close)
-    int second_lock_fd = open(GC_STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
+    int second_lock_fd = open(STORE_LOCK_KEY, O_RDWR | O_CLOEXEC);
     const int r = try_lock_file(directory_store->lock_fd);
     if (r == -EBUSY)
         return err_set(store->err, EBUSY, "another garbage collector has the lock on the storage");
@@ -566,7 +565,7 @@ static int acquire_lock(struct gc_store *store, const char *holder, int64_t life
     return touch_lock(store);
 }
 
-static int renew_lock(struct gc_store *store)
+static int renew_lock(struct store *store)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
@@ -580,13 +579,13 @@ static int renew_lock(struct gc_store *store)
  * Implements the driver's detect_properties() and check_listing_consistency() as no-ops. A file
  * system has no properties to detect, and its listings are always up to date.
  */
-static int skip_s3_only_step(struct gc_store *store)
+static int skip_s3_only_step(struct store *store)
 {
     (void)store;
     return 0;
 }
 
-static void close_directory(struct gc_store *store)
+static void close_directory(struct store *store)
 {
     struct directory_store *directory_store = (struct directory_store *)store;
 
@@ -597,11 +596,11 @@ static void close_directory(struct gc_store *store)
 }
 
 /* Returns the descriptor, or a negative errno. */
-static int open_tree(const struct gc_directory_params *params)
+static int open_tree(const struct store_directory_params *params)
 {
     CLEANUP(leave_scope)
     __attribute__((unused)) const struct scope scope = enter_user(params->uid, params->gid);
-    char path[GC_KEY_BYTES], *rest = path;
+    char path[STORE_KEY_BYTES], *rest = path;
 
     if (chdir(params->root) < 0)
         return -errno;
@@ -618,24 +617,24 @@ static int open_tree(const struct gc_directory_params *params)
     return fd < 0 ? -errno : fd;
 }
 
-int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_store **ret_store,
-                           struct err *err)
+int store_directory_open_tree(const struct store_directory_params *params, struct store **ret_store,
+                              struct err *err)
 {
-    static const struct gc_store_driver driver = {skip_s3_only_step,
-                                                  run_requests,
-                                                  write_file,
-                                                  acquire_lock,
-                                                  renew_lock,
-                                                  skip_s3_only_step,
-                                                  read_storage_clock,
-                                                  close_directory,
-                                                  prune,
-                                                  copy_file,
-                                                  NULL,
-                                                  begin_upload,
-                                                  complete_upload,
-                                                  abort_upload,
-                                                  flush};
+    static const struct store_driver driver = {skip_s3_only_step,
+                                               run_requests,
+                                               write_file,
+                                               acquire_lock,
+                                               renew_lock,
+                                               skip_s3_only_step,
+                                               read_storage_clock,
+                                               close_directory,
+                                               prune,
+                                               copy_file,
+                                               NULL,
+                                               begin_upload,
+                                               complete_upload,
+                                               abort_upload,
+                                               flush};
     CLEANUP(cleanup_close) int fd = open_tree(params);
 
     if (fd < 0)
@@ -644,10 +643,10 @@ int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_s
     struct directory_store *directory_store = calloc(1, sizeof(*directory_store));
     if (!directory_store)
         return err_set(err, ENOMEM, "out of memory");
-    directory_store->store = (struct gc_store){.driver = &driver,
-                                               .err = err,
-                                               .deadline = MONOTIME_NEVER,
-                                               .kind = store_kind_get(STORE_KIND_DIRECTORY)};
+    directory_store->store = (struct store){.driver = &driver,
+                                            .err = err,
+                                            .deadline = MONOTIME_NEVER,
+                                            .kind = store_kind_get(STORE_KIND_DIRECTORY)};
     directory_store->tree_fd = cleanup_take_fd(&fd);
     directory_store->uid = params->uid;
     directory_store->gid = params->gid;
@@ -656,10 +655,10 @@ int gc_directory_open_tree(const struct gc_directory_params *params, struct gc_s
     return 0;
 }
 
-int gc_directory_open(const char *root, struct gc_store **ret_store, struct err *err)
+int store_directory_open(const char *root, struct store **ret_store, struct err *err)
 {
-    const struct gc_directory_params params = {root, GC_DIRECTORY_TREE, .uid = geteuid(),
-                                               .gid = getegid()};
+    const struct store_directory_params params = {root, STORE_DIRECTORY_TREE, .uid = geteuid(),
+                                                  .gid = getegid()};
 
-    return gc_directory_open_tree(&params, ret_store, err);
+    return store_directory_open_tree(&params, ret_store, err);
 }

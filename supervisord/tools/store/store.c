@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -14,10 +14,10 @@
 
 #define UPLOAD_PARTS_MAX 100000 /* Most S3 stores accept only 10,000. */
 
-int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void *context,
-                     const char *format, ...)
+int store_enqueue(struct store *store, enum store_operation verb, void *context, const char *format,
+                  ...)
 {
-    char key[GC_KEY_BYTES];
+    char key[STORE_KEY_BYTES];
     va_list args;
 
     va_start(args, format);
@@ -25,38 +25,38 @@ int gc_store_enqueue(struct gc_store *store, enum gc_store_operation verb, void 
     va_end(args);
     if (length >= sizeof(key))
         return err_set(store->err, ENAMETOOLONG, "an object key is too long: %s", key);
-    struct gc_store_request *request = malloc(sizeof(*request) + length + 1);
+    struct store_request *request = malloc(sizeof(*request) + length + 1);
     if (!request)
         return err_set(store->err, ENOMEM, "out of memory");
-    *request = (struct gc_store_request){.next = store->queue, .verb = verb, .context = context};
+    *request = (struct store_request){.next = store->queue, .verb = verb, .context = context};
     memcpy(request->key, key, length + 1);
     store->queue = request;
     return 0;
 }
 
-int gc_store_enqueue_blob_request(struct gc_store *store, enum gc_store_operation verb,
-                                  void *context, const char *digest)
+int store_enqueue_blob_request(struct store *store, enum store_operation verb, void *context,
+                               const char *digest)
 {
     const int algorithm_length = (int)strcspn(digest, ":");
     const char *hex = digest + algorithm_length + 1;
 
-    return gc_store_enqueue(store, verb, context, GC_KEY_BLOBS_DIR "%.*s/%.2s/%s/data",
-                            algorithm_length, digest, hex, hex);
+    return store_enqueue(store, verb, context, STORE_KEY_BLOBS_DIR "%.*s/%.2s/%s/data",
+                         algorithm_length, digest, hex, hex);
 }
 
-int gc_store_enqueue_chunk_read(struct gc_store *store, void *context, const char *digest,
-                                uint64_t offset)
+int store_enqueue_chunk_read(struct store *store, void *context, const char *digest,
+                             uint64_t offset)
 {
-    const int r = gc_store_enqueue_blob_request(store, GC_STORE_READ_CHUNK, context, digest);
+    const int r = store_enqueue_blob_request(store, STORE_READ_CHUNK, context, digest);
 
     if (r == 0)
         store->queue->offset = offset;
     return r;
 }
 
-int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *content)
+int store_enqueue_write(struct store *store, const char *key, const char *content)
 {
-    const int r = gc_store_enqueue(store, GC_STORE_WRITE, NULL, "%s", key);
+    const int r = store_enqueue(store, STORE_WRITE, NULL, "%s", key);
 
     if (r < 0)
         return r;
@@ -65,30 +65,30 @@ int gc_store_enqueue_write(struct gc_store *store, const char *key, const char *
     return 0;
 }
 
-int gc_store_enqueue_range(struct gc_store *store, enum gc_store_operation verb, void *context,
-                           const char *key, struct gc_store_range range)
+int store_enqueue_range(struct store *store, enum store_operation verb, void *context,
+                        const char *key, struct store_range range)
 {
-    const int r = gc_store_enqueue(store, verb, context, "%s", key);
+    const int r = store_enqueue(store, verb, context, "%s", key);
 
     if (r < 0)
         return r;
     store->queue->offset = range.offset;
     store->queue->length = range.length;
-    if (verb == GC_STORE_READ_RANGE)
+    if (verb == STORE_READ_RANGE)
         store->queue->buffer = range.buffer;
     else
         store->queue->content = range.length > 0 ? range.buffer : "";
     return 0;
 }
 
-int gc_store_begin_upload(struct gc_store *store, const char *key, uint64_t size_bytes,
-                          struct gc_store_upload **ret_upload)
+int store_begin_upload(struct store *store, const char *key, uint64_t size_bytes,
+                       struct store_upload **ret_upload)
 {
-    const uint64_t part_count = (size_bytes + GC_STORE_PART_BYTES - 1) / GC_STORE_PART_BYTES;
+    const uint64_t part_count = (size_bytes + STORE_PART_BYTES - 1) / STORE_PART_BYTES;
 
     if (part_count > UPLOAD_PARTS_MAX)
         return err_set(store->err, EFBIG, "%s is too large for an upload", key);
-    struct gc_store_upload *upload =
+    struct store_upload *upload =
         calloc(1, sizeof(*upload) + (size_t)part_count * sizeof(upload->etags[0]));
     if (!upload)
         return err_set(store->err, ENOMEM, "out of memory");
@@ -102,7 +102,7 @@ int gc_store_begin_upload(struct gc_store *store, const char *key, uint64_t size
     return r;
 }
 
-int gc_store_complete_upload(struct gc_store *store, struct gc_store_upload *upload)
+int store_complete_upload(struct store *store, struct store_upload *upload)
 {
     const int r = store->driver->complete_upload(store, upload);
 
@@ -112,26 +112,26 @@ int gc_store_complete_upload(struct gc_store *store, struct gc_store_upload *upl
     return r;
 }
 
-void gc_store_abort_upload(struct gc_store *store, struct gc_store_upload *upload)
+void store_abort_upload(struct store *store, struct store_upload *upload)
 {
     if (upload)
         store->driver->abort_upload(store, upload);
     free(upload);
 }
 
-int gc_store_copy(struct gc_store *store, const char *source_key, const char *target_key,
-                  uint64_t size_bytes)
+int store_copy(struct store *store, const char *source_key, const char *target_key,
+               uint64_t size_bytes)
 {
     return store->driver->copy(store, source_key, target_key, size_bytes);
 }
 
-int gc_store_purge_versions(struct gc_store *store, const char *prefix)
+int store_purge_versions(struct store *store, const char *prefix)
 {
     return store->driver->purge_versions ? store->driver->purge_versions(store, prefix) : 0;
 }
 
-int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers *handlers,
-                         const struct gc_store_request *request, const char *bytes, size_t length)
+int store_handle_read(struct store *store, const struct store_handlers *handlers,
+                      const struct store_request *request, const char *bytes, size_t length)
 {
     if (bytes) {
         store->has_read_object = true;
@@ -140,14 +140,14 @@ int gc_store_handle_read(struct gc_store *store, const struct gc_store_handlers 
     return handlers->on_read(handlers->owner, request, bytes, length);
 }
 
-int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_handlers *handlers,
-                               const struct gc_store_request *request,
-                               const struct gc_store_read_failure *failure, int error)
+int store_handle_read_error(struct store *store, const struct store_handlers *handlers,
+                            const struct store_request *request,
+                            const struct store_read_failure *failure, int error)
 {
-    const bool is_timeout = failure->kind == GC_STORE_FAILURE_TIMEOUT;
+    const bool is_timeout = failure->kind == STORE_FAILURE_TIMEOUT;
 
     store->has_read_error = true;
-    if (failure->kind != GC_STORE_FAILURE_DATA)
+    if (failure->kind != STORE_FAILURE_DATA)
         store->outage_score += is_timeout ? TIMEOUT_OUTAGE_SCORE : 1;
     /* Throttling concerns all objects. */
     if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX)
@@ -155,42 +155,42 @@ int gc_store_handle_read_error(struct gc_store *store, const struct gc_store_han
     return handlers->on_read_error(handlers->owner, request, failure);
 }
 
-size_t gc_store_get_range_length(const struct gc_store_request *request)
+size_t store_get_range_length(const struct store_request *request)
 {
-    if (request->verb == GC_STORE_READ_FIRST_BYTES || request->verb == GC_STORE_LOOKUP_EXACT_KEY)
-        return GC_STORE_PARTIAL_READ_BYTES;
-    if (request->verb == GC_STORE_READ_CHUNK)
-        return GC_STORE_CHUNK_BYTES;
-    return request->verb == GC_STORE_READ_RANGE ? request->length : 0;
+    if (request->verb == STORE_READ_FIRST_BYTES || request->verb == STORE_LOOKUP_EXACT_KEY)
+        return STORE_PARTIAL_READ_BYTES;
+    if (request->verb == STORE_READ_CHUNK)
+        return STORE_CHUNK_BYTES;
+    return request->verb == STORE_READ_RANGE ? request->length : 0;
 }
 
-struct gc_store_request *gc_store_dequeue(struct gc_store *store)
+struct store_request *store_dequeue(struct store *store)
 {
-    struct gc_store_request *request = store->queue;
+    struct store_request *request = store->queue;
 
     if (request)
         store->queue = request->next;
     return request;
 }
 
-static int parse_file(void *owner, const struct gc_store_request *request, const char *bytes,
+static int parse_file(void *owner, const struct store_request *request, const char *bytes,
                       size_t length)
 {
-    const gc_store_parser *parse = request->context;
+    const store_parser *parse = request->context;
 
     return bytes ? (*parse)(owner, bytes, length) : 0;
 }
 
-int gc_store_read_file(struct gc_store *store, const char *key, gc_store_parser parse, void *owner)
+int store_read_file(struct store *store, const char *key, store_parser parse, void *owner)
 {
-    const struct gc_store_handlers handlers = {.owner = owner, .on_read = parse_file};
-    const int r = gc_store_enqueue(store, GC_STORE_READ, &parse, "%s", key);
+    const struct store_handlers handlers = {.owner = owner, .on_read = parse_file};
+    const int r = store_enqueue(store, STORE_READ, &parse, "%s", key);
 
-    return r < 0 ? r : gc_store_run_requests(store, &handlers);
+    return r < 0 ? r : store_run_requests(store, &handlers);
 }
 
-int gc_store_write_file(struct gc_store *store, const char *key,
-                        void (*print)(const void *owner, FILE *out), const void *owner)
+int store_write_file(struct store *store, const char *key,
+                     void (*print)(const void *owner, FILE *out), const void *owner)
 {
     char *content = NULL;
     size_t length;
@@ -206,42 +206,42 @@ int gc_store_write_file(struct gc_store *store, const char *key,
     return r;
 }
 
-bool gc_store_is_out_of_space(int error)
+bool store_is_out_of_space(int error)
 {
     return error == -ENOSPC || error == -EDQUOT;
 }
 
-void gc_store_discard_queue(struct gc_store *store)
+void store_discard_queue(struct store *store)
 {
     while (store->queue)
-        free(gc_store_dequeue(store));
+        free(store_dequeue(store));
 }
 
-int gc_store_run_requests(struct gc_store *store, const struct gc_store_handlers *handlers)
+int store_run_requests(struct store *store, const struct store_handlers *handlers)
 {
     const int r = store->driver->run_requests(store, handlers);
 
-    gc_store_discard_queue(store);
+    store_discard_queue(store);
     return r;
 }
 
-int gc_store_run_request(struct gc_store *store, enum gc_store_operation verb, const char *key,
-                         const struct gc_store_handlers *handlers)
+int store_run_request(struct store *store, enum store_operation verb, const char *key,
+                      const struct store_handlers *handlers)
 {
-    const int r = gc_store_enqueue(store, verb, NULL, "%s", key);
+    const int r = store_enqueue(store, verb, NULL, "%s", key);
 
-    return r < 0 ? r : gc_store_run_requests(store, handlers);
+    return r < 0 ? r : store_run_requests(store, handlers);
 }
 
-void gc_store_close(struct gc_store *store)
+void store_close(struct store *store)
 {
     if (!store)
         return;
-    gc_store_discard_queue(store);
+    store_discard_queue(store);
     store->driver->close(store);
 }
 
-void gc_store_sleep_until(struct monotime until)
+void store_sleep_until(struct monotime until)
 {
     const struct timespec end = {until.ns / NS_PER_S, until.ns % NS_PER_S};
 
@@ -249,13 +249,13 @@ void gc_store_sleep_until(struct monotime until)
         continue;
 }
 
-void gc_store_record_storage_time(struct gc_store *store, int64_t time_ns)
+void store_record_storage_time(struct store *store, int64_t time_ns)
 {
     if (time_ns > store->storage_time_ns)
         store->storage_time_ns = time_ns;
 }
 
-int gc_store_check_storage_deadline(const struct gc_store *store)
+int store_check_storage_deadline(const struct store *store)
 {
     if (store->storage_deadline_ns == 0 || store->storage_time_ns <= store->storage_deadline_ns)
         return 0;
@@ -264,15 +264,15 @@ int gc_store_check_storage_deadline(const struct gc_store *store)
                    "was suspended, or that clock jumped; see CAVEATS in regha-gc(8)");
 }
 
-int gc_store_wait_for_turn(struct gc_store *store)
+int store_wait_for_turn(struct store *store)
 {
     if (store->max_requests_per_s > 0) {
-        gc_store_sleep_until(store->next_request_at);
+        store_sleep_until(store->next_request_at);
         store->next_request_at = monotime_add(monotime_now(), NS_PER_S / store->max_requests_per_s);
     }
     int r = store->on_progress(store->owner);
     if (r == 0)
-        r = gc_store_check_storage_deadline(store);
+        r = store_check_storage_deadline(store);
     if (r < 0)
         return r;
     if (monotime_is_deadline_reached(store->deadline, monotime_now()))
@@ -280,9 +280,9 @@ int gc_store_wait_for_turn(struct gc_store *store)
     return 0;
 }
 
-int gc_store_begin_request(struct gc_store *store)
+int store_begin_request(struct store *store)
 {
-    const int r = gc_store_wait_for_turn(store);
+    const int r = store_wait_for_turn(store);
 
     store->request_count += r == 0;
     return r;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/gc/store/http.h"
+#include "supervisord/tools/store/http.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@
  * Makes the request a presigned one that expires at `store->storage_deadline_ns`. A proxy may
  * deliver a DELETE minutes after we closed the connection, and the storage must then reject it.
  */
-static void set_presigned_expiry(struct s3_request *request, const struct gc_store *store)
+static void set_presigned_expiry(struct s3_request *request, const struct store *store)
 {
     const int64_t remaining_s = (store->storage_deadline_ns - store->storage_time_ns) / NS_PER_S;
 
@@ -40,16 +40,16 @@ static const char *null_if_empty(const char *string)
     return string[0] != '\0' ? string : NULL;
 }
 
-static void set_listing_query(struct s3_request *s3_request, const struct gc_http_request *request,
-                              const char *prefix)
+static void set_listing_query(struct s3_request *s3_request,
+                              const struct store_http_request *request, const char *prefix)
 {
-    const struct gc_page_cursor *cursor = request->cursor;
+    const struct store_page_cursor *cursor = request->cursor;
     const char *token = cursor ? null_if_empty(cursor->token) : NULL;
 
     s3_request->query[1] = (struct s3_parameter){"prefix", prefix};
     s3_request->query[2] =
         (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
-    if (request->listing_kind == GC_HTTP_LIST_OBJECTS) {
+    if (request->listing_kind == STORE_HTTP_LIST_OBJECTS) {
         s3_request->query[3] = (struct s3_parameter){"list-type", "2"};
         s3_request->query[4] = (struct s3_parameter){"continuation-token", token};
         return;
@@ -60,10 +60,11 @@ static void set_listing_query(struct s3_request *s3_request, const struct gc_htt
                                                  token ? null_if_empty(cursor->version_id) : NULL};
 }
 
-static int set_request_options(struct gc_http_client *http, const struct gc_http_request *request)
+static int set_request_options(struct store_http_client *http,
+                               const struct store_http_request *request)
 {
-    const struct gc_store *store = http->store;
-    char key[2 * GC_KEY_BYTES], nonce[17];
+    const struct store *store = http->store;
+    char key[2 * STORE_KEY_BYTES], nonce[17];
     struct s3_request s3 = {.method = request->method ? request->method : "GET",
                             .query = {request->query_parameter, request->more_parameters[0],
                                       request->more_parameters[1], request->more_parameters[2]},
@@ -75,11 +76,11 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
     if (strbuf_format_exact(key, sizeof(key), "%s%s", store->prefix,
                             request->key ? request->key : "") < 0)
         return err_set(store->err, ENAMETOOLONG, "an object key is too long");
-    if (request->listing_kind != GC_HTTP_NO_LISTING)
+    if (request->listing_kind != STORE_HTTP_NO_LISTING)
         set_listing_query(&s3, request, key);
     else if (request->key)
         s3.object_key = key;
-    if (request->listing_kind != GC_HTTP_NO_LISTING && store->refuses_new_objects) {
+    if (request->listing_kind != STORE_HTTP_NO_LISTING && store->refuses_new_objects) {
         snprintf(nonce, sizeof(nonce), "%08x%08x", randombytes_random(), randombytes_random());
         s3.query[S3_QUERY_PARAMETERS_MAX - 1] = (struct s3_parameter){"x-regha-nonce", nonce};
     }
@@ -94,10 +95,10 @@ static int set_request_options(struct gc_http_client *http, const struct gc_http
 
 static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct gc_http_response *response = owner;
+    struct store_http_response *response = owner;
     const size_t total_bytes = response->body_bytes + size * count;
     char *body =
-        total_bytes <= GC_STORE_OBJECT_BYTES_MAX ? realloc(response->body, total_bytes + 1) : NULL;
+        total_bytes <= STORE_OBJECT_BYTES_MAX ? realloc(response->body, total_bytes + 1) : NULL;
 
     if (!body)
         return 0;
@@ -110,8 +111,8 @@ static size_t receive_body(const char *bytes, size_t size, size_t count, void *o
 
 static size_t receive_into_buffer(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct gc_http_client *http = owner;
-    struct gc_http_response *response = &http->response;
+    struct store_http_client *http = owner;
+    struct store_http_response *response = &http->response;
     long status = 0;
 
     curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &status);
@@ -126,8 +127,8 @@ static size_t receive_into_buffer(const char *bytes, size_t size, size_t count, 
 
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
 {
-    struct gc_http_response *response = owner;
-    char line[GC_STORE_HEADER_VALUE_BYTES] = "", *value = line;
+    struct store_http_response *response = owner;
+    char line[STORE_HEADER_VALUE_BYTES] = "", *value = line;
 
     if (size * count < sizeof(line))
         memcpy(line, bytes, size * count);
@@ -171,7 +172,7 @@ static int enable_reset_on_close(void *owner, curl_socket_t socket, curlsocktype
 static int report_progress(void *owner, curl_off_t download_total, curl_off_t downloaded,
                            curl_off_t upload_total, curl_off_t uploaded)
 {
-    struct gc_http_client *http = owner;
+    struct store_http_client *http = owner;
 
     (void)download_total, (void)downloaded, (void)upload_total, (void)uploaded;
     if (http->response.progress_error == 0)
@@ -179,7 +180,7 @@ static int report_progress(void *owner, curl_off_t download_total, curl_off_t do
     return http->response.progress_error != 0;
 }
 
-static void set_transport_options(struct gc_http_client *http, int64_t extra_timeout_ns)
+static void set_transport_options(struct store_http_client *http, int64_t extra_timeout_ns)
 {
     const int64_t remaining_ns = monotime_since(monotime_now(), http->store->deadline);
     const long timeout_ms =
@@ -205,7 +206,8 @@ static void set_transport_options(struct gc_http_client *http, int64_t extra_tim
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, (long)!http->response.is_slow);
 }
 
-static void set_data_options(struct gc_http_client *http, const struct gc_http_request *request)
+static void set_data_options(struct store_http_client *http,
+                             const struct store_http_request *request)
 {
     /* A stalled transfer must not use up the time that a slow one gets. */
     curl_easy_setopt(http->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -219,11 +221,11 @@ static void set_data_options(struct gc_http_client *http, const struct gc_http_r
     curl_easy_setopt(http->curl, CURLOPT_WRITEDATA, http);
 }
 
-int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *request)
+int store_http_prepare(struct store_http_client *http, const struct store_http_request *request)
 {
     free(http->response.body);
-    http->response =
-        (struct gc_http_response){.body = calloc(1, 1), .is_slow = request->extra_timeout_ns > 0};
+    http->response = (struct store_http_response){.body = calloc(1, 1),
+                                                  .is_slow = request->extra_timeout_ns > 0};
     if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
     curl_easy_reset(http->curl);
@@ -234,7 +236,7 @@ int gc_http_prepare(struct gc_http_client *http, const struct gc_http_request *r
     return set_request_options(http, request);
 }
 
-void gc_http_finish(struct gc_http_client *http, CURLcode code)
+void store_http_finish(struct store_http_client *http, CURLcode code)
 {
     int64_t time_ns;
 
@@ -246,12 +248,12 @@ void gc_http_finish(struct gc_http_client *http, CURLcode code)
         http->response.status = strstr(http->response.body, "StorageFull</Code>") ? 507 : 500;
     http->response.limit = s3_response_get_limit(http->response.status, http->response.body);
     if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
-        gc_store_record_storage_time(http->store, time_ns);
+        store_record_storage_time(http->store, time_ns);
 }
 
-static bool is_transient_error(const struct gc_http_client *http)
+static bool is_transient_error(const struct store_http_client *http)
 {
-    const struct gc_http_response *response = &http->response;
+    const struct store_http_response *response = &http->response;
 
     if (response->status == 0)
         return response->curl_result != CURLE_OPERATION_TIMEDOUT;
@@ -260,8 +262,8 @@ static bool is_transient_error(const struct gc_http_client *http)
     return response->status == 409 || (response->status >= 500 && response->status != 501);
 }
 
-struct monotime gc_http_get_retry_time(const struct gc_http_client *http, unsigned attempt_count,
-                                       struct monotime give_up_at)
+struct monotime store_http_get_retry_time(const struct store_http_client *http,
+                                          unsigned attempt_count, struct monotime give_up_at)
 {
     const bool is_throttled = http->response.limit == S3_RESPONSE_THROTTLED;
     curl_off_t retry_after_s = 0;
@@ -279,34 +281,34 @@ struct monotime gc_http_get_retry_time(const struct gc_http_client *http, unsign
                : retry_at;
 }
 
-int gc_http_perform(struct gc_http_client *http, const struct gc_http_request *request)
+int store_http_perform(struct store_http_client *http, const struct store_http_request *request)
 {
     struct monotime send_at = monotime_now();
     const struct monotime give_up_at = monotime_add(send_at, BLOCKING_RETRY_TIMEOUT_NS);
 
     for (unsigned count = 1; send_at.ns != MONOTIME_NEVER.ns; count++) {
-        gc_store_sleep_until(send_at);
-        const int r = gc_http_prepare(http, request);
+        store_sleep_until(send_at);
+        const int r = store_http_prepare(http, request);
         if (r < 0)
             return r;
         http->store->request_count++;
-        gc_http_finish(http, curl_easy_perform(http->curl));
+        store_http_finish(http, curl_easy_perform(http->curl));
         if (http->response.progress_error < 0)
             return http->response.progress_error;
-        send_at = gc_http_get_retry_time(http, count, give_up_at);
+        send_at = store_http_get_retry_time(http, count, give_up_at);
     }
     if (http->response.status != 0 && !is_transient_error(http))
         return 0;
-    return gc_http_set_error(http, request->key ? request->key : "the bucket",
-                             request->body ? "written" : "read");
+    return store_http_set_error(http, request->key ? request->key : "the bucket",
+                                request->body ? "written" : "read");
 }
 
-int gc_http_put(struct gc_http_client *http, const char *key, const char *content,
-                const char *condition)
+int store_http_put(struct store_http_client *http, const char *key, const char *content,
+                   const char *condition)
 {
-    const struct gc_http_response *response = &http->response;
-    const int r = gc_http_perform(
-        http, &(struct gc_http_request){"PUT", key, .body = content, .extra_header = condition});
+    const struct store_http_response *response = &http->response;
+    const int r = store_http_perform(
+        http, &(struct store_http_request){"PUT", key, .body = content, .extra_header = condition});
 
     if (r < 0 || response->status == 200)
         return r;
@@ -317,28 +319,28 @@ int gc_http_put(struct gc_http_client *http, const char *key, const char *conten
     if (response->status == 501 && condition) /* Swift. */
         return err_set(http->store->err, ENOLCK,
                        "the storage cannot provide a lock, because it has no conditional writes");
-    const int error = gc_http_set_error(http, key, "written");
-    http->store->refuses_new_objects |= content[0] == '\0' && gc_store_is_out_of_space(error);
+    const int error = store_http_set_error(http, key, "written");
+    http->store->refuses_new_objects |= content[0] == '\0' && store_is_out_of_space(error);
     return error;
 }
 
-bool gc_http_try_delete(struct gc_http_client *http, const char *key, const char *version_id)
+bool store_http_try_delete(struct store_http_client *http, const char *key, const char *version_id)
 {
-    const struct gc_http_request request = {"DELETE", key,
-                                            .query_parameter = {"versionId", version_id}};
+    const struct store_http_request request = {"DELETE", key,
+                                               .query_parameter = {"versionId", version_id}};
     const struct err saved_err = *http->store->err;
-    const int r = gc_http_perform(http, &request);
+    const int r = store_http_perform(http, &request);
 
     *http->store->err = saved_err;
     return r == 0 && http->response.status / 100 == 2;
 }
 
-bool gc_http_is_not_found(const struct gc_http_client *http)
+bool store_http_is_not_found(const struct store_http_client *http)
 {
     return http->response.status == 404 && s3_response_has_code(http->response.body, "NoSuchKey");
 }
 
-int gc_http_set_error(const struct gc_http_client *http, const char *key, const char *action)
+int store_http_set_error(const struct store_http_client *http, const char *key, const char *action)
 {
     static const struct {
         int error;
@@ -349,7 +351,7 @@ int gc_http_set_error(const struct gc_http_client *http, const char *key, const 
         [S3_RESPONSE_QUOTA_REACHED] = {EDQUOT, "; the bucket's quota is reached: raise it"},
         [S3_RESPONSE_THROTTLED] = {EAGAIN, "; the storage is throttling: lower gc.rate"},
     };
-    const struct gc_http_response *response = &http->response;
+    const struct store_http_response *response = &http->response;
     const struct s3_response_code code = s3_response_get_code(response->body);
 
     if (response->status == 0)
@@ -362,7 +364,7 @@ int gc_http_set_error(const struct gc_http_client *http, const char *key, const 
                    code.text[0] ? " " : "", code.text, limits[response->limit].explanation);
 }
 
-void gc_http_fini(struct gc_http_client *http)
+void store_http_fini(struct store_http_client *http)
 {
     curl_easy_cleanup(http->curl);
     curl_slist_free_all(http->headers);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * bucket - regha-gc's storage driver for an S3 bucket.
+ * bucket - the storage driver for an S3 bucket.
  *
  * It identifies the S3 product behind the endpoint, because products differ in whether their
  * listings are complete and up to date.
  */
-#ifndef SUPERVISORD_GC_STORE_BUCKET_H
-#define SUPERVISORD_GC_STORE_BUCKET_H
+#ifndef SUPERVISORD_STORE_BUCKET_H
+#define SUPERVISORD_STORE_BUCKET_H
 
 #include "base/net/s3.h"
-#include "supervisord/tools/gc/store/store.h"
+#include "supervisord/tools/store/store.h"
 
 /* Creates the driver. `config` and `err` must outlive `*ret_store`. */
-int gc_bucket_open(const struct s3_config *config, struct gc_store **ret_store, struct err *err);
+int store_bucket_open(const struct s3_config *config, struct store **ret_store, struct err *err);
 
 #endif

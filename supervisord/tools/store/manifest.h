@@ -8,62 +8,63 @@
  * these, so this file has its own scanner. Every `digest` or `blobSum` member outside `annotations`
  * counts, because a superfluous reference only keeps a blob.
  */
-#ifndef SUPERVISORD_GC_MANIFEST_H
-#define SUPERVISORD_GC_MANIFEST_H
+#ifndef SUPERVISORD_STORE_MANIFEST_H
+#define SUPERVISORD_STORE_MANIFEST_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-#include "supervisord/tools/gc/key.h"
+#include "supervisord/tools/store/key.h"
 
-enum gc_reference_kind {
-    GC_REFERENCE_BLOB,
+enum store_reference_kind {
+    STORE_REFERENCE_BLOB,
     /*
      * A reference to another manifest: an entry of an image index, or a descriptor with a manifest
      * media type.
      */
-    GC_REFERENCE_CHILD_MANIFEST,
+    STORE_REFERENCE_CHILD_MANIFEST,
     /* The `subject` field: the manifest is a signature or another OCI referrer of this digest. */
-    GC_REFERENCE_OCI_SUBJECT,
+    STORE_REFERENCE_OCI_SUBJECT,
     /*
      * An alias: a link file is stored under one digest (such as a sha512) but contains another.
      * Manifests never produce this kind.
      */
-    GC_REFERENCE_DIGEST_ALIAS,
+    STORE_REFERENCE_DIGEST_ALIAS,
 };
 
 /*
  * Called for each reference. `digest` is "ALGORITHM:HEX" and can be reported more than once.
  * Returns 0 or a negative errno.
  */
-typedef int gc_manifest_reference_callback(void *owner, const char *digest,
-                                           enum gc_reference_kind kind);
+typedef int store_manifest_reference_callback(void *owner, const char *digest,
+                                              enum store_reference_kind kind);
 
 /*
  * Calls `callback` for each digest that the manifest references, but only if the manifest is valid.
  * Returns 0, -EBADMSG if the bytes are not a JSON object, -ENOTSUP if the format is unknown, or the
  * callback's error.
  */
-int gc_manifest_parse(const char *bytes, size_t length, gc_manifest_reference_callback *callback,
-                      void *owner);
+int store_manifest_parse(const char *bytes, size_t length,
+                         store_manifest_reference_callback *callback, void *owner);
 
-enum gc_descriptor_kind {
-    GC_DESCRIPTOR_BLOB,              /* A config or a layer. */
-    GC_DESCRIPTOR_MANIFEST,          /* An index entry with the media type of a manifest. */
-    GC_DESCRIPTOR_OTHER_INDEX_ENTRY, /* Such as a layer in a BuildKit cache index. */
-    GC_DESCRIPTOR_FOREIGN_LAYER,     /* It has `urls`, so the registry need not store it. */
+enum store_descriptor_kind {
+    STORE_DESCRIPTOR_BLOB,              /* A config or a layer. */
+    STORE_DESCRIPTOR_MANIFEST,          /* An index entry with the media type of a manifest. */
+    STORE_DESCRIPTOR_OTHER_INDEX_ENTRY, /* Such as a layer in a BuildKit cache index. */
+    STORE_DESCRIPTOR_FOREIGN_LAYER,     /* It has `urls`, so the registry need not store it. */
 };
 
-struct gc_descriptor {
-    char digest[GC_KEY_DIGEST_BYTES];
+struct store_descriptor {
+    char digest[STORE_KEY_DIGEST_BYTES];
     uint64_t size_bytes; /* 0 if the manifest has no valid size. */
-    enum gc_descriptor_kind kind;
+    enum store_descriptor_kind kind;
 };
 
-typedef int gc_manifest_descriptor_callback(void *owner, const struct gc_descriptor *descriptor);
+typedef int store_manifest_descriptor_callback(void *owner,
+                                               const struct store_descriptor *descriptor);
 
 /* Calls `callback` for the config, each layer and each index entry of a valid manifest. */
-int gc_manifest_list_descriptors(const char *bytes, size_t length,
-                                 gc_manifest_descriptor_callback *callback, void *owner);
+int store_manifest_list_descriptors(const char *bytes, size_t length,
+                                    store_manifest_descriptor_callback *callback, void *owner);
 
 #endif
