@@ -104,8 +104,8 @@ static int read_marker_and_names(struct backup_archive *archive)
 
 int backup_archive_open(struct backup_archive *archive, const struct backup_location *location)
 {
+    archive->job->is_archive[archive->side] = true;
     int r = backup_job_open(archive->job, archive->side, location);
-
     if (r == 0)
         r = read_marker_and_names(archive);
     /* Snapshots stay readable if the marker is lost. */
@@ -122,15 +122,9 @@ void backup_archive_fini(struct backup_archive *archive)
     free(archive->snapshots);
 }
 
-static int lock_store(const struct backup_archive *archive)
-{
-    get_store(archive)->is_backup = true;
-    return backup_job_lock(archive->job, archive->side);
-}
-
 int backup_archive_lock(struct backup_archive *archive, const char *owner)
 {
-    int r = lock_store(archive);
+    int r = backup_job_lock(archive->job, archive->side);
 
     if (r == 0)
         r = read_marker_and_names(archive);
@@ -166,7 +160,7 @@ int backup_archive_claim(struct backup_archive *archive, const char *owner)
     if (r == 0 && archive->owner[0] == '\0' && archive->count == 0)
         r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
     if (r == 0)
-        r = lock_store(archive);
+        r = backup_job_lock(archive->job, archive->side);
     if (r < 0 || archive->job->is_dry_run)
         return r;
     snprintf(marker, sizeof(marker), MARKER_HEADER "%s\n", owner);

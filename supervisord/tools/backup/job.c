@@ -13,6 +13,13 @@
 /* A prune must take the lock as soon as it has made room, because another command then can. */
 #define FULL_BACKUP_RETRY_NS (100 * NS_PER_MS)
 
+/* A backup can be on any S3 product, and its readers write their pins without the lock. */
+static const struct store_policy archive_policy = {
+    .allows_replication = true,
+    .allows_unlocked_writes = true,
+    .avoids_conditional_writes = true,
+};
+
 static bool is_tolerated(const struct backup_job *job, size_t side, int lock_result)
 {
     return job->may_be_full[side] && store_is_out_of_space(lock_result);
@@ -31,7 +38,7 @@ static int renew_locks(struct backup_job *job)
         if (!is_tolerated(job, side, r))
             continue;
         r = 0;
-        if (store->is_backup)
+        if (job->is_archive[side])
             interval_ns = FULL_BACKUP_RETRY_NS;
     }
     job->next_renewal_at = monotime_add(monotime_now(), interval_ns);
@@ -81,6 +88,8 @@ int backup_job_open(struct backup_job *job, enum backup_side side,
     if (r < 0)
         return r;
     struct store *store = job->stores[side];
+    if (job->is_archive[side])
+        store->policy = archive_policy;
     store->on_progress = run_periodic_tasks;
     store->owner = job;
     r = store->driver->detect_properties(store);
@@ -116,9 +125,10 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
     const int r = store->driver->acquire_lock(store, job->lock_holder,
                                               LOCK_LIFETIME_NS + job->longest_pause_ns);
     if (r == -EBUSY || r == -EAGAIN)
-        return err_set(
-            job->err, EBUSY, "%s has the lock on %s",
-            store->is_backup ? "another backup command" : "gc, a move or another restore", name);
+        return err_set(job->err, EBUSY, "%s has the lock on %s",
+                       job->is_archive[side] ? "another backup command"
+                                             : "gc, a move or another restore",
+                       name);
     if (r < 0 && !is_tolerated(job, side, r))
         return err_set(job->err, -r, "%s: %s", name, job->err->text);
     job->is_locked[side] = true;

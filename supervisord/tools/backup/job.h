@@ -46,6 +46,7 @@ struct backup_job {
 
     struct store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];
+    bool is_archive[BACKUP_SIDE_COUNT]; /* The store is opened as a backup. */
     bool is_locked[BACKUP_SIDE_COUNT];
     char pin_key[STORE_KEY_BYTES]; /* In the source; "" if there is none. */
     struct backup_parser *parser;

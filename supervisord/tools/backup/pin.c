@@ -22,7 +22,6 @@ void backup_pin_snapshot(struct backup_job *job, const char *snapshot)
         return;
     snprintf(key, sizeof(key), BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s" PIN_INFIX "%s", snapshot,
              job->lock_holder);
-    job->stores[BACKUP_SOURCE]->is_backup = true;
     backup_job_pin(job, key);
 }
 

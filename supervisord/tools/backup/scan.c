@@ -163,7 +163,7 @@ static bool may_be_live(const struct backup_job *job, const struct backup_name *
         backup_inventory_find_name(&job->inventory.former_names, tag->repository, tag->reference);
 
     return job->is_gc_deleting ||
-           (job->stores[BACKUP_TARGET]->is_backup && former && former->manifest == tag->manifest);
+           (job->is_archive[BACKUP_TARGET] && former && former->manifest == tag->manifest);
 }
 
 /*

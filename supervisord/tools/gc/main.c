@@ -151,6 +151,11 @@ static bool needs_content(const struct gc_job *job)
     return job->task > GC_TASK_VERIFY || job->repository_to_delete[0] != '\0';
 }
 
+static const struct store_policy collector_policy = {
+    .read_only_message =
+        "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)",
+};
+
 static int run_gc_job(int argc, char **argv)
 {
     struct gc_report report = {.phase = GC_PHASE_STARTING};
@@ -171,8 +176,10 @@ static int run_gc_job(int argc, char **argv)
         r = config.driver == REGISTRY_STORAGE_FILESYSTEM
                 ? store_directory_open(config.directory, &store, &err)
                 : store_bucket_open(&config.s3, &store, &err);
-    if (r == 0 && store)
+    if (r == 0 && store) {
+        store->policy = collector_policy;
         r = gc_run_execute(STDIN_FILENO, &job, store, &config, &report);
+    }
     report.phase = r < 0 ? GC_PHASE_FAILED : GC_PHASE_DONE;
     snprintf(report.reason, sizeof(report.reason), "%s", r < 0 ? err.text : "");
     store_close(store);

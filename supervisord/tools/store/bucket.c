@@ -791,7 +791,8 @@ static bool uses_listing_lock(const struct bucket *bucket)
 {
     const enum store_conditional_writes support = store_kind_get(bucket->kind)->conditional_writes;
 
-    return bucket->store.is_backup || support == STORE_CONDITIONAL_WRITES_IGNORED ||
+    return bucket->store.policy.avoids_conditional_writes ||
+           support == STORE_CONDITIONAL_WRITES_IGNORED ||
            (support == STORE_CONDITIONAL_WRITES_ENFORCED_UNLESS_VERSIONED &&
             bucket->may_have_versions);
 }
@@ -802,7 +803,8 @@ static int acquire_lock(struct store *store, const char *lock_owner, int64_t lif
     const struct store_http_response *response = &bucket->blocking_http.response;
     int r = request_bucket_setting(bucket, "replication");
 
-    if (r == 0 && !store->is_backup && response->status == 200 && strstr(response->body, "<Rule>"))
+    if (r == 0 && !store->policy.allows_replication && response->status == 200 &&
+        strstr(response->body, "<Rule>"))
         return err_set(
             store->err, ENOTSUP,
             "the bucket is replicated, and gc cannot see pushes to the other bucket in time");

@@ -484,7 +484,7 @@ static int write_file(struct store *store, const char *key, const char *content)
 
     if (scope.result < 0)
         return scope.result;
-    const int r = has_lock || store->is_backup
+    const int r = has_lock || store->policy.allows_unlocked_writes
                       ? file_replace(AT_FDCWD, &target, content, strlen(content))
                       : -ENOSPC;
 
@@ -548,10 +548,8 @@ static int acquire_lock(struct store *store, const char *holder, int64_t lifetim
             open(STORE_LOCK_KEY, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
     if (directory_store->lock_fd < 0 && store_is_out_of_space(-errno))
         return continue_without_lock_file(directory_store, errno);
-    if (directory_store->lock_fd < 0 && errno == EROFS && !store->is_backup)
-        return err_set(
-            store->err, EROFS,
-            "the registry's directory is read-only for the collector; under systemd add it to ReadWritePaths= of regha-launcher.service, see regha-gc(8)");
+    if (directory_store->lock_fd < 0 && errno == EROFS && store->policy.read_only_message)
+        return err_set(store->err, EROFS, "%s", store->policy.read_only_message);
     if (directory_store->lock_fd < 0)
         return err_set_from_errno(store->err, STORE_LOCK_KEY " cannot be written");
     CLEANUP(cleanup_close)

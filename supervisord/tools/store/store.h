@@ -125,6 +125,14 @@ struct store_handlers {
     bool is_single_attempt; /* Failed requests are not retried. */
 };
 
+/* What the caller allows. All zero is right for a registry's storage. */
+struct store_policy {
+    bool allows_replication; /* No registry writes to a replica of the bucket. */
+    bool allows_unlocked_writes;
+    bool avoids_conditional_writes; /* A bucket's lock is always that of listing_lock.h. */
+    const char *read_only_message; /* Optional: the error if a directory's lock fails with EROFS. */
+};
+
 struct store;
 
 struct store_driver {
@@ -166,6 +174,7 @@ struct store_driver {
 
 struct store {
     const struct store_driver *driver;
+    struct store_policy policy; /* The caller sets it before the first request. */
     struct err *err;
     struct store_request *queue;
     struct monotime deadline; /* Requests fail with -ETIME after this time. */
@@ -202,8 +211,6 @@ struct store {
     bool must_list_versions;
     bool is_minio;
     bool is_versioned;
-    /* No registry writes here, so the bucket may be replicated. Its lock needs no conditional writes. */
-    bool is_backup;
 };
 
 __attribute__((format(printf, 4, 5))) int store_enqueue(struct store *store,
