@@ -17,5 +17,6 @@ add_library(failing_sodium MODULE failing_sodium.c)
 add_test(NAME etc/secrets COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py
   $<TARGET_FILE_DIR:reghactl> $<TARGET_FILE:failing_sodium>)
 set_tests_properties(etc/prefix etc/secrets etc/version etc/build_version PROPERTIES LABELS "unit;plain")
+set_tests_properties(etc/garage_package PROPERTIES LABELS "slow;plain")
 set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
