@@ -70,6 +70,7 @@ target_link_libraries(regha-gc PRIVATE gc)
 add_subdirectory(issuer)
 add_subdirectory(tools/ctl)
 add_subdirectory(tools/init)
+add_subdirectory(tools/nodelay)
 
 # Generates the lists of regha-metrics(7); see man/CMakeLists.txt.
 add_executable(regha-manual console/manual/main.c)

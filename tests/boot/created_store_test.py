@@ -5,10 +5,13 @@ The tests share one cluster. test_take_over ends regha's control of its Garage.
 """
 
 import contextlib
+import ctypes
 import itertools
+import os
 import random
 import re
 import shutil
+import socket
 import threading
 import time
 
@@ -19,7 +22,7 @@ from machine import run, wait_for
 from operate import follow, inline, under_load
 from recommended import DIRECTORY, garage_package
 from registry_client import REQUEST_ERRORS
-from run import from_lab
+from run import from_lab, host_pid
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
@@ -86,6 +89,28 @@ def push_until_the_power_fails(cluster, repository):
     for pusher in pushers:
         pusher.join()
     return acknowledged, interrupted
+
+
+def read_nodelay_options(pid):
+    """TCP_NODELAY of each TCP socket of a process."""
+    options, pidfd = [], os.pidfd_open(pid)
+    for name in os.listdir(f"/proc/{pid}/fd"):
+        fd = ctypes.CDLL(None).pidfd_getfd(pidfd, int(name), 0)
+        if fd < 0:
+            continue
+        with contextlib.suppress(OSError), socket.fromfd(fd, socket.AF_INET, socket.SOCK_STREAM) as copy:
+            options.append(copy.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+        os.close(fd)
+    os.close(pidfd)
+    return options
+
+
+def test_no_socket_waits_for_delayed_acks(cluster):
+    """A server has three listeners, and a connection to and from each peer."""
+    node = cluster.nodes["n1"]
+    options = read_nodelay_options(host_pid(node, node.pid("garage")))
+    assert len(options) >= 7
+    assert all(options)
 
 
 @pytest.mark.default_repeat(3)

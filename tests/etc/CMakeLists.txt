@@ -20,3 +20,5 @@ set_tests_properties(etc/prefix etc/secrets etc/version etc/build_version PROPER
 set_tests_properties(etc/garage_package PROPERTIES LABELS "slow;plain")
 set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+add_test(NAME etc/nodelay COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/nodelay_test.py)
+set_tests_properties(etc/nodelay PROPERTIES LABELS "unit;plain" ENVIRONMENT LD_PRELOAD=$<TARGET_FILE:garage-nodelay>)

@@ -28,13 +28,15 @@ class GarageUnit(unittest.TestCase):
         for name, text in self.kept.items():
             (self.root / name).parent.mkdir(parents=True)
             (self.root / name).write_text(text)
-        shutil.copy(SOURCE / "etc/garage-unit", self.root)
-        self.template = pathlib.Path(shutil.copy(SOURCE / "etc/systemd/garage.service.in", self.root))
+        self.libexec = self.root / "usr/local/lib/regha"
+        self.libexec.mkdir(parents=True)
+        shutil.copy(SOURCE / "etc/garage-unit", self.libexec)
+        self.template = pathlib.Path(shutil.copy(SOURCE / "etc/systemd/garage.service.in", self.libexec))
         self.unit = self.root / UNIT
 
     def run_script(self, *arguments, status=0):
         environment = os.environ | {"DPKG_ROOT": str(self.root)}
-        command = ["sh", self.root / "garage-unit", *arguments]
+        command = ["sh", self.libexec / "../regha/garage-unit", *arguments]
         result = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
         self.assertEqual(result.returncode, status, result.stderr)
         return result.stderr
@@ -48,6 +50,7 @@ class GarageUnit(unittest.TestCase):
             self.assertEqual(self.unit.read_text().count(CORRECTION), count)
         self.assertIn("\nExecStart=/usr/bin/garage --config", self.unit.read_text())
         self.assertIn("\nReadWritePaths=/var/lib/garage\n", self.unit.read_text())
+        self.assertIn("=LD_PRELOAD=/usr/local/lib/regha/garage-nodelay.so\n", self.unit.read_text())
 
     def test_edits_of_the_former_unit_are_never_lost(self):
         edited = self.kept[UNIT].replace("[Service]\n", "[Service]\nMemoryMax=3G\n")

@@ -17,6 +17,7 @@ FOLDERS = {
     BASE: ("", ()),
     "supervisord/tools/ctl": ("ctl_", ()),
     "supervisord/tools/init": ("init_", ()),
+    "supervisord/tools/nodelay": ("", ()),
     "supervisord": ("", ("vrrp", "vrrp/net", "probes", "registry-launcher")),
     "vrrp": ("vrrp_", ("vrrp/net",)),
     "vrrp/net": ("net_", ()),
@@ -29,6 +30,7 @@ FLOORS = (("base",), ("policy", "distribution", "issuer"), ("settings",), ("clus
           ("world", "tools/gc", "tools/import"), ("bundle", "tools/backup"), ("console", "tools/admin"), ("configtest", "tools/setup"),
           ("core",), ("commands",), ("",))
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
+FIXED_NAMES = ("main", "socket")  # functions whose names the C library fixes
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 # Words that have a standard replacement; CONTRIBUTING.md lists those.
 RETIRED = re.compile(r"""(?<![a-z])(
@@ -95,7 +97,7 @@ def check_functions(path, lines, tags):
             say(path, start, f"{name}() nests deeper than {MAX_NESTING}")
         if tag.get("signature", "").count(",") >= MAX_PARAMETERS and not is_library_callback(lines, tag):
             say(path, start, f"{name}() has more than {MAX_PARAMETERS} parameters")
-        if path.suffix == ".c" and not tag.get("file") and name != "main" and not name.startswith(tuple(wanted)):
+        if path.suffix == ".c" and not tag.get("file") and name not in FIXED_NAMES and not name.startswith(tuple(wanted)):
             say(path, start, f"exported {name}() must start with {' or '.join(wanted)}")
 
 def floor_of(path):
