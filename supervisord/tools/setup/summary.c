@@ -292,6 +292,26 @@ static void warn_about_realm_address(const struct setup_plan *plan)
                 realm.host);
 }
 
+/* The registry has one realm, so a client that pulls from the VIP must resolve its name too. */
+static void warn_about_default_realm_name(const struct setup_plan *plan)
+{
+    const char *vip = plan->options->answers.virtual_address;
+    struct address address;
+    struct url realm;
+
+    if (plan->machine->join || plan->options->public_name[0] != '\0' ||
+        strcmp(plan->registry.token_realm, plan->machine->registry.token_realm) == 0 ||
+        url_parse(plan->registry.token_realm, &realm) != URL_OK ||
+        address_parse(realm.host, &address) == 0)
+        return;
+    fprintf(
+        stderr,
+        "\nWarning: setup has chosen %s for the login, so all clients must resolve that name.\n"
+        "--public-name selects another name. For logins at the VIP, if the certificate has it, run\n"
+        "`reghactl user enable-roles --host %.*s` when all nodes have joined.\n",
+        realm.host, (int)strcspn(vip, "/"), vip);
+}
+
 void setup_summary_warn(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
@@ -301,6 +321,7 @@ void setup_summary_warn(const struct setup_plan *plan)
     warn_about_name(plan);
     warn_about_upload_host(plan);
     warn_about_realm_address(plan);
+    warn_about_default_realm_name(plan);
     if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
         fprintf(
             stderr,

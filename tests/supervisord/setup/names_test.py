@@ -79,10 +79,35 @@ def only_the_public_name_moves_a_realm(node):
     assert "not shown" not in output and f"USER {NAME}:5000" in node.ctl("setup"), output
 
 
-def only_an_unambiguous_name_is_taken(node):
-    for names in ("DNS:*.example.org,DNS:example.org", "DNS:*.example.org", f"DNS:www.example.org,DNS:{NAME}"):
+def the_warning_has_the_command_for_logins_at_the_vip(node):
+    line = f"{FIRST_SETUP} --dns-name {NAME}"
+    node.shell(f"echo {ADDRESS} {NAME} >/etc/hosts")  # A client may still lack the name.
+    output = node.ctl(line)
+    assert node.realm() == f"https://{NAME}:5002/token" and f"has chosen {NAME}" in output, output
+    assert "has chosen" not in node.ctl(line)
+    node.ctl(re.search("`reghactl (user enable-roles .*)`", output)[1])
+    node.ctl(line)
+    assert node.realm() == f"https://{ADDRESS}:5002/token"
+
+
+def the_first_of_several_plain_names_is_taken(node):
+    node.issue(f"DNS:localhost,DNS:{NAME},DNS:docker.example.org")
+    output = node.ctl(f"{FIRST_SETUP} {PAIR}")
+    assert node.realm() == f"https://{NAME}:5002/token"
+    assert f"has chosen {NAME}" in output and f"admin {NAME}:5000" in output, output
+    assert "has chosen" not in node.ctl("setup --public-name docker.example.org")
+    node.issue("DNS:new.example.org,DNS:other.example.org")
+    assert "https://new.example.org:5002/token instead of" in node.ctl("certificate install own.crt own.key --force")
+
+
+def a_wildcard_certificate_has_no_default_name(node):
+    for names in ("DNS:*.example.org,DNS:example.org", "DNS:example.org,DNS:*.example.org", "DNS:*.example.org"):
         node.issue(names)
         node.refuses(f"{FIRST_SETUP} {PAIR}", "--public-name")
+
+
+def an_unambiguous_name_is_preferred(node):
+    node.issue(f"DNS:www.example.org,DNS:{NAME}")
     node.shell(f"echo {ADDRESS} {NAME} >/etc/hosts")
     assert f"log in at https://{NAME}:" in node.ctl(f"{FIRST_SETUP} {PAIR} --dry-run")
     node.reset()
@@ -167,7 +192,10 @@ def a_terminal_asks_for_the_name(node):
 CASES = (
     everything_follows_the_name,
     only_the_public_name_moves_a_realm,
-    only_an_unambiguous_name_is_taken,
+    the_warning_has_the_command_for_logins_at_the_vip,
+    the_first_of_several_plain_names_is_taken,
+    a_wildcard_certificate_has_no_default_name,
+    an_unambiguous_name_is_preferred,
     a_wildcard_gets_its_name,
     a_wildcard_replaces_the_own_ca_and_back,
     constraints_bind_the_key_of_the_ca,

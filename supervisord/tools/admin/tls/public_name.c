@@ -102,6 +102,7 @@ enum name_rule {
     FIRST_NAME,
     NAME_OF_VIP,
     ONLY_NAME, /* A wildcard counts as another name, and localhost does not. */
+    FIRST_NAME_UNLESS_WILDCARD,
 };
 
 static bool try_certificate(const struct admin_target *target, enum name_rule rule,
@@ -110,12 +111,16 @@ static bool try_certificate(const struct admin_target *target, enum name_rule ru
     CLEANUP(admin_pem_free_objects) struct admin_pem_objects server = decode_certificate(target);
     struct admin_ca_names names = {.count = 0};
     size_t remote_count = 0;
+    bool has_wildcard = false;
 
     if (server.certificate_count > 0)
         admin_ca_add_certificate_names(&names, server.certificates[0], false);
-    for (size_t i = 0; i < names.count; i++)
+    for (size_t i = 0; i < names.count; i++) {
         remote_count += !registry_endpoint_is_loopback(names.names[i]);
-    if (rule == ONLY_NAME && remote_count > 1)
+        has_wildcard |= names.names[i][0] == '*';
+    }
+    if ((rule == ONLY_NAME && remote_count > 1) ||
+        (rule == FIRST_NAME_UNLESS_WILDCARD && has_wildcard))
         return false;
     for (size_t i = 0; i < names.count; i++) {
         const char *name = names.names[i];
@@ -142,7 +147,8 @@ bool admin_public_name_select_for_realm(const struct admin_target *target,
     /* No name resolves to the VIP, so existing clients probably use the address. */
     if (!is_new_cluster && try_vip(target, ret_host))
         return true;
-    return try_certificate(target, ONLY_NAME, ret_host) || try_vip(target, ret_host);
+    return try_certificate(target, ONLY_NAME, ret_host) || try_vip(target, ret_host) ||
+           try_certificate(target, FIRST_NAME_UNLESS_WILDCARD, ret_host);
 }
 
 bool admin_public_name_select_for_images(const struct admin_target *target, bool is_from_own_ca,

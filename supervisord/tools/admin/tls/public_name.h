@@ -2,8 +2,8 @@
 /*
  * public_name - selects a registry's host for the realm and the client commands.
  *
- * Clients send their passwords there, so it is never guessed: a certificate for *.example.org and
- * example.org does not show which host is the registry.
+ * Clients send their passwords there, so a wildcard certificate's other names are no default: one
+ * for *.example.org and example.org does not show which host is the registry.
  */
 #ifndef SUPERVISORD_ADMIN_TLS_PUBLIC_NAME_H
 #define SUPERVISORD_ADMIN_TLS_PUBLIC_NAME_H
