@@ -56,6 +56,7 @@ def everything_follows_the_name(node):
     for text in (node.realm(), f"admin {NAME}:5000", f"{NAME} does not resolve", "update-ca-certificates"):
         assert text in output, output
     assert f"for {NAME} with all its subdomains" in output and f"regha-{ADDRESS}.crt" in output, output
+    assert "# Java ignores these limits" in output, output
     add_host = re.search("^getent .*", output, re.M)[0]
     node.shell(f"printf '127.0.0.1 localhost' >/etc/hosts; {add_host}; {add_host}")
     assert node.read("/etc/hosts") == f"127.0.0.1 localhost\n{ADDRESS} {NAME}\n"

@@ -55,6 +55,7 @@ static void print_system_trust_commands(const char *authority,
     fputs("# Trust it in builds and all other tools. It is valid only for the VIPs\n", out);
     for (size_t i = 0; i < domains.count; i++)
         fprintf(out, "# and for %s with all its subdomains\n", domains.names[i]);
+    fputs("# Java ignores these limits; see CLIENTS in regha-security(7)\n", out);
     fprintf(out,
             "store=/usr/local/share/ca-certificates update=update-ca-certificates\n"
             "[ ! -d /etc/pki/ca-trust ] || store=/etc/pki/ca-trust/source/anchors "
