@@ -546,6 +546,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     spare_check_init(&core->spare_check, loop);
     boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
+    gc_coordinator_load_schedules(core, PROCESS_STATE_DIR);
     membership_init(core);
     membership_apply_settings(core);
     peers_read_cluster_key(core);

@@ -4,6 +4,23 @@
 /* The delay doubles, because each attempt may scan the whole storage. The sum is about 15 minutes. */
 #define FIRST_RETRY_DELAY_NS (30 * NS_PER_S)
 #define RETRIES_MAX          5
+/* Lets the other nodes boot, and report whether they have collected. */
+#define MAKE_UP_DELAY_NS NS_PER_MINUTE
+
+static void make_up_missed_run(struct gc_schedule *schedule,
+                               const struct gc_schedule_inputs *inputs, struct monotime now)
+{
+    if (inputs->is_collected)
+        schedule->is_missed = false;
+    if (!schedule->is_missed || !inputs->is_any_node_active) {
+        schedule->make_up_at = (struct monotime){0};
+    } else if (schedule->make_up_at.ns == 0) {
+        schedule->make_up_at = monotime_add(now, MAKE_UP_DELAY_NS);
+    } else if (now.ns >= schedule->make_up_at.ns) {
+        schedule->is_missed = false;
+        schedule->is_pending |= inputs->is_active;
+    }
+}
 
 enum gc_schedule_action gc_schedule_evaluate(struct gc_schedule *schedule,
                                              const struct gc_schedule_inputs *inputs,
@@ -18,7 +35,9 @@ enum gc_schedule_action gc_schedule_evaluate(struct gc_schedule *schedule,
     if (inputs->is_scheduled_time) {
         schedule->is_pending = inputs->is_active || inputs->is_postponed_by_peer;
         schedule->retry_at = now;
+        schedule->is_missed = !inputs->is_any_node_active;
     }
+    make_up_missed_run(schedule, inputs, now);
     schedule->is_pending |= inputs->is_postponed_by_peer && !schedule->was_postponed_by_peer;
     schedule->was_postponed_by_peer = inputs->is_postponed_by_peer;
     if (!schedule->is_pending)
@@ -28,9 +47,22 @@ enum gc_schedule_action gc_schedule_evaluate(struct gc_schedule *schedule,
     return inputs->is_active ? GC_SCHEDULE_START : GC_SCHEDULE_IDLE;
 }
 
+int64_t gc_schedule_get_stamp(const struct gc_schedule *schedule, int64_t last_time_ns,
+                              int64_t interval_ns)
+{
+    if (interval_ns <= MAKE_UP_DELAY_NS)
+        return 0;
+    return schedule->is_pending || schedule->is_missed ? last_time_ns - interval_ns : last_time_ns;
+}
+
+void gc_schedule_resume(struct gc_schedule *schedule, int64_t stamp_ns, int64_t last_time_ns)
+{
+    schedule->is_missed = stamp_ns != 0 && stamp_ns < last_time_ns;
+}
+
 void gc_schedule_record_start(struct gc_schedule *schedule)
 {
-    schedule->is_pending = false;
+    schedule->is_pending = schedule->is_missed = false;
 }
 
 bool gc_schedule_plan_retry(struct gc_schedule *schedule, struct monotime now)

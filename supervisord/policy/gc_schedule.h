@@ -5,6 +5,9 @@
  * Pure: no I/O, clock or global state. A run is *pending* from its scheduled time until it starts or
  * any node has collected or abandoned it. All nodes remember a run that one of them has postponed,
  * because a reboot of one node after the other both postpones the run and moves the VIP.
+ *
+ * A run is *missed* if this node was off, or no node was Active, at its time. Once a node has been
+ * Active for a while, the Active node makes its missed run up, and the other nodes forget theirs.
  */
 #ifndef SUPERVISORD_POLICY_GC_SCHEDULE_H
 #define SUPERVISORD_POLICY_GC_SCHEDULE_H
@@ -19,13 +22,17 @@ struct gc_schedule {
     bool was_postponed_by_peer; /* A peer's report counts once, because it can outlast the run. */
     unsigned retry_count;
     struct monotime retry_at;
+    bool is_missed;
+    struct monotime make_up_at; /* 0 until a node is Active. */
 };
 
 struct gc_schedule_inputs {
     bool is_enabled;        /* gc.every is set. */
     bool is_scheduled_time; /* A scheduled time has passed since the last call. */
     bool is_active;
+    bool is_any_node_active;
     bool is_collecting; /* A collection is running on this node. */
+    bool is_collected;  /* A node has collected since the last scheduled time. */
     bool is_postponed_by_peer;
 };
 
@@ -38,6 +45,16 @@ enum gc_schedule_action {
 enum gc_schedule_action gc_schedule_evaluate(struct gc_schedule *schedule,
                                              const struct gc_schedule_inputs *inputs,
                                              struct monotime now);
+
+/*
+ * Returns the last scheduled time whose run is neither pending nor missed, for gc_schedule_resume().
+ * Returns 0 without a schedule, and if the next run would always precede a run that is made up.
+ */
+int64_t gc_schedule_get_stamp(const struct gc_schedule *schedule, int64_t last_time_ns,
+                              int64_t interval_ns);
+
+/* Call after a restart. `last_time_ns` is the last scheduled time, and `stamp_ns` is 0 if unknown. */
+void gc_schedule_resume(struct gc_schedule *schedule, int64_t stamp_ns, int64_t last_time_ns);
 
 void gc_schedule_record_start(struct gc_schedule *schedule);
 

@@ -24,6 +24,7 @@ struct world_gc {
     int64_t cluster_success_wall_ns; /* The same for any node. The heartbeats spread it. */
     int64_t next_run_wall_ns;        /* Time of the next scheduled collection; 0 if none. */
     struct gc_schedule schedule;
+    int64_t stamp_wall_ns; /* What core/gc/stamps has last read or written; 0 if nothing. */
     /* A failure in `report` needs no attention: the run will be repeated, or a node has collected. */
     bool is_failure_handled;
     /* Why the scheduled collection is postponed; empty if it is not. */

@@ -3,7 +3,9 @@
 
 import concurrent.futures
 import json
+import os
 import re
+import time
 
 import pytest
 
@@ -12,6 +14,7 @@ from registry_client import make_image
 
 pytestmark = pytest.mark.long
 SECONDS = 300
+STAMP, DAY_S = "/var/lib/regha/gc-stamp.registry", 86400
 
 
 def shown(node):
@@ -54,3 +57,20 @@ def test_scheduled_run_waits_for_a_rebooting_node(recommended):
     before = {shown(node)["last_success"] for node in recommended.members if node is not away} | {None}
     away.power_on()
     wait_for("a run", lambda: shown(recommended.active())["last_success"] not in before, SECONDS, 1)
+
+
+def test_run_that_was_due_while_the_cluster_was_off_is_made_up(recommended):
+    def has_stamp(node):
+        return node.path(STAMP).exists() and node.path(STAMP).stat().st_mtime == last_time
+
+    last_time = int(time.time()) - 3600
+    recommended.wait_healthy()
+    recommended.configure_gc(f'daily_at = "{last_time % DAY_S}s"; settle = "1s";')
+    wait_for("the stamps", lambda: all(map(has_stamp, recommended.members)), SECONDS, 0.5)
+    recommended.on_all(lambda node: node.cut_power())
+    # The machines share the host's clock, so the stamps age instead.
+    recommended.on_all(lambda node: os.utime(node.path(STAMP), (last_time - DAY_S,) * 2))
+    recommended.on_all(lambda node: node.power_on())
+    wait_for("a run", lambda: shown(recommended.active())["last_success"], 3 * SECONDS, 1)
+    wait_for("the new stamps", lambda: all(map(has_stamp, recommended.members)), SECONDS, 0.5)
+    assert sum(bool(shown(node)["last_success"]) for node in recommended.members) == 1

@@ -12,6 +12,7 @@
 #include "supervisord/core/gc/holder.h"
 #include "supervisord/core/gc/legacy_pause.h"
 #include "supervisord/core/gc/precondition.h"
+#include "supervisord/core/gc/stamps.h"
 #include "supervisord/core/state/launcher.h"
 #include "supervisord/world/journal.h"
 
@@ -34,6 +35,7 @@ struct gc_coordinator {
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
     struct gc_voter voter;
     struct gc_holder holder;
+    struct gc_stamps stamps;
     struct monotime last_message_at, next_recovery_at;
     struct monotime lease_seen_at; /* When a job last had this node's vote, or failed to start. */
     const char *stop_reason;       /* NULL unless the job must stop. */
@@ -464,6 +466,19 @@ static int64_t compute_next_gc_time_ns(const struct settings_gc *settings, int64
            settings->interval_ns;
 }
 
+static int64_t compute_last_gc_time_ns(const struct settings_gc *settings, int64_t wall_ns)
+{
+    return compute_next_gc_time_ns(settings, wall_ns) - settings->interval_ns;
+}
+
+static bool is_any_node_active(const struct world_registry *registry)
+{
+    if (!registry->tracked_router)
+        return false;
+    const struct world_router *leader = registry->tracked_router->group_leader;
+    return leader->status.state == VRRP_ACTIVE || leader->status.active_address.family != 0;
+}
+
 static bool is_postponed_by_peer(const struct world *world, const struct world_registry *registry,
                                  struct monotime now)
 {
@@ -524,7 +539,10 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
         .is_scheduled_time = gc->next_run_wall_ns != 0 && world->wall_ns >= gc->next_run_wall_ns,
         .is_active = registry->tracked_router &&
                      registry->tracked_router->group_leader->status.state == VRRP_ACTIVE,
+        .is_any_node_active = is_any_node_active(registry),
         .is_collecting = gc->is_running && is_full_collection(&core->gc_coordinator->run.job),
+        .is_collected = gc->cluster_success_wall_ns >=
+                        compute_last_gc_time_ns(&registry->settings.gc, world->wall_ns),
         .is_postponed_by_peer = is_postponed_by_peer(world, registry, now),
     };
     const enum gc_schedule_action action = gc_schedule_evaluate(&gc->schedule, &inputs, now);
@@ -541,6 +559,33 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
         gc_schedule_record_start(&gc->schedule);
     }
     gc->postponement_reason[0] = '\0';
+}
+
+static void save_schedule(struct core *core, struct world_registry *registry, struct monotime now)
+{
+    const struct settings_gc *settings = &registry->settings.gc;
+    const int64_t last_time_ns = compute_last_gc_time_ns(settings, core->world.wall_ns);
+    const int64_t stamp_ns =
+        gc_schedule_get_stamp(&registry->gc.schedule, last_time_ns, settings->interval_ns);
+
+    gc_stamps_save(&core->gc_coordinator->stamps, registry, stamp_ns, now);
+}
+
+void gc_coordinator_load_schedules(struct core *core, const char *dir)
+{
+    const struct world *world = &core->world;
+    struct gc_stamps *stamps = &core->gc_coordinator->stamps;
+
+    gc_stamps_init(stamps, core->loop, dir);
+    for (size_t i = 0; i < world->registry_count; i++) {
+        struct world_registry *registry = world->registries[i];
+        const struct settings_gc *settings = &registry->settings.gc;
+
+        gc_stamps_load(stamps, registry);
+        gc_schedule_resume(&registry->gc.schedule, registry->gc.stamp_wall_ns,
+                           compute_last_gc_time_ns(settings, world->wall_ns));
+        registry->gc.next_run_wall_ns = compute_next_gc_time_ns(settings, world->wall_ns);
+    }
 }
 
 /*
@@ -674,6 +719,7 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
         merge_success_times(&core->world, core->world.registries[i]);
         resume_removal_if_due(coordinator, core->world.registries[i], now);
         start_scheduled_gc_if_due(core, core->world.registries[i], now);
+        save_schedule(core, core->world.registries[i], now);
     }
 }
 
@@ -706,6 +752,7 @@ void gc_coordinator_free(struct core *core)
     disconnect_collector(core->gc_coordinator, GC_OUTCOME_NONE);
     gc_result_clear(&core->gc_coordinator->run.result);
     gc_legacy_pause_fini(&core->gc_coordinator->legacy_pause);
+    gc_stamps_fini(&core->gc_coordinator->stamps);
     gc_voter_fini(&core->gc_coordinator->voter);
     core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;
     free(core->gc_coordinator);

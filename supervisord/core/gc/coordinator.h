@@ -27,6 +27,9 @@ struct gc_coordinator_run {
 int gc_coordinator_new(struct core *core, struct err *err);
 void gc_coordinator_free(struct core *core); /* Call before core->requests is freed. */
 
+/* Finds the runs that were due while reghad was not running. Call once the registries exist. */
+void gc_coordinator_load_schedules(struct core *core, const char *dir);
+
 /*
  * Starts a job of regha-gc for `registry`. The caller fills in the `settings` and the options of
  * `job`. Returns 0, or a negative errno with the reason in `err`.

@@ -36,7 +36,7 @@ static struct world_registry *const registry = &core_fixture.world.registries[0]
 static struct gc_legacy_pause legacy_pause;
 static struct gc_request order;
 static struct monotime now;
-static char dir[32], marker_path[48];
+static char dir[32], marker_path[48], stamp_path[48 + REGISTRY_NAME_BYTES];
 static int collectors; /* Number of collectors requested from the launcher. */
 /* If set, the collector sends this report and exits, and the next log line stops the loop. */
 static const struct gc_report *final_report;
@@ -122,6 +122,7 @@ static int set_up(void **state)
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
     snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
+    snprintf(stamp_path, sizeof(stamp_path), "%s/gc-stamp.%s", dir, registry->settings.params.name);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
     gc_legacy_pause_init(&legacy_pause, core, dir, now);
@@ -137,6 +138,7 @@ static int tear_down(void **state)
     gc_legacy_pause_fini(&legacy_pause);
     loop_free(core->loop);
     unlink(marker_path);
+    unlink(stamp_path);
     rmdir(dir);
     return 0;
 }
@@ -649,6 +651,132 @@ static void release_of_a_stopped_run_ends_the_pending_run(void **state)
     assert_false(registry->gc.schedule.is_pending);
 }
 
+/* Restarts reghad, which waits for the stamp that it is writing. */
+static void restart_after(int64_t off_ns)
+{
+    struct err err;
+
+    gc_coordinator_free(core);
+    registry->gc = (struct world_gc){.is_running = false};
+    world->wall_ns += off_ns;
+    assert_int_equal(gc_coordinator_new(core, &err), 0);
+    gc_coordinator_load_schedules(core, dir);
+    tick_at(world->wall_ns);
+}
+
+static const char *tick_after(int64_t delay_ns)
+{
+    now = monotime_add(now, delay_ns);
+    return tick_at(world->wall_ns + delay_ns);
+}
+
+/* Starts reghad for the first time, a minute after a scheduled time. */
+static void start_with_stamps(void)
+{
+    world->wall_ns = 1000 * NS_PER_HOUR;
+    schedule_hourly();
+    restart_after(registry->gc.next_run_wall_ns + NS_PER_MINUTE - world->wall_ns);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 0);
+}
+
+static void runs_missed_while_off_are_made_up_once(void **state)
+{
+    (void)state;
+    start_with_stamps();
+    restart_after(3 * NS_PER_HOUR);
+    restart_after(NS_PER_MINUTE);
+    tick_after(NS_PER_MINUTE - 1);
+    assert_int_equal(collectors, 0);
+    tick_after(1);
+    assert_int_equal(collectors, 1);
+    restart_after(NS_PER_MINUTE);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 1);
+}
+
+static void postponed_run_outlasts_a_restart(void **state)
+{
+    (void)state;
+    start_with_stamps();
+    restart_after(0);
+    EXPECT_WITH_VALUE(world->overrides.paused_until_wall_ns, INT64_MAX, tick_after(NS_PER_HOUR),
+                      "paused");
+    restart_after(NS_PER_MINUTE);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 1);
+}
+
+static void run_of_another_node_is_not_made_up(void **state)
+{
+    struct peer_status *peer = &world->nodes[0]->status;
+
+    (void)state;
+    start_with_stamps();
+    restart_after(NS_PER_HOUR);
+    peer->registry_count = 1;
+    peer->registries[0].name_hash = peer_status_hash_name(order.registry);
+    peer->registries[0].gc_success_s = (uint32_t)((world->wall_ns - NS_PER_MINUTE) / NS_PER_S);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 0);
+}
+
+static void backup_leaves_a_missed_run_to_the_active_node(void **state)
+{
+    struct world_router *router = registry->tracked_router->group_leader;
+
+    (void)state;
+    start_with_stamps();
+    restart_after(NS_PER_HOUR);
+    router->status.active_address.family = AF_INET;
+    EXPECT_WITH_VALUE(router->status.state, VRRP_BACKUP, tick_after(NS_PER_MINUTE), "");
+    tick_after(NS_PER_MINUTE);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 0);
+}
+
+static void run_without_an_active_node_is_made_up(void **state)
+{
+    struct world_router *router = registry->tracked_router->group_leader;
+
+    (void)state;
+    start_with_stamps();
+    router->status.state = VRRP_BACKUP;
+    router->status.active_address.family = 0;
+    tick_after(NS_PER_HOUR);
+    tick_after(10 * NS_PER_MINUTE);
+    router->status.state = VRRP_ACTIVE;
+    tick_after(NS_PER_S);
+    assert_int_equal(collectors, 0);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 1);
+}
+
+static void stamp_from_the_future_is_replaced(void **state)
+{
+    (void)state;
+    start_with_stamps();
+    restart_after(-100 * NS_PER_HOUR);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 0);
+    restart_after(NS_PER_HOUR);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 1);
+}
+
+static void time_without_a_schedule_is_not_made_up(void **state)
+{
+    (void)state;
+    start_with_stamps();
+    registry->settings.gc.interval_ns = 0;
+    restart_after(NS_PER_HOUR);
+    tick_after(NS_PER_MINUTE);
+    registry->settings.gc.interval_ns = NS_PER_HOUR;
+    restart_after(NS_PER_HOUR);
+    tick_after(NS_PER_MINUTE);
+    assert_int_equal(collectors, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -670,6 +798,13 @@ int main(void)
         TEST(due_gc_waits_for_all_nodes_of_a_replicated_garage),
         TEST(new_active_node_takes_over_a_postponed_gc_once),
         TEST(last_success_of_any_node_is_kept_unless_it_is_in_the_future),
+        TEST(runs_missed_while_off_are_made_up_once),
+        TEST(postponed_run_outlasts_a_restart),
+        TEST(run_of_another_node_is_not_made_up),
+        TEST(backup_leaves_a_missed_run_to_the_active_node),
+        TEST(run_without_an_active_node_is_made_up),
+        TEST(stamp_from_the_future_is_replaced),
+        TEST(time_without_a_schedule_is_not_made_up),
         TEST(gc_that_loses_a_replica_is_repeated_five_times),
         TEST(release_of_a_stopped_run_ends_the_pending_run),
         TEST(skipped_retention_warns_until_a_run_applies_it),
