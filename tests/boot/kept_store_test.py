@@ -2,27 +2,22 @@
 """This build boots from the disks of an earlier release's recommended cluster, and operates its Garage."""
 
 import json
-import lzma
 
 import pytest
 
-from kept_store import REPOSITORY, TAG
-from machine import wait_for
+from kept_store import REPOSITORY, TAG, boot_from, renew_certificate
 from recommended import FIRST_NODES, find_join_line
 from registry_client import make_image
 from run import ROOT
 
-STORES = sorted(ROOT.glob("tests/kept/*/store"))
+# The full check has time for one release, and the oldest differs most from this build.
+STORES = [
+    pytest.param(store, marks=() if store.parent.name == "5e29ecbc" else pytest.mark.long)
+    for store in sorted(ROOT.glob("tests/kept/*/store"))
+]
 LAYOUT = "/etc/regha/garage/layout.json"
 
 pytestmark = pytest.mark.steps
-
-
-def boot_from(node, store):
-    node.path("/root/disk.tar").write_bytes(lzma.decompress((store / f"{node.node_name}.tar.xz").read_bytes()))
-    node.shell("id garage || useradd --system --user-group garage; tar -xf disk.tar -C /")
-    node.shut_down()
-    node.power_on()
 
 
 @pytest.fixture(scope="module", params=STORES, ids=lambda store: store.parent.name)
@@ -36,9 +31,7 @@ def cluster(open_cluster, store):
         cluster.boot(*FIRST_NODES)
         cluster.members = list(cluster.nodes.values())
         cluster.on_all(lambda node: boot_from(node, store))
-        # The kept certificate expires. regha may be renewing it at this moment.
-        first = cluster.members[0]
-        wait_for("a valid certificate", lambda: first.try_shell("reghactl certificate renew --if-due")[0] == 0, 180, 1)
+        renew_certificate(cluster.members[0])
         cluster.wait_healthy()
         cluster.log_in((store / "password").read_text().strip())
         yield cluster

@@ -4,11 +4,15 @@ add_test(NAME kept/programs COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_SOURCE_DIR} $<TARGET_FILE_DIR:reghad>)
 set_tests_properties(kept/programs PROPERTIES LABELS unit)
 
-# Adds one test for each release that has the directory `part`, so that the releases can run side by side.
+# The full check has no time for these, which repeat the parts of 5e29ecbc. tests/lab/long runs them.
+set(long_parts 6e95bff9/members 6e95bff9/removal)
+
+# Adds one test for each release that has `part`, so that the releases can run side by side.
 # `build` is the label that selects the build in which the full check runs them.
 function(add_kept_tests name part timeout cost build)
   get_filename_component(program ${name} NAME)
   file(GLOB parts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */${part})
+  list(REMOVE_ITEM parts ${long_parts})
   foreach(path IN LISTS parts)
     get_filename_component(release ${path} DIRECTORY)
     add_test(NAME ${name}/${release} COMMAND Python3::Interpreter
@@ -27,3 +31,5 @@ add_kept_tests(lab/kept/garage garage 900 30 sanitized)
 add_kept_tests(lab/kept/shared shared 900 40 sanitized)
 add_kept_tests(lab/kept/removal removal 900 30 plain)
 add_kept_tests(lab/kept/members members 900 30 plain)
+add_kept_tests(lab/kept/recovery recovery 900 30 plain)
+add_kept_tests(lab/kept/setup setup.txt 900 10 plain)

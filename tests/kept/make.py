@@ -3,11 +3,12 @@
 """Records what is kept of a commit, once: tests/kept/make.py TREE PART..., built in TREE/build, as root.
 
 Adds to tests/kept/COMMIT. PARTS lists the parts; s3 and garage need a release whose collector pauses the registries.
-tests/boot/kept_store.py records the part "store". All keys and passwords are made for these tests.
+tests/boot/kept_store.py records the booted parts. All keys and passwords are made for these tests.
 
 Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, node/routes.txt, s3/environment, and each
-commands.txt, regha.conf and registry.yml. Review these afterwards: in journal.txt the events whose sentence is a
-parameter, and in hooks.txt and metrics.txt what depends on how busy the machine is.
+commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result. Review these afterwards: in
+journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt what depends on how busy the
+machine is.
 """
 import concurrent.futures
 import json
@@ -23,9 +24,11 @@ import journal
 import members_stage
 import peers_test
 import programs
+import recovery_record
 import removal_stage
 import s3_stage
 import script
+import setup_stage
 import shared_stage
 import speaker
 import stage
@@ -402,7 +405,8 @@ def write_lists(kept, tree):
 
 
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
-         "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members}
+         "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
+         "recovery": recovery_record.record, "setup": setup_stage.record}
 
 
 def main(tree, parts):

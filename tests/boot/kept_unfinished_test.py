@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""This build finishes an adoption, a move and a rebuild that an earlier release began for the recommended cluster."""
+
+import pytest
+
+from kept_store import (
+    ADOPT,
+    MOVE,
+    OLD_DIRECTORY,
+    REPOSITORY,
+    TAG,
+    boot_from,
+    log_in_as_before_adoption,
+    renew_certificate,
+)
+from machine import wait_for
+from recommended import FIRST_NODES, VIP
+from run import ROOT
+
+pytestmark = pytest.mark.long
+
+
+def for_each_kept(name):
+    return pytest.mark.parametrize("part", sorted(ROOT.glob(f"tests/kept/*/{name}")), ids=lambda part: part.parent.name)
+
+
+@pytest.fixture
+def cluster(open_cluster, part):
+    with open_cluster() as cluster:
+        cluster.boot(*FIRST_NODES)
+        cluster.members = [node for name, node in cluster.nodes.items() if (part / f"{name}.tar.xz").exists()]
+        cluster.on_all(lambda node: boot_from(node, part))
+        yield cluster
+
+
+def check_images(cluster, part):
+    assert cluster.client.pull(REPOSITORY, TAG) == (part / "digest").read_text().strip()
+    cluster.push(REPOSITORY, "v2")
+    cluster.nodes["n2"].shell("reghactl verify --deep")
+
+
+@for_each_kept("adoption")
+def test_adoption(cluster, part):
+    first = cluster.nodes["n1"]
+    cluster.paste_join_line(first.shell(ADOPT), *FIRST_NODES[1:])
+    first.shell(f"{ADOPT}; rm -r {OLD_DIRECTORY}/docker")
+    cluster.wait_healthy()
+    log_in_as_before_adoption(cluster, VIP)
+    check_images(cluster, part)
+    assert not any(node.path("/etc/regha/adoption").exists() for node in cluster.members)
+
+
+@for_each_kept("move")
+def test_move(cluster, part):
+    first = cluster.nodes["n1"]
+    wait_for("move-unfinished", lambda: "move-unfinished" in first.try_shell("reghactl -j show health")[1], 180, 1)
+    wait_for("Garage", lambda: '"healthy"' in first.try_shell("garage json-api GetClusterHealth")[1], 180, 1)
+    renew_certificate(first)
+    first.shell(f"{MOVE}; rm -r {OLD_DIRECTORY}/docker")
+    cluster.wait_healthy()
+    cluster.log_in((part / "password").read_text().strip())
+    check_images(cluster, part)
+
+
+@for_each_kept("rebuild")
+def test_rebuild(cluster, part):
+    first = cluster.nodes["n1"]
+    cluster.paste_join_line(first.shell("reghactl setup --yes"), *FIRST_NODES[1:])
+    renew_certificate(first)
+    first.shell("reghactl wait 1h redundant; reghactl restore")
+    cluster.log_in((part / "password").read_text().strip())
+    check_images(cluster, part)

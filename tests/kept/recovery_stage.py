@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One lab machine with a backup, or in the middle of an adoption, a move or a rebuild.
+
+Each state is an archive, because the owners and times of its files matter. tests/boot/kept_store.py has such states
+for three nodes with Garage.
+"""
+
+import contextlib
+import http.client
+import json
+import lzma
+import pathlib
+
+import shared_stage
+from script import COMMAND_TIMEOUT_S
+from stage import SANITIZER
+
+# isort: split
+from lab import VIP
+from machine import wait_for
+from token_client import TokenClient
+
+STORE, NEW_STORE, BACKUP = "/srv/registry", "/srv/moved", "/media/backup"
+TREE = "docker/registry/v2"
+CONFIG, SITE_CERTIFICATE = "/etc/docker/registry/config.yml", "/etc/ssl/site.crt"
+PATHS = f"/etc/regha /etc/docker/registry /etc/ssl/site.* /var/lib/regha* {STORE} {NEW_STORE}"
+INDEX = "application/vnd.oci.image.index.v1+json"
+
+SETUP = f"reghactl setup --yes --recommended --address {VIP} --nodes n1=192.0.2.11"
+ADOPT = f"{SETUP} --adopt --folder {NEW_STORE}"
+MOVE = f"reghactl setup --yes --move --folder {NEW_STORE}"
+REBUILD = f"reghactl setup --yes --restore {BACKUP} --folder {STORE}"
+
+
+class Stage(shared_stage.Stage):
+    directory = "recovery"
+
+    def __init__(self, kept: pathlib.Path, build: pathlib.Path) -> None:
+        super().__init__(kept, nodes=("n1",), build=build)
+        self.samples = kept / self.directory
+
+    def path(self, name: str) -> pathlib.Path:
+        return self.nodes[0].root / name.lstrip("/")
+
+    def shell(self, script: str, text_in: str = "") -> str:
+        options = {"seconds": COMMAND_TIMEOUT_S, "environment": SANITIZER}
+        return self.nodes[0].run("sh", "-ec", script, text_in=text_in, **options).stdout
+
+    def shell_json(self, script: str) -> dict:
+        return json.loads(self.shell(script))
+
+    def erase(self) -> None:
+        """Only the backup stays."""
+        if self.nodes[0].init:
+            self.nodes[0].stop(60)
+        self.shell(f"rm -rf {PATHS} /run/regha; mkdir -p /etc/regha /etc/docker/registry")
+
+    def save(self, name: str, paths: str = PATHS) -> None:
+        self.shell(f"tar -cf /tmp/state.tar --format=posix --ignore-failed-read {paths}")
+        with (self.samples / f"{name}.tar.xz").open("xb") as file:
+            file.write(lzma.compress(self.path("/tmp/state.tar").read_bytes()))
+
+    def load(self, *names: str) -> None:
+        self.erase()
+        self.shell(f"rm -rf {BACKUP}")
+        for name in names:
+            self.path("/tmp/state.tar").write_bytes(lzma.decompress((self.samples / f"{name}.tar.xz").read_bytes()))
+            self.shell("tar -xf /tmp/state.tar -C /")
+
+    def serve(self) -> None:
+        self.start()
+        self.wait_in_sync(("n1",))
+        self.shell("reghactl certificate renew --if-due")  # The kept certificate expires.
+
+    def log_in(self, login: str | None, address: str = VIP) -> TokenClient:
+        """Waits until the registry and its issuer answer."""
+        ca_file = self.path(SITE_CERTIFICATE if self.path(SITE_CERTIFICATE).exists() else "/etc/regha/ca.crt")
+        client = TokenClient(self.client, f"https://{address}:5000", login, ca_file)
+
+        def answers() -> bool:
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                return not client.ping().realm or client.ask().status in (200, 401)
+            return False
+
+        wait_for("the registry", answers, 60, every=0.1)
+        return client
