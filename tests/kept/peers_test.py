@@ -64,8 +64,9 @@ def understands(nodes, former):
 
 def reports_health(nodes, former):
     """The node shows the health and the issue that the former node reports."""
-    issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:].decode()
-    issue, _, code = issue.partition("\0")  # since 5e29ecbc
+    issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:]
+    # A code follows the text since 5e29ecbc, and binary fields follow the code since 6e95bff9.
+    issue, code = (field.decode() for field in (issue + b"\0").split(b"\0")[:2])
     expected = json.loads((nodes.kept / "wire/cluster.json").read_text())
     wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items(), 20)
     wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"] and code in row["code"]
