@@ -5,10 +5,10 @@
 Adds to tests/kept/COMMIT. PARTS lists the parts; s3 and garage need a release whose collector pauses the registries.
 tests/boot/kept_store.py records the booted parts. All keys and passwords are made for these tests.
 
-Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, node/routes.txt, s3/environment, and each
-commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result. Review these afterwards: in
-journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt what depends on how busy the
-machine is.
+Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, setup-options.txt, node/routes.txt,
+s3/environment, each commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result.
+Review these afterwards: in journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt
+what depends on how busy the machine is.
 """
 import concurrent.futures
 import json

@@ -23,6 +23,18 @@ def flags(kept, build, _):
             yield f"{line} is refused"
 
 
+def setup_abbreviations(kept, build, _):
+    """setup_test.py checks what they mean."""
+    path = kept / "setup-options.txt"
+    options = [line.split() for line in programs.read(path)] if path.exists() else []
+    for name, *value in options:
+        prefixes = [name[:end] for end in range(len("--x"), len(name))
+                    if sum(other.startswith(name[:end]) for other, *_ in options) == 1]
+        words = [word for prefix in (*prefixes, name) for word in (prefix, *value)]
+        if not programs.is_taken(build.folder, ["reghactl", "setup", *words]):
+            yield f"setup {' '.join(words)} is refused"
+
+
 def keys(kept, build, _):
     there = list(programs.keys(build.folder))
     names = {line.partition(" = ")[0] for line in there}
@@ -70,7 +82,7 @@ def events(kept, build, _):
             yield f"{line.partition('  # ')[2]} ({event}): {missing}"
 
 
-CHECKS = (flags, keys, values, exits, key, events)
+CHECKS = (flags, setup_abbreviations, keys, values, exits, key, events)
 
 
 def main(build):

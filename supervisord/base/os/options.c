@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <getopt.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/os/version.h"
 #include "base/strbuf.h"
@@ -41,10 +42,33 @@ static int store_option(const char *program, const struct options_entry *entry)
     return 0;
 }
 
+/* Appends each abbreviation as an option, because getopt_long() prefers an exact match. */
+static void add_abbreviations(struct option *options,
+                              const struct options_abbreviation *abbreviations)
+{
+    size_t count = 0;
+
+    while (options[count].name)
+        count++;
+    struct option *next = options + count;
+    for (size_t i = 0; abbreviations && abbreviations[i].prefix; i++) {
+        size_t index = 0;
+
+        assert(i < OPTIONS_ABBREVIATIONS_MAX);
+        while (index < count && strcmp(options[index].name, abbreviations[i].name) != 0)
+            index++;
+        if (index == count)
+            continue;
+        *next = options[index];
+        next->name = abbreviations[i].prefix;
+        next++;
+    }
+}
+
 int options_read(int argc, char **argv, const struct options_table *table)
 {
-    struct option options[OPTIONS_ENTRIES_MAX + 3] = {{"help", .val = 'h'},
-                                                      {"version", .val = 'V'}};
+    struct option options[OPTIONS_ENTRIES_MAX + OPTIONS_ABBREVIATIONS_MAX + 3] = {
+        {"help", .val = 'h'}, {"version", .val = 'V'}};
     struct option *const own_options = options + 2;
     char letters[2 * OPTIONS_ENTRIES_MAX + sizeof("+hV")];
     struct strbuf buf = strbuf_from_buffer(letters, sizeof(letters));
@@ -62,6 +86,7 @@ int options_read(int argc, char **argv, const struct options_table *table)
         if (entry->letter)
             strbuf_format(&buf, "%c%s", entry->letter, own_options[i].has_arg ? ":" : "");
     }
+    add_abbreviations(options, table->abbreviations);
     while (r == 0 && (code = getopt_long(argc, argv, letters, options, NULL)) != -1) {
         size_t i = 0;
 

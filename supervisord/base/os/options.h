@@ -12,7 +12,8 @@
 #define OPTIONS_EXIT_SUCCESSFULLY 1 /* --help or --version was handled; exit successfully. */
 #define OPTIONS_USAGE_ERROR       2 /* Exit status for an invalid command line. */
 
-#define OPTIONS_ENTRIES_MAX 48
+#define OPTIONS_ENTRIES_MAX       48
+#define OPTIONS_ABBREVIATIONS_MAX 32
 
 /* One option. Exactly one of `flag`, `mode`, `value`, `buffer` and `list` is set. */
 struct options_entry {
@@ -31,6 +32,11 @@ struct options_entry {
 
 #define OPTIONS_BUFFER(array) .buffer = (array), .size = sizeof(array)
 
+/* A prefix of the option `name` that scripts may use, although a newer option has made it ambiguous. */
+struct options_abbreviation {
+    const char *prefix, *name;
+};
+
 enum options_operands {
     OPTIONS_NO_OPERANDS,
     OPTIONS_OPERANDS,
@@ -41,8 +47,9 @@ struct options_table {
     const char *program, *help;
     const char *command;            /* What users type, if that is not `program`; otherwise NULL. */
     enum options_operands operands; /* They start at argv[optind]. */
-    const struct options_entry *entries; /* Ends with a NULL name. */
-    void (*write_more_help)(FILE *out);  /* Optional. */
+    const struct options_entry *entries;              /* Ends with a NULL name. */
+    void (*write_more_help)(FILE *out);               /* Optional. */
+    const struct options_abbreviation *abbreviations; /* Optional. Ends with a NULL prefix. */
 };
 
 /* Returns 0 to continue, OPTIONS_EXIT_SUCCESSFULLY, or OPTIONS_USAGE_ERROR after printing the error. */

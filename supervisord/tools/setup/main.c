@@ -79,6 +79,30 @@ static const char usage[] =
     "\n"
     "Example: reghactl setup --address 10.0.0.100 --nodes \"10.0.0.11 10.0.0.12 10.0.0.13\"\n";
 
+/* Earlier releases accepted these. tests/kept finds those that a new option makes necessary. */
+static const struct options_abbreviation abbreviations[] = {
+    {"ad", "address"},
+    {"d", "dry-run"},
+    {"f", "folder"},
+    {"fo", "folder"},
+    {"g", "garage-config"},
+    {"ga", "garage-config"},
+    {"gar", "garage-config"},
+    {"gara", "garage-config"},
+    {"garag", "garage-config"},
+    {"j", "join"},
+    {"m", "minio"},
+    {"p", "port"},
+    {"r", "region"},
+    {"re", "region"},
+    {"rec", "recommended"},
+    {"reco", "recommended"},
+    {"s", "secret-file"},
+    {"ve", "version"},
+    {"ver", "version"},
+    {.prefix = NULL},
+};
+
 static int report_usage_error(const char *text)
 {
     fprintf(stderr, "reghactl setup: %s\n", text);
@@ -179,8 +203,9 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
         {"dry-run", .flag = &options->dry_run},
         {.name = NULL},
     };
-    const struct options_table table = {"regha-setup", usage, "reghactl setup", OPTIONS_OPERANDS,
-                                        .entries = entries};
+    const struct options_table table = {"regha-setup",      usage,
+                                        "reghactl setup",   OPTIONS_OPERANDS,
+                                        .entries = entries, .abbreviations = abbreviations};
     const int r = options_read(argc, argv, &table);
     struct err err;
 
