@@ -158,6 +158,20 @@ static void add_implied_options(struct setup_options *options)
     options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
 }
 
+static int complete_options(struct setup_options *options, const char *nodes,
+                            const char *secret_path)
+{
+    struct setup_answers *answers = &options->answers;
+    struct err err;
+
+    if (nodes && setup_nodes_parse(nodes, answers, &err) < 0)
+        return report_usage_error(err.text);
+    if (options->storage_ca_path && !store_ca_path(options->storage_ca_path, answers))
+        return report_usage_error("the value of --storage-ca is empty or too long");
+    add_implied_options(options);
+    return secret_path ? read_secret_key(secret_path, answers) : 0;
+}
+
 /* Returns 0 to continue, -1 to exit successfully (--help, --version), or an exit status. */
 static int parse_options(int argc, char **argv, struct setup_options *options)
 {
@@ -207,18 +221,12 @@ static int parse_options(int argc, char **argv, struct setup_options *options)
                                         "reghactl setup",   OPTIONS_OPERANDS,
                                         .entries = entries, .abbreviations = abbreviations};
     const int r = options_read(argc, argv, &table);
-    struct err err;
 
     if (r != 0)
         return r == OPTIONS_EXIT_SUCCESSFULLY ? -1 : r;
     if (optind < argc)
         return report_usage_error("unexpected argument; see --help"); /* It may be a secret. */
-    if (nodes && setup_nodes_parse(nodes, answers, &err) < 0)
-        return report_usage_error(err.text);
-    if (options->storage_ca_path && !store_ca_path(options->storage_ca_path, answers))
-        return report_usage_error("the value of --storage-ca is empty or too long");
-    add_implied_options(options);
-    return secret_path ? read_secret_key(secret_path, answers) : 0;
+    return complete_options(options, nodes, secret_path);
 }
 
 static int check_recovery_options(const struct setup_options *options, int argument_count)
