@@ -487,6 +487,21 @@ static void check_lb_outlier(struct health_report *report, const struct world_lb
                                 port, lb_outlier_cause_text(verdict.cause));
 }
 
+static void check_lb_admission(struct health_report *report, const struct lb_admission *admission,
+                               const char *port)
+{
+    if (admission->clients_wait_until.ns > report->now.ns)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_LB_MEMORY_FULL,
+            "clients of %s have to wait, because the memory suffices for only %u downloads", port,
+            admission->limit);
+    else if (lb_admission_get_state(admission, report->now) != LB_ADMISSION_OPEN)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_LB_MEMORY_FULL,
+            "the memory suffices for %u downloads, so further connections to %s go to other nodes or wait",
+            admission->limit, port);
+}
+
 void health_router_report_lb_port_issues(struct health_report *report,
                                          const struct world_lb_port *lb_port)
 {
@@ -514,11 +529,7 @@ void health_router_report_lb_port_issues(struct health_report *report,
             port, lb_outlier_suspension_text(lb_port->suspension.cause));
         return;
     }
-    if (lb_admission_get_state(&lb_port->admission, report->now) != LB_ADMISSION_OPEN)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_LB_MEMORY_FULL,
-            "the memory suffices for %u downloads, so further connections to %s go to other nodes or wait",
-            lb_port->admission.limit, port);
+    check_lb_admission(report, &lb_port->admission, port);
     for (size_t i = 0; i < lb_port->node_count; i++)
         check_lb_outlier(report, lb_port, i, port);
     for (size_t i = 0; i < lb_port->node_count && !failure_reason; i++)

@@ -131,6 +131,7 @@ enum lb_admission_state {
 struct lb_admission {
     uint32_t limit;
     struct monotime full_until, delaying_until;
+    struct monotime clients_wait_until; /* Not set by a full node that has dropped nothing. */
 };
 
 void lb_admission_record(struct lb_admission *admission,

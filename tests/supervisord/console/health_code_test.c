@@ -750,6 +750,23 @@ static void test_hints_for_space_end_an_undo_period(void **state)
     }
 }
 
+static void test_full_node_is_degraded_only_while_clients_wait(void **state)
+{
+    struct net_lb_admission_status status = {.limit = 36, .is_full = true};
+
+    (void)state;
+    init_healthy_cluster();
+    lb_admission_record(&lb_port->admission, &status, fixture.now);
+    assert_int_equal(find_issue(HEALTH_CODE_LB_MEMORY_FULL).level, HEALTH_NOTICE);
+    status = (struct net_lb_admission_status){.limit = 36, .has_delayed = true};
+    lb_admission_record(&lb_port->admission, &status, fixture.now);
+    assert_int_equal(find_issue(HEALTH_CODE_LB_MEMORY_FULL).level, HEALTH_DEGRADED);
+    fixture.now = monotime_add(fixture.now, 20 * NS_PER_S);
+    status = (struct net_lb_admission_status){.limit = 36, .is_full = true};
+    lb_admission_record(&lb_port->admission, &status, fixture.now);
+    assert_int_equal(find_issue(HEALTH_CODE_LB_MEMORY_FULL).level, HEALTH_NOTICE);
+}
+
 static void test_every_code_survives_a_heartbeat(void **state)
 {
     (void)state;
@@ -813,6 +830,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_code_is_raised_by_its_fault),
         cmocka_unit_test(test_hints_for_space_end_an_undo_period),
+        cmocka_unit_test(test_full_node_is_degraded_only_while_clients_wait),
         cmocka_unit_test(test_every_code_survives_a_heartbeat),
         cmocka_unit_test(test_peer_issue_keeps_its_code_but_is_not_counted),
         cmocka_unit_test(test_issue_of_mixed_releases_is_listed_once_with_its_code),
