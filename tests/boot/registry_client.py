@@ -15,6 +15,7 @@ from traffic import MANIFEST_TYPE, authorization, descriptor, in_namespace
 
 INDEX_TYPE = "application/vnd.oci.image.index.v1+json"
 BASE_LAYER_COUNT = 8
+LOGINS_MAX = 5
 LAYER_BYTES = 12_000  # Garage keeps objects of up to 3 KiB in its metadata.
 
 
@@ -170,8 +171,17 @@ class Command:
     def begin_download(self, blob_digest):
         """Returns the response with its body unread."""
         self.request("HEAD", f"blobs/{blob_digest}", 200)
-        self._connection.request("GET", f"{self._base}blobs/{blob_digest}", headers=self._headers)
-        response = self._connection.getresponse()
+        return self.request_blob(blob_digest)
+
+    def request_blob(self, blob_digest):
+        """Like begin_download(), without the HEAD. It renews a token that expires while the request waits."""
+        for _ in range(LOGINS_MAX):
+            self._connection.request("GET", f"{self._base}blobs/{blob_digest}", headers=self._headers)
+            response = self._connection.getresponse()
+            if response.status != 401:
+                break
+            response.read()
+            self._log_in(response.headers["WWW-Authenticate"])
         if response.status != 200:
             raise StatusError(response.status, blob_digest)
         return response

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rollouts on a recommended cluster whose nodes have 2 GiB of memory."""
+"""Rollouts and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory."""
 
 import concurrent.futures
 import contextlib
 import dataclasses
+import functools
 import hashlib
 import os
 import re
@@ -20,13 +21,14 @@ LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
 CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
 READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
 SLOW_CLIENT_PAUSE_S = 20
+ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
 
 
-@pytest.fixture(scope="module")
-def cluster(open_cluster):
+@pytest.fixture(scope="class")
+def cluster(open_cluster, request):
     _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
-    with open_cluster(memory_mib=2048) as cluster:
+    with open_cluster(memory_mib=request.cls.MEMORY_MIB) as cluster:
         yield cluster.create()
 
 
@@ -44,6 +46,16 @@ def push_layers(cluster):
     return [digest(image.blobs[-1]) for image in images]
 
 
+def make_client(cluster):
+    return PullingClient(**vars(cluster.client)).using(timeout_s=CONNECT_TIMEOUT_S)
+
+
+def read_layer(response, layer, pause_s):
+    time.sleep(pause_s)
+    if layer != "sha256:" + hashlib.file_digest(response, "sha256").hexdigest():
+        raise ContentError("the download was cut")
+
+
 def download(client, layer, pause_s):
     """Returns the number of retries. Only connecting is retried, so a transfer that is cut fails the test."""
     for retry_count in range(30):
@@ -52,12 +64,15 @@ def download(client, layer, pause_s):
                 command = stack.enter_context(contextlib.closing(Command(client, "large")))
             except TimeoutError:
                 continue
-            response = command.begin_download(layer)
-            time.sleep(pause_s)
-            if layer != "sha256:" + hashlib.file_digest(response, "sha256").hexdigest():
-                raise ContentError("the download was cut")
+            read_layer(command.begin_download(layer), layer, pause_s)
             return retry_count
     raise AssertionError("the client was never admitted")
+
+
+def download_on_idle_connection(command, layer, pause_s):
+    with contextlib.closing(command):
+        read_layer(command.request_blob(layer), layer, pause_s)
+    return 0
 
 
 @dataclasses.dataclass
@@ -67,21 +82,23 @@ class Rollout:
     node_peak_mib: int = 0
     download_mib: float = 0
     health_codes: set = dataclasses.field(default_factory=set)
+    was_degraded: bool = False
 
 
-def roll_out(cluster, client_count, pause_s):
-    layers = push_layers(cluster) * client_count
-    client = PullingClient(**vars(cluster.client)).using(timeout_s=CONNECT_TIMEOUT_S)
+def run_downloads(cluster, jobs):
     before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
-    with concurrent.futures.ThreadPoolExecutor(len(layers)) as pool:
-        downloads = [pool.submit(download, client, layer, pause_s) for layer in layers]
+    with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
+        downloads = [pool.submit(job) for job in jobs]
         while concurrent.futures.wait(downloads, timeout=2).not_done:
             used = [sum(sizes.values()) for sizes in cluster.on_all(server_mib)]
             growth = sum(used) - sum(sum(sizes.values()) for sizes in before)
             result.node_peak_mib = round(max(result.node_peak_mib, *used))
-            result.download_mib = round(max(result.download_mib, growth / len(layers)), 1)
+            result.download_mib = round(max(result.download_mib, growth / len(jobs)), 1)
             metrics = cluster.members[0].http_get("/metrics")[1]
             result.health_codes.update(re.findall(r'regha_health_issues\{code="(.*)"\} [1-9]', metrics))
+            if "lb-memory-full" in result.health_codes and not result.was_degraded:
+                _, text = cluster.members[0].output("reghactl", "show", "health")
+                result.was_degraded = bool(re.search("degraded: .* have to wait", text))
     result.seconds = round(time.monotonic() - started)
     errors = [repr(future.exception()) for future in downloads if future.exception()]
     assert not errors, f"{len(errors)} downloads failed with {set(errors)}: {result}"
@@ -90,25 +107,99 @@ def roll_out(cluster, client_count, pause_s):
     return result
 
 
-@pytest.mark.parametrize("pause_s", [SLOW_CLIENT_PAUSE_S, 0], ids=["slow", "fast"])
-def test_hundred_clients_finish_without_a_retry(cluster, pause_s):
-    result = roll_out(cluster, 100, pause_s)
-    assert result.retry_count == 0 and result.download_mib <= 12, result
-    return str(result)
+def roll_out(cluster, client_count, pause_s):
+    client, layers = make_client(cluster), push_layers(cluster) * client_count
+    return run_downloads(cluster, [functools.partial(download, client, layer, pause_s) for layer in layers])
 
 
-def test_three_hundred_clients_take_turns(cluster):
-    result = roll_out(cluster, 300, SLOW_CLIENT_PAUSE_S)
-    assert "lb-memory-full" in result.health_codes
-    return str(result)
+def roll_out_on_idle_connections(cluster, client_count, pause_s):
+    client, layers = make_client(cluster), push_layers(cluster) * client_count
+
+    def log_in(layer):
+        command = Command(client, "large")
+        command.request("HEAD", f"blobs/{layer}", 200)
+        return functools.partial(download_on_idle_connection, command, layer, pause_s)
+
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        jobs = list(pool.map(log_in, layers))
+    return run_downloads(cluster, jobs)
 
 
-def test_clients_of_layers_in_large_blocks_take_turns(cluster):
-    """With the settings that regha 0.2.0 wrote."""
+def count_delayed_packets(cluster):
+    counters = [node.shell("nft list counter inet regha_admit delayed") for node in cluster.members]
+    return sum(int(re.search(r"packets (\d+)", counter)[1]) for counter in counters)
+
+
+def visit(client):
+    """Sends one small request, keeps the idle connection, and returns the response time."""
+    started = time.monotonic()
+    with contextlib.closing(client.connect(client.host)) as connection:
+        connection.request("GET", "/v2/")
+        response = connection.getresponse()
+        assert response.status == 401 and response.read()
+        seconds = time.monotonic() - started
+        time.sleep(IDLE_S)
+    return seconds
+
+
+def check_that_idle_connections_delay_nobody(cluster):
+    client, delayed_before = make_client(cluster), count_delayed_packets(cluster)
+    started, count, visits = time.monotonic(), 2 * IDLE_S * ARRIVALS_PER_S, []
+    with concurrent.futures.ThreadPoolExecutor(count) as pool:
+        for number in range(count):
+            time.sleep(max(0, started + number / ARRIVALS_PER_S - time.monotonic()))
+            visits.append(pool.submit(visit, client))
+    slowest_s = max(each.result() for each in visits)
+    assert count_delayed_packets(cluster) == delayed_before, f"the slowest response took {slowest_s:.2f} s"
+    return f"{count} served and none delayed; the slowest in {slowest_s:.2f} s"
+
+
+def use_large_blocks(cluster):
+    """The settings that regha 0.2.0 wrote."""
     cluster.members[0].shell("sed -i 's/download_mib = [0-9]*;//' /etc/regha/regha.conf; reghactl apply")
     for node in cluster.members:
         node.shell("sed -i '/^block_size/s/1MiB/10MiB/' /etc/garage.toml; systemctl restart garage")
     cluster.members[0].shell("reghactl wait 4m redundant")
-    result = roll_out(cluster, 100, SLOW_CLIENT_PAUSE_S)
-    assert "lb-memory-full" in result.health_codes
-    return str(result)
+
+
+class TestOneGib:
+    MEMORY_MIB = 1024
+
+    def test_idle_connections_delay_nobody(self, cluster):
+        return check_that_idle_connections_delay_nobody(cluster)
+
+    def test_idle_connections_all_begin_to_download(self, cluster):
+        result = roll_out_on_idle_connections(cluster, 100, SLOW_CLIENT_PAUSE_S)
+        assert result.was_degraded, result
+        return str(result)
+
+    def test_overload_ends_with_its_downloads(self, cluster):
+        figure = check_that_idle_connections_delay_nobody(cluster)
+        cluster.wait_healthy()
+        return figure
+
+    def test_idle_connections_delay_nobody_with_large_blocks(self, cluster):
+        use_large_blocks(cluster)
+        return check_that_idle_connections_delay_nobody(cluster)
+
+
+class TestTwoGib:
+    MEMORY_MIB = 2048
+
+    @pytest.mark.parametrize("pause_s", [SLOW_CLIENT_PAUSE_S, 0], ids=["slow", "fast"])
+    def test_hundred_clients_finish_without_a_retry(self, cluster, pause_s):
+        result = roll_out(cluster, 100, pause_s)
+        assert result.retry_count == 0 and result.download_mib <= 12, result
+        return str(result)
+
+    @pytest.mark.parametrize("start", [roll_out, roll_out_on_idle_connections], ids=["new", "idle"])
+    def test_three_hundred_clients_take_turns(self, cluster, start):
+        result = start(cluster, 300, SLOW_CLIENT_PAUSE_S)
+        assert result.was_degraded, result
+        return str(result)
+
+    def test_clients_of_layers_in_large_blocks_take_turns(self, cluster):
+        use_large_blocks(cluster)
+        result = roll_out(cluster, 100, SLOW_CLIENT_PAUSE_S)
+        assert result.was_degraded, result
+        return str(result)

@@ -145,7 +145,7 @@ struct net_lb_measurements {
 struct net_lb_admission_status {
     uint32_t limit; /* Of busy connections. */
     bool is_full;
-    bool has_delayed; /* SYNs were dropped since the previous message. */
+    bool has_delayed; /* SYNs or requests were dropped since the previous message. */
 };
 
 static inline bool

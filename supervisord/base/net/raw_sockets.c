@@ -26,13 +26,11 @@ void raw_sockets_close(struct raw_sockets *raw_sockets)
     *raw_sockets = (struct raw_sockets){-EBADF, -EBADF};
 }
 
-int raw_sockets_send(const struct raw_sockets *raw_sockets, const struct segment *segment,
-                     const struct address *next_hop)
+static int send_packet(const struct raw_sockets *raw_sockets, const uint8_t *bytes, size_t length,
+                       const struct address *next_hop)
 {
     const int fd = next_hop->family == AF_INET6 ? raw_sockets->ipv6_fd : raw_sockets->ipv4_fd;
-    uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
     struct sockaddr_storage destination;
-    const size_t length = tcp_segment_encode(segment, bytes);
     const socklen_t destination_bytes = address_to_sockaddr(next_hop, 0, 0, &destination);
 
     if (fd < 0)
@@ -41,4 +39,22 @@ int raw_sockets_send(const struct raw_sockets *raw_sockets, const struct segment
                   destination_bytes) < 0
                ? -errno
                : 0;
+}
+
+int raw_sockets_send(const struct raw_sockets *raw_sockets, const struct segment *segment,
+                     const struct address *next_hop)
+{
+    uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX];
+    const size_t length = tcp_segment_encode(segment, bytes);
+
+    return send_packet(raw_sockets, bytes, length, next_hop);
+}
+
+int raw_sockets_send_unreachable(const struct raw_sockets *raw_sockets,
+                                 const struct segment *segment)
+{
+    uint8_t bytes[TCP_SEGMENT_UNREACHABLE_BYTES_MAX];
+    const size_t length = tcp_segment_encode_unreachable(segment, bytes);
+
+    return send_packet(raw_sockets, bytes, length, &segment->from);
 }

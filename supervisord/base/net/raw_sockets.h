@@ -24,4 +24,8 @@ void raw_sockets_close(struct raw_sockets *raw_sockets);
 int raw_sockets_send(const struct raw_sockets *raw_sockets, const struct segment *segment,
                      const struct address *next_hop);
 
+/* Reports to the sender of `segment` that it was not delivered. Returns 0 or a negative errno. */
+int raw_sockets_send_unreachable(const struct raw_sockets *raw_sockets,
+                                 const struct segment *segment);
+
 #endif

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/net/tcp_segment.h"
 
+#include <netinet/icmp6.h>
+#include <netinet/ip_icmp.h>
+
 #include "base/net/checksum.h"
 
 #define IPV4_HEADER_BYTES  20U
 #define IPV6_HEADER_BYTES  40U
 #define TCP_HEADER_BYTES   20U
+#define ICMP_HEADER_BYTES  8U
 #define HOP_LIMIT          64
 #define IPV4_FRAGMENT_MASK 0x3fff /* The More Fragments flag and the fragment offset. */
 
@@ -28,13 +32,14 @@ static uint32_t get_big_endian(const uint8_t *in, size_t count)
  * Writes the IP header and returns its length. In both families the header ends with the two
  * addresses. The IPv4 header has no options and sets Don't Fragment.
  */
-static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
+static size_t write_ip_header(const struct segment *segment, uint8_t protocol,
+                              uint8_t payload_bytes, uint8_t *bytes)
 {
-    static const uint8_t ipv4[IPV4_HEADER_BYTES] = {
-        0x45, 0, 0, IPV4_HEADER_BYTES + TCP_HEADER_BYTES, 0, 0, 0x40, 0, HOP_LIMIT, IPPROTO_TCP,
+    const uint8_t ipv4[IPV4_HEADER_BYTES] = {
+        0x45, 0,         0,        (uint8_t)(IPV4_HEADER_BYTES + payload_bytes), 0, 0, 0x40,
+        0,    HOP_LIMIT, protocol,
     };
-    static const uint8_t ipv6[IPV6_HEADER_BYTES] = {
-        0x60, 0, 0, 0, 0, TCP_HEADER_BYTES, IPPROTO_TCP, HOP_LIMIT};
+    const uint8_t ipv6[IPV6_HEADER_BYTES] = {0x60, 0, 0, 0, 0, payload_bytes, protocol, HOP_LIMIT};
     const bool is_ipv6 = segment->from.family == AF_INET6;
     const size_t length = is_ipv6 ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES,
                  address_size = address_size_bytes(&segment->from);
@@ -50,7 +55,7 @@ static size_t write_ip_header(const struct segment *segment, uint8_t *bytes)
 size_t tcp_segment_encode(const struct segment *segment,
                           uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX])
 {
-    const size_t ip_header_bytes = write_ip_header(segment, bytes);
+    const size_t ip_header_bytes = write_ip_header(segment, IPPROTO_TCP, TCP_HEADER_BYTES, bytes);
     const size_t address_pair_bytes = 2 * address_size_bytes(&segment->from);
     uint8_t *const tcp_header = bytes + ip_header_bytes;
 
@@ -68,6 +73,27 @@ size_t tcp_segment_encode(const struct segment *segment,
         checksum_fold(checksum_add(IPPROTO_TCP + TCP_HEADER_BYTES, tcp_header - address_pair_bytes,
                                    address_pair_bytes + TCP_HEADER_BYTES)));
     return ip_header_bytes + TCP_HEADER_BYTES;
+}
+
+size_t tcp_segment_encode_unreachable(const struct segment *segment,
+                                      uint8_t bytes[TCP_SEGMENT_UNREACHABLE_BYTES_MAX])
+{
+    const struct segment reply = {.from = segment->to, .to = segment->from};
+    const bool is_ipv6 = segment->from.family == AF_INET6;
+    uint8_t *const message = bytes + (is_ipv6 ? IPV6_HEADER_BYTES : IPV4_HEADER_BYTES);
+    const uint8_t message_bytes =
+        (uint8_t)(ICMP_HEADER_BYTES + tcp_segment_encode(segment, message + ICMP_HEADER_BYTES));
+    const size_t ip_header_bytes =
+        write_ip_header(&reply, is_ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP, message_bytes, bytes);
+
+    memset(message, 0, ICMP_HEADER_BYTES);
+    message[0] = is_ipv6 ? ICMP6_DST_UNREACH : ICMP_DEST_UNREACH;
+    message[1] = is_ipv6 ? ICMP6_DST_UNREACH_NOROUTE : ICMP_HOST_UNREACH;
+    if (is_ipv6)
+        checksum_write_icmpv6(bytes, message_bytes);
+    else
+        put_big_endian(message + 2, 2, checksum_fold(checksum_add(0, message, message_bytes)));
+    return ip_header_bytes + message_bytes;
 }
 
 /*

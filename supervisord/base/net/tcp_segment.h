@@ -16,6 +16,8 @@
  * Size of the IPv6 and TCP headers that tcp_segment_encode() builds; with IPv4 they take 40 bytes.
  */
 #define TCP_SEGMENT_ENCODED_BYTES_MAX 60
+/* The same headers, after those of IPv6 and ICMPv6. */
+#define TCP_SEGMENT_UNREACHABLE_BYTES_MAX (48 + TCP_SEGMENT_ENCODED_BYTES_MAX)
 /*
  * Bytes of a packet that tcp_segment_parse() needs: the longest IPv4 header plus a TCP header
  * without options.
@@ -42,6 +44,13 @@ struct segment {
 /* Builds the headers and returns their length. */
 size_t tcp_segment_encode(const struct segment *segment,
                           uint8_t bytes[TCP_SEGMENT_ENCODED_BYTES_MAX]);
+
+/*
+ * Builds an ICMP Destination Unreachable for the sender of `segment`, with a code that TCP treats
+ * as a soft error, and returns its length. Source: RFC 792, RFC 4443 section 3.1.
+ */
+size_t tcp_segment_encode_unreachable(const struct segment *segment,
+                                      uint8_t bytes[TCP_SEGMENT_UNREACHABLE_BYTES_MAX]);
 
 /*
  * Parses the IP and TCP headers. `bytes` may end after the fixed TCP header, so no checksum is

@@ -13,6 +13,7 @@ struct tcp_statistics tcp_statistics_parse(const void *tcp_info, size_t length_b
     memcpy(&info, tcp_info, MIN(length_bytes, sizeof(info)));
     return (struct tcp_statistics){
         .acked_bytes = info.tcpi_bytes_acked,
+        .received_bytes = info.tcpi_bytes_received,
         .network_limited_us =
             info.tcpi_busy_time - MIN(info.tcpi_rwnd_limited, info.tcpi_busy_time),
         .data_segments = info.tcpi_data_segs_out,

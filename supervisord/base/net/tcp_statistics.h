@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 struct tcp_statistics {
-    uint64_t acked_bytes;
+    uint64_t acked_bytes, received_bytes;
     /* Time with data to deliver, except while the peer's receive window was the limit. */
     uint64_t network_limited_us;
     uint32_t data_segments, retransmitted_segments; /* Sent segments. */

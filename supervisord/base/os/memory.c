@@ -1,74 +1,159 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/os/memory.h"
 
+#include <dirent.h>
 #include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 
-#define KIB_PER_MIB   1024U
-#define BYTES_PER_MIB (1024U * KIB_PER_MIB)
+#define KIB_PER_MIB     1024U
+#define BYTES_PER_MIB   (1024U * KIB_PER_MIB)
+#define SLICE_DEPTH_MAX 3
 
-/* Returns 0 if `text` does not begin with a number. */
-static uint32_t parse_mib(const char *text, unsigned units_per_mib)
+static const struct cgroup_version {
+    const char *mount_point, *used_label;
+    const char *limit_files[2]; /* Unused entries are NULL. */
+} cgroup_versions[] = {
+    /* Above memory.high, the kernel throttles a process until it hardly runs. */
+    {"sys/fs/cgroup", "anon ", {"memory.max", "memory.high"}},
+    {"sys/fs/cgroup/memory", "total_rss ", {"memory.limit_in_bytes"}},
+};
+
+static bool join_path(char path[PATH_MAX], const char *directory, const char *name)
 {
-    const unsigned long long mib = strtoull(text, NULL, 10) / units_per_mib;
-
-    return (uint32_t)MIN(mib, UINT32_MAX);
+    return strbuf_format_exact(path, PATH_MAX, "%s/%s", directory, name) >= 0;
 }
 
-/* Returns 0 if the file or the label is missing. */
-static uint32_t read_cgroup_mib(const char *path, const char *label)
+/* The last number counts, because ZFS puts a numeric type before each value. */
+static int parse_last_number(const char *text, unsigned units_per_mib, uint32_t *ret_mib)
 {
-    char text[2048];
+    int r = -EPROTO;
 
-    if (file_read_start(path, text, sizeof(text)) < 0)
-        return 0;
-    const char *found = strstr(text, label);
-    return found ? parse_mib(found + strlen(label), BYTES_PER_MIB) : 0;
+    for (char *end;; text = end) {
+        const unsigned long long mib = strtoull(text, &end, 10) / units_per_mib;
+
+        if (end == text)
+            return r;
+        *ret_mib = (uint32_t)MIN(mib, UINT32_MAX);
+        r = 0;
+    }
 }
 
-/* A container sees its own cgroup as the root. */
-static void apply_container_limit(struct memory_amount *amount)
+/* Reads the first line that begins with `label`. A failure leaves `*mib` unchanged. */
+static int read_mib(const char *directory, const char *name, const char *label, uint32_t *mib)
 {
-    static const struct {
-        const char *limit_path, *statistics_path, *used_label;
-    } versions[] = {
-        {"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory.stat", "anon "},
-        {"/sys/fs/cgroup/memory/memory.limit_in_bytes", "/sys/fs/cgroup/memory/memory.stat",
-         "total_rss "},
-    };
+    char path[PATH_MAX], line[256];
+    int r = -EPROTO;
 
-    for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
-        const uint32_t limit_mib = read_cgroup_mib(versions[i].limit_path, "");
+    if (!join_path(path, directory, name))
+        return -ENAMETOOLONG;
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return -errno;
+    while (r < 0 && fgets(line, sizeof(line), file))
+        if (strncmp(line, label, strlen(label)) == 0)
+            r = parse_last_number(line + strlen(label),
+                                  strstr(line, " kB") ? KIB_PER_MIB : BYTES_PER_MIB, mib);
+    fclose(file);
+    return r;
+}
 
-        if (limit_mib == 0 || limit_mib >= amount->total_mib)
+/* MemAvailable omits ZFS's cache, the ARC, although it shrinks to c_min under pressure. */
+static void add_zfs_cache(const char *root, struct memory_amount *amount)
+{
+    static const char name[] = "proc/spl/kstat/zfs/arcstats";
+    uint32_t size_mib = 0, minimum_mib = 0;
+
+    if (read_mib(root, name, "size ", &size_mib) < 0 ||
+        read_mib(root, name, "c_min ", &minimum_mib) < 0 || size_mib < minimum_mib)
+        return;
+    const uint64_t available_mib = (uint64_t)amount->available_mib + size_mib - minimum_mib;
+    amount->available_mib = (uint32_t)MIN(available_mib, amount->total_mib);
+}
+
+static void apply_cgroup_limits(const struct cgroup_version *version, const char *directory,
+                                struct memory_amount *amount)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(version->limit_files) && version->limit_files[i]; i++) {
+        uint32_t limit_mib = UINT32_MAX, used_mib = 0;
+
+        /* Without a limit, the file is missing, or contains "max" or a huge number. */
+        (void)read_mib(directory, version->limit_files[i], "", &limit_mib);
+        if (limit_mib == UINT32_MAX)
             continue;
-        const uint32_t used_mib =
-            read_cgroup_mib(versions[i].statistics_path, versions[i].used_label);
+        (void)read_mib(directory, "memory.stat", version->used_label, &used_mib);
         const uint32_t unused_mib = limit_mib - MIN(used_mib, limit_mib);
-        amount->total_mib = limit_mib;
+        amount->total_mib = MIN(amount->total_mib, limit_mib);
         amount->available_mib = MIN(amount->available_mib, unused_mib);
     }
 }
 
-int memory_read(struct memory_amount *ret_amount)
+int memory_read(const char *root, struct memory_amount *ret_amount)
 {
-    static const char total_label[] = "MemTotal:", available_label[] = "MemAvailable:";
-    char text[256];
-    const ssize_t length = file_read_start("/proc/meminfo", text, sizeof(text));
+    char path[PATH_MAX];
+    int r = read_mib(root, "proc/meminfo", "MemTotal:", &ret_amount->total_mib);
 
-    if (length < 0)
-        return (int)length;
-    const char *total = strstr(text, total_label), *available = strstr(text, available_label);
-    if (!total || !available)
-        return -EPROTO;
-    *ret_amount = (struct memory_amount){
-        .total_mib = parse_mib(total + strlen(total_label), KIB_PER_MIB),
-        .available_mib = parse_mib(available + strlen(available_label), KIB_PER_MIB),
-    };
-    apply_container_limit(ret_amount);
+    if (r == 0)
+        r = read_mib(root, "proc/meminfo", "MemAvailable:", &ret_amount->available_mib);
+    if (r < 0)
+        return r;
+    add_zfs_cache(root, ret_amount);
+    /* A container sees its own cgroup as the root. */
+    for (size_t i = 0; i < ARRAY_SIZE(cgroup_versions); i++)
+        if (join_path(path, root, cgroup_versions[i].mount_point))
+            apply_cgroup_limits(&cgroup_versions[i], path, ret_amount);
     return 0;
+}
+
+struct unit_search {
+    const struct cgroup_version *version;
+    memory_unit_filter *is_selected;
+    struct memory_amount amount;
+};
+
+static bool is_slice(const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+
+    return suffix && strcmp(suffix, ".slice") == 0;
+}
+
+/* Returns whether the slice contains a selected unit. */
+static bool search_slice(struct unit_search *search, const char *slice_path, unsigned depth)
+{
+    DIR *directory = depth <= SLICE_DEPTH_MAX ? opendir(slice_path) : NULL;
+    char path[PATH_MAX];
+    bool has_unit = false;
+
+    if (!directory)
+        return false;
+    for (const struct dirent *entry; (entry = readdir(directory));) {
+        if (entry->d_type == DT_REG || !join_path(path, slice_path, entry->d_name))
+            continue;
+        if (is_slice(entry->d_name) ? search_slice(search, path, depth + 1)
+                                    : search->is_selected(entry->d_name)) {
+            apply_cgroup_limits(search->version, path, &search->amount);
+            has_unit = true;
+        }
+    }
+    closedir(directory);
+    return has_unit;
+}
+
+struct memory_amount memory_read_units(const char *root, memory_unit_filter *is_selected)
+{
+    struct unit_search search = {.is_selected = is_selected, .amount = MEMORY_UNLIMITED};
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < ARRAY_SIZE(cgroup_versions); i++) {
+        search.version = &cgroup_versions[i];
+        if (join_path(path, root, search.version->mount_point))
+            (void)search_slice(&search, path, 0);
+    }
+    return search.amount;
 }

@@ -1,16 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* os/memory - reads the memory of this machine or container. It does not block. */
+/*
+ * os/memory - reads the memory of this machine or container, and of systemd units. It does not
+ * block. `root` is the directory that contains proc and sys, which is "" except in tests.
+ */
 #ifndef BASE_OS_MEMORY_H
 #define BASE_OS_MEMORY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct memory_amount {
     uint32_t total_mib;
-    uint32_t available_mib; /* Including the caches that the kernel can drop. */
+    uint32_t available_mib; /* Including the caches that the kernel or ZFS can drop. */
 };
 
+#define MEMORY_UNLIMITED ((struct memory_amount){UINT32_MAX, UINT32_MAX})
+
 /* Returns 0 or a negative errno. */
-int memory_read(struct memory_amount *ret_amount);
+int memory_read(const char *root, struct memory_amount *ret_amount);
+
+typedef bool memory_unit_filter(const char *unit_name);
+
+/*
+ * Returns the smallest amounts that MemoryMax= and MemoryHigh= leave to the selected running units
+ * and to their slices, or MEMORY_UNLIMITED.
+ */
+struct memory_amount memory_read_units(const char *root, memory_unit_filter *is_selected);
 
 #endif

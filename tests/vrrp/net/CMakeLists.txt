@@ -40,3 +40,6 @@ set_tests_properties(lab/kernel_by_hand PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 
 add_test(NAME lab/kernel_share COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/share_test.py $<TARGET_FILE:regha-net> lapse)
 set_tests_properties(lab/kernel_share PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
+add_test(NAME lab/net_admission COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/admission_test.py $<TARGET_FILE:regha-net>)
+set_tests_properties(lab/net_admission PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")

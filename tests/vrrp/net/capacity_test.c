@@ -9,10 +9,10 @@
 
 #include "vrrp/net/lb/capacity.h"
 
-static uint32_t limit_for(uint32_t total_mib, uint32_t available_mib, uint32_t busy_count)
+static uint32_t limit_for(uint32_t total_mib, uint32_t available_mib, uint32_t transfer_count)
 {
-    return net_lb_capacity_compute_limit((struct memory_amount){total_mib, available_mib}, 12,
-                                         busy_count);
+    return net_lb_capacity_compute_limit((struct memory_amount){total_mib, available_mib},
+                                         MEMORY_UNLIMITED, 12, transfer_count);
 }
 
 static void downloads_are_charged_before_they_use_memory(void **unused)
@@ -31,55 +31,83 @@ static void other_programs_lower_the_limit_but_never_to_zero(void **unused)
     assert_int_equal(limit_for(256, 200, 0), NET_LB_CAPACITY_MIN);
 }
 
-static void stalled_download_is_busy_and_idle_connection_is_not(void **unused)
+static void unit_limit_applies_on_a_large_node(void **unused)
 {
-    const struct tcp_statistics answered = {.idle_ms = 10000, .awaits_response = true};
+    const struct memory_amount node = {65536, 60000};
 
     (void)unused;
-    assert_false(net_lb_capacity_is_busy(&answered, 0, false));
-    assert_true(net_lb_capacity_is_busy(&answered, 1, false));
-    assert_true(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 10000}, 0, false));
-    assert_false(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 60000}, 0, false));
+    assert_int_equal(net_lb_capacity_compute_limit(node, (struct memory_amount){1024, 1000}, 14, 0),
+                     64);
+    assert_int_equal(net_lb_capacity_compute_limit(node, (struct memory_amount){1024, 60}, 14, 20),
+                     22);
+    assert_int_equal(net_lb_capacity_compute_limit(node, MEMORY_UNLIMITED, 1, 100), 59972);
 }
 
-static void slow_login_keeps_its_place_during_an_overload(void **unused)
+static bool has_transfer(uint64_t sent_bytes, uint64_t received_bytes, uint32_t idle_ms,
+                         uint32_t unacked_bytes)
 {
-    struct tcp_statistics paused = {.acked_bytes = 2000, .idle_ms = 20000, .awaits_response = true};
+    const struct tcp_statistics statistics = {
+        .acked_bytes = sent_bytes, .received_bytes = received_bytes, .idle_ms = idle_ms};
 
+    return net_lb_capacity_has_transfer(&statistics, unacked_bytes);
+}
+
+static void small_requests_are_no_transfer(void **unused)
+{
     (void)unused;
-    assert_true(net_lb_capacity_is_busy(&paused, 0, true));
-    assert_false(net_lb_capacity_is_busy(&paused, 0, false));
-    paused.acked_bytes = 40000000;
-    assert_false(net_lb_capacity_is_busy(&paused, 0, true));
-    assert_false(net_lb_capacity_is_busy(&(struct tcp_statistics){.idle_ms = 60000}, 0, true));
+    assert_false(has_transfer(0, 0, 0, 0));
+    assert_false(has_transfer(3000, 700, 0, 0));
+    assert_false(has_transfer(30000000, 7000000, 0, 0));
+    assert_false(has_transfer(3000, 700, 60000, 400)); /* The client has vanished. */
+}
+
+static void stalled_download_stays_a_transfer(void **unused)
+{
+    (void)unused;
+    assert_true(has_transfer(3000, 700, 600000, 50000));
+}
+
+static void transfer_ends_after_a_pause_that_fits_its_size(void **unused)
+{
+    (void)unused;
+    assert_true(has_transfer(100000, 2000, 200, 0));
+    assert_false(has_transfer(100000, 2000, 500, 0));
+    assert_true(has_transfer(40000000, 2000, 4999, 0));
+    assert_false(has_transfer(40000000, 2000, 5000, 0));
+    assert_true(has_transfer(2000, 40000000, 4999, 0));
+    assert_false(has_transfer(2000, 40000000, 5000, 0));
 }
 
 static void allowance_fills_but_never_exceeds_the_limit(void **unused)
 {
     (void)unused;
-    for (uint32_t busy_count = 0; busy_count < 200; busy_count++) {
-        const struct net_lb_capacity capacity = {
-            .limit = 128, .open_count = 500, .busy_count = busy_count};
-        const uint32_t allowance = net_lb_capacity_compute_allowance(&capacity);
+    assert_int_equal(net_lb_capacity_grant(128, 0).granted, 128);
+    assert_int_equal(net_lb_capacity_grant(128, 127).granted, 1);
+    assert_int_equal(net_lb_capacity_grant(128, 200).granted, 0);
+}
 
-        if (busy_count < capacity.limit)
-            assert_in_range(allowance, 1, capacity.limit - busy_count);
-        else
-            assert_int_equal(allowance, 0);
-    }
+static void allowance_is_renewed_long_before_it_runs_out(void **unused)
+{
+    struct net_lb_allowance allowance = net_lb_capacity_grant(36, 0);
+
+    (void)unused;
+    assert_false(net_lb_capacity_is_running_low(allowance));
+    allowance.used = 10;
+    assert_true(net_lb_capacity_is_running_low(allowance));
+    assert_true(net_lb_capacity_is_running_low(net_lb_capacity_grant(36, 36)));
+    assert_false(net_lb_capacity_is_running_low(net_lb_capacity_grant(NET_LB_CAPACITY_MIN, 0)));
 }
 
 static void only_a_quiet_node_keeps_its_allowance(void **unused)
 {
-    struct net_lb_capacity capacity = {.limit = 128};
-    const uint32_t allowance = net_lb_capacity_compute_allowance(&capacity);
+    const struct net_lb_allowance allowance = net_lb_capacity_grant(128, 40);
 
     (void)unused;
-    capacity = (struct net_lb_capacity){.limit = 120, .open_count = 10, .busy_count = 10};
-    assert_true(net_lb_capacity_can_keep_allowance(&capacity, allowance));
-    assert_false(net_lb_capacity_can_keep_allowance(&capacity, 0));
-    capacity.open_count = 40;
-    assert_false(net_lb_capacity_can_keep_allowance(&capacity, allowance));
+    assert_true(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(127, 42)));
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 60)));
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 0)));
+    /* The kernel would still pass the requests of the 40 former transfers. */
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(88, 0)));
 }
 
 int main(void)
@@ -87,9 +115,12 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downloads_are_charged_before_they_use_memory),
         cmocka_unit_test(other_programs_lower_the_limit_but_never_to_zero),
-        cmocka_unit_test(stalled_download_is_busy_and_idle_connection_is_not),
-        cmocka_unit_test(slow_login_keeps_its_place_during_an_overload),
+        cmocka_unit_test(unit_limit_applies_on_a_large_node),
+        cmocka_unit_test(small_requests_are_no_transfer),
+        cmocka_unit_test(stalled_download_stays_a_transfer),
+        cmocka_unit_test(transfer_ends_after_a_pause_that_fits_its_size),
         cmocka_unit_test(allowance_fills_but_never_exceeds_the_limit),
+        cmocka_unit_test(allowance_is_renewed_long_before_it_runs_out),
         cmocka_unit_test(only_a_quiet_node_keeps_its_allowance),
     };
 

@@ -14,9 +14,9 @@ PORT, LOG = 7000, pathlib.Path("/run/stage/log")
 FAMILIES = {"10.9.0.100": ("10.9.0.1", "10.9.0.2", 0x0800, 22), "fd09::100": ("fd09::1", "fd09::2", 0x86dd, 21)}
 
 
-def want(reghad, here, download_mib=0):
+def want(reghad, here):
     reghad.shares.clear()
-    reghad.want(*(share_goal(vip, PORT, peer, here, download_mib) for vip, (_, peer, _, _) in FAMILIES.items()))
+    reghad.want(*(share_goal(vip, PORT, peer, here) for vip, (_, peer, _, _) in FAMILIES.items()))
     assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
     assert wait_for(lambda: ("0x00000040" in nft("list set ip6 regha_share flags_00000006")) == here) is not None
 
@@ -77,36 +77,6 @@ def survive_syn_flood(listener, vip):
     nft("delete table ip cookies")
 
 
-def start_stalled_download(listener):
-    server, _ = listener.accept()
-    server.send(bytes(1 << 24))
-    return server
-
-
-def limit_connections(reghad, listener):
-    """No machine has the memory for one such download, so the minimum of 8 applies."""
-    run(*"ip -n peer address add 10.9.0.77/24 dev eth1".split())
-    want(reghad, here=True, download_mib=1 << 31)
-    assert wait_for(lambda: "regha_admit" in nft("list tables")) is not None
-    clients = in_peer(lambda: [socket.socket() for _ in range(13)])
-    for client in clients:
-        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
-        client.bind(("10.9.0.77", 0))
-        client.setblocking(False)
-        client.connect_ex(("10.9.0.100", PORT))
-    servers = [start_stalled_download(listener) for _ in range(8)]
-    assert wait_for(lambda: "ct count over 0" in nft("list table inet regha_admit")) is not None
-    assert "packets 0 " not in nft("list counter inet regha_admit delayed")
-    assert len(select.select([], clients, [], 0)[1]) < len(clients)
-    talk([connect(listener, vip) for vip in FAMILIES])
-    for server in servers:
-        server.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-        server.close()
-    assert wait_for(lambda: len(select.select([], clients, [], 0)[1]) == len(clients), 120) is not None
-    while select.select([listener], [], [], 0)[0]:
-        listener.accept()[0].close()
-
-
 def main():
     socket.setdefaulttimeout(30)
     run(*"ip address add fd09::1/64 dev eth0 nodad".split())
@@ -115,10 +85,7 @@ def main():
         run("ip", "-n", "peer", "route", "add", vip, "via", own)
     listener = socket.create_server(("", PORT), family=socket.AF_INET6, dualstack_ipv6=True)
     net, reghad = Net(sys.argv[1], LOG), Client(stage.USERS["regha"])
-    limit_connections(reghad, listener)
-    print("  ok   connections beyond the memory wait for their turn, except those of a node")
     want(reghad, here=False)
-    assert wait_for(lambda: "regha_admit" not in nft("list tables")) is not None
     nft("table inet early { chain in { type filter hook prerouting priority -500; tcp dport 7000 drop; }; }")
     for vip in FAMILIES:
         comes_back(vip, send_syn, 151)

@@ -1,140 +1,241 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vrrp/net/lb/admission.h"
 
+#include <errno.h>
 #include <linux/netfilter.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/macro.h"
-#include "vrrp/net/netlink/nft_query.h"
+#include "base/store_kind.h"
 #include "vrrp/net/netlink/sockets.h"
-#include "vrrp/net/netlink/string_builder.h"
-
-#define TABLE_NAME   "regha_admit"
-#define TABLE        "inet " TABLE_NAME
-#define COUNTER_NAME "delayed"
 
 #define RETRY_DELAY_NS NS_PER_MINUTE
-/* Counted from the last dropped SYN. A waiting client repeats its SYN within this time. */
-#define OVERLOAD_DURATION_NS (2 * NS_PER_MINUTE)
+#define POLLS_PER_S    10
+/* Further transfers are counted, but their next request needs a unit of the allowance. */
+#define LISTED_TRANSFERS_MAX 2048
 
 static const struct net_nft_params nft_params = {
     .family = NFPROTO_INET,
-    .table = TABLE_NAME,
+    .table = NET_LB_GATE_TABLE_NAME,
     .has_owner_flag = true,
     .rejection_log_message = "cannot load the nftables rules that limit connections by memory",
     .open_failure_log_message = "cannot limit connections by memory",
 };
 
-static const char table_commands[] =
-    "add table " TABLE " { flags owner; }\n"
-    "flush table " TABLE "\n"
-    "add counter " TABLE " " COUNTER_NAME "\n"
-    "add chain " TABLE " admit\n"
-    "add chain " TABLE " arrive { type filter hook input priority 100; policy accept; }\n"
-    "add rule " TABLE " arrive tcp flags & (syn | ack | rst) != syn accept\n"
-    "add rule " TABLE " admit fib saddr type local accept\n";
+/* Counting the busy connections. */
 
-static void write_port_rules(FILE *file, const struct net_lb_desired_state *port)
+struct busy_connections {
+    const struct net_lb_admission *admission;
+    uint32_t transfer_count;
+    uint32_t request_count; /* Active connections without a listed transfer. */
+    size_t listed_count;
+    struct net_challenge_ack_connection transfers[LISTED_TRANSFERS_MAX];
+};
+
+static bool is_limited_port(const struct net_lb_admission *admission, uint16_t number)
 {
-    const char *const ip = port->addresses[0].family == AF_INET6 ? "ip6" : "ip";
-    char address[ADDRESS_TEXT_BYTES];
+    for (size_t i = 0; i < admission->port_count; i++) {
+        const struct net_lb_desired_state *port = &admission->port_bindings[i].desired_state;
 
-    for (size_t i = 0; i < port->address_count; i++)
-        fprintf(file, "add rule " TABLE " arrive %s daddr %s tcp dport %u goto admit\n", ip,
-                address_format_host(&port->addresses[i], address), port->port);
-    for (size_t i = 0; i < port->node_count; i++)
-        if (port->nodes[i].address.family == port->addresses[0].family)
-            fprintf(file, "add rule " TABLE " admit %s saddr %s accept\n", ip,
-                    address_format_host(&port->nodes[i].address, address));
+        if (port->download_mib > 0 && port->port == number)
+            return true;
+    }
+    return false;
 }
 
-/* Returns NULL if out of memory. */
-static char *format_rules(const struct net_lb_admission *admission)
+static void count_transfer(void *owner, const struct net_socket *socket)
 {
-    struct net_string_builder text;
+    struct busy_connections *busy = owner;
 
-    if (!net_string_builder_begin(&text))
-        return NULL;
-    fputs(table_commands, text.file);
-    for (size_t i = 0; i < admission->port_count; i++)
-        if (admission->port_bindings[i].desired_state.download_mib > 0)
-            write_port_rules(text.file, &admission->port_bindings[i].desired_state);
-    fprintf(text.file,
-            "add rule " TABLE " admit ct state new ct count over %u counter name " COUNTER_NAME
-            " drop\n",
-            admission->allowance);
-    return net_string_builder_finish(&text);
+    if (!is_limited_port(busy->admission, socket->local_port) ||
+        !net_lb_capacity_has_transfer(&socket->statistics, socket->unacked_bytes))
+        return;
+    busy->transfer_count++;
+    if (busy->listed_count < LISTED_TRANSFERS_MAX)
+        busy->transfers[busy->listed_count++] = (struct net_challenge_ack_connection){
+            .target = socket->remote_address,
+            .peer = socket->local_address,
+            .target_port = socket->remote_port,
+            .peer_port = socket->local_port,
+        };
+}
+
+static void count_request(void *owner, const struct net_challenge_ack_connection *connection,
+                          uint32_t sequence_number)
+{
+    struct busy_connections *busy = owner;
+
+    (void)sequence_number;
+    if (!bsearch(connection, busy->transfers, busy->listed_count, sizeof(*connection),
+                 net_lb_connection_compare))
+        busy->request_count++;
+}
+
+/* After an error, the connections that were missed are counted the next time. */
+static void count_busy_connections(struct busy_connections *busy)
+{
+    (void)net_sockets_for_each(NET_SOCKETS_WITH_STATISTICS, count_transfer, busy);
+    qsort(busy->transfers, busy->listed_count, sizeof(busy->transfers[0]),
+          net_lb_connection_compare);
+    net_lb_gate_for_each(busy->admission->query_socket, NET_LB_GATE_ACTIVE, count_request, busy);
+}
+
+/* Returns the number of admissions since the previous call. */
+static uint32_t read_counters(struct net_lb_admission *admission, struct monotime now)
+{
+    const struct net_lb_gate_counters previous = admission->counters;
+
+    net_lb_gate_read_counters(admission->query_socket, &admission->counters);
+    if (admission->counters.delayed != previous.delayed) {
+        admission->has_delayed = true;
+        admission->prompt_until = monotime_add(now, NET_LB_GATE_WAITING_TIMEOUT_S * NS_PER_S);
+    }
+    const uint32_t admitted_count = (uint32_t)(admission->counters.admitted - previous.admitted);
+    admission->allowance.used += admitted_count;
+    return admitted_count;
+}
+
+/* Installing the table and the allowance. */
+
+static void forget_commands(char **installed)
+{
+    free(*installed);
+    *installed = NULL;
 }
 
 void net_lb_admission_close(struct net_lb_admission *admission)
 {
+    loop_timer_cancel(admission->loop, &admission->poll_timer);
     net_nft_close(admission->nft);
     admission->nft = NULL;
-    free(admission->installed_rules);
-    admission->installed_rules = NULL;
-    admission->dropped_count = 0;
+    forget_commands(&admission->installed_table);
+    forget_commands(&admission->installed_allowance);
+    admission->counters = (struct net_lb_gate_counters){0};
 }
 
-static bool are_rules_current(const struct net_lb_admission *admission)
+/* An allowance that is not renewed would lock the clients out, so a failure removes the table. */
+static void suspend_limit(struct net_lb_admission *admission, struct monotime now)
 {
-    char *rules = format_rules(admission);
-    const bool is_current =
-        rules && admission->installed_rules && strcmp(rules, admission->installed_rules) == 0;
-
-    free(rules);
-    return is_current;
-}
-
-static void install_rules(struct net_lb_admission *admission, struct monotime now)
-{
-    const bool had_rules = admission->installed_rules != NULL;
-
-    if (!monotime_is_deadline_reached(admission->retry_at, now))
-        return;
-    admission->allowance = net_lb_capacity_compute_allowance(&admission->capacity);
-    char *rules = format_rules(admission);
-    if (rules && net_nft_ensure_open(admission->loop, &nft_params, &admission->nft) == 0 &&
-        net_nft_run(admission->nft, rules, now) == 0) {
-        free(admission->installed_rules);
-        admission->installed_rules = rules;
-        return;
-    }
-    free(rules);
     admission->retry_at = monotime_add(now, RETRY_DELAY_NS);
-    /* The former allowance may be 0. Otherwise the handle stays, which logs a rejection once. */
-    if (had_rules)
+    /* Without a table the handle stays, so that a rejection is logged only once. */
+    if (admission->installed_table)
         net_lb_admission_close(admission);
 }
 
-/* Clients of the node's own address count too, because they use the same memory. */
-static void count_connection(void *owner, const struct net_socket *socket)
+/*
+ * Runs `commands` unless they equal `*installed`, and takes ownership of them. Returns 1 if they
+ * ran, 0 if they were installed already, or a negative errno.
+ */
+static int install(struct net_lb_admission *admission, char *commands, char **installed,
+                   struct monotime now)
 {
-    struct net_lb_admission *admission = owner;
-
-    for (size_t i = 0; i < admission->port_count; i++) {
-        const struct net_lb_desired_state *port = &admission->port_bindings[i].desired_state;
-
-        if (port->download_mib == 0 || port->port != socket->local_port)
-            continue;
-        admission->capacity.open_count++;
-        if (net_lb_capacity_is_busy(&socket->statistics, socket->unacked_bytes,
-                                    admission->is_overloaded))
-            admission->capacity.busy_count++;
-        return;
+    if (!commands)
+        return -ENOMEM;
+    if (*installed && strcmp(commands, *installed) == 0) {
+        free(commands);
+        return 0;
     }
+    int r = net_nft_ensure_open(admission->loop, &nft_params, &admission->nft);
+    if (r == 0)
+        r = net_nft_run(admission->nft, commands, now);
+    if (r < 0) {
+        free(commands);
+        return r;
+    }
+    free(*installed);
+    *installed = commands;
+    return 1;
 }
 
-static bool has_dropped_syns(struct net_lb_admission *admission)
+static int install_table(struct net_lb_admission *admission, struct monotime now)
 {
-    const struct net_nft_object_id id = {NFPROTO_INET, TABLE_NAME, COUNTER_NAME};
-    const uint64_t previous_count = admission->dropped_count;
-    struct net_nft_query_counter counter;
+    char *commands = net_lb_gate_format_table(admission->port_bindings, admission->port_count);
+    const int r = install(admission, commands, &admission->installed_table, now);
 
-    if (net_nft_query_counter(admission->query_socket, &id, &counter) == 0)
-        admission->dropped_count = counter.packets;
-    return admission->dropped_count != previous_count;
+    if (r > 0) {
+        forget_commands(&admission->installed_allowance);
+        admission->allowance = (struct net_lb_allowance){0};
+        /* An old libnftables rejects these sets. The limit then works without prompts. */
+        (void)net_nft_run_and_free(admission->nft, net_lb_gate_format_waiting_sets(), now);
+    }
+    return r;
 }
+
+static int renew_allowance(struct net_lb_admission *admission, const struct busy_connections *busy,
+                           struct monotime now)
+{
+    admission->admitted_before_count = admission->counters.admitted;
+    admission->busy_count = busy->transfer_count + busy->request_count;
+    /* The count may have missed the connections that were admitted while it ran. */
+    const uint32_t late_count = read_counters(admission, now);
+    const struct net_lb_allowance fresh =
+        net_lb_capacity_grant(admission->limit, admission->busy_count + late_count);
+
+    if (net_lb_capacity_can_keep(admission->allowance, fresh))
+        return 0;
+    /* Even the same commands must run again, because that resets the kernel's count. */
+    if (admission->allowance.used > 0)
+        forget_commands(&admission->installed_allowance);
+    admission->allowance = fresh;
+    return install(admission,
+                   net_lb_gate_format_allowance(fresh.granted, busy->transfers, busy->listed_count),
+                   &admission->installed_allowance, now);
+}
+
+/* The work between two updates. */
+
+/* Each poll prompts another part of the clients, which spreads their retransmissions. */
+static void prompt_client(void *owner, const struct net_challenge_ack_connection *connection,
+                          uint32_t sequence_number)
+{
+    const struct net_lb_admission *admission = owner;
+    const struct segment dropped = {
+        .from = connection->target,
+        .to = connection->peer,
+        .from_port = connection->target_port,
+        .to_port = connection->peer_port,
+        .sequence_number = sequence_number,
+        .flags = TCP_SEGMENT_ACK,
+    };
+
+    /* After an error, the client merely retransmits later. */
+    if (sequence_number % POLLS_PER_S == admission->poll_count % POLLS_PER_S)
+        (void)raw_sockets_send_unreachable(admission->raw_sockets, &dropped);
+}
+
+static int schedule_poll(struct net_lb_admission *admission, struct monotime now)
+{
+    return loop_timer_set(admission->loop, &admission->poll_timer,
+                          monotime_add(now, NS_PER_S / POLLS_PER_S));
+}
+
+static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
+{
+    struct net_lb_admission *admission = timer->owner;
+    int r = schedule_poll(admission, now);
+
+    admission->poll_count++;
+    (void)read_counters(admission, now);
+    if (r == 0 && net_lb_capacity_is_running_low(admission->allowance)) {
+        struct busy_connections busy = {.admission = admission};
+
+        count_busy_connections(&busy);
+        r = renew_allowance(admission, &busy, now);
+    }
+    if (r < 0)
+        suspend_limit(admission, now);
+    else if (!monotime_is_deadline_reached(admission->prompt_until, now))
+        net_lb_gate_for_each(admission->query_socket, NET_LB_GATE_WAITING, prompt_client,
+                             admission);
+}
+
+void net_lb_admission_init(struct net_lb_admission *admission)
+{
+    loop_timer_init(&admission->poll_timer, "admission", handle_poll_timer, admission);
+}
+
+/* The update. */
 
 static uint32_t find_largest_download_mib(const struct net_lb_admission *admission)
 {
@@ -145,34 +246,63 @@ static uint32_t find_largest_download_mib(const struct net_lb_admission *admissi
     return mib;
 }
 
+static bool is_server_unit(const char *name)
+{
+    static const char registry_prefix[] = "regha-registry@";
+
+    for (unsigned kind = 0; kind < STORE_KIND_COUNT; kind++) {
+        const char *const *units = store_kind_get(kind)->units;
+
+        for (size_t i = 0; i < STORE_KIND_UNITS_MAX && units[i]; i++)
+            if (strcmp(name, units[i]) == 0)
+                return true;
+    }
+    return strncmp(name, registry_prefix, strlen(registry_prefix)) == 0;
+}
+
+static int enforce_limit(struct net_lb_admission *admission, struct memory_amount node_memory,
+                         bool has_traffic, struct monotime now)
+{
+    struct busy_connections busy = {.admission = admission};
+    int r = install_table(admission, now);
+
+    if (r > 0)
+        r = schedule_poll(admission, now);
+    if (r < 0)
+        return r;
+    (void)read_counters(admission, now);
+    const bool is_quiet = !has_traffic && admission->installed_allowance &&
+                          admission->busy_count == 0 &&
+                          admission->counters.admitted == admission->admitted_before_count;
+    if (!is_quiet)
+        count_busy_connections(&busy);
+    /* A poll keeps the limit, because a new transfer takes time to show in the available memory. */
+    admission->limit =
+        net_lb_capacity_compute_limit(node_memory, memory_read_units("", is_server_unit),
+                                      find_largest_download_mib(admission), busy.transfer_count);
+    return renew_allowance(admission, &busy, now);
+}
+
 bool net_lb_admission_update(struct net_lb_admission *admission, bool has_traffic,
                              struct monotime now, struct net_lb_admission_status *ret_status)
 {
-    const uint32_t download_mib = find_largest_download_mib(admission);
-    struct net_lb_capacity *capacity = &admission->capacity;
-    struct memory_amount memory;
+    struct memory_amount node_memory;
 
-    if (download_mib == 0 || memory_read(&memory) < 0) {
+    if (find_largest_download_mib(admission) == 0 || memory_read("", &node_memory) < 0) {
         net_lb_admission_close(admission);
         return false;
     }
-    const bool has_delayed = has_dropped_syns(admission);
-    if (has_delayed)
-        admission->overload_ends_at = monotime_add(now, OVERLOAD_DURATION_NS);
-    admission->is_overloaded = !monotime_is_deadline_reached(admission->overload_ends_at, now);
-    const bool needs_rules = has_delayed || !are_rules_current(admission);
-    if (has_traffic || needs_rules ||
-        !net_lb_capacity_can_keep_allowance(capacity, admission->allowance)) {
-        capacity->open_count = capacity->busy_count = 0;
-        (void)net_sockets_for_each(NET_SOCKETS_WITH_STATISTICS, count_connection, admission);
+    if (!monotime_is_deadline_reached(admission->retry_at, now))
+        return false;
+    if (enforce_limit(admission, node_memory, has_traffic, now) < 0) {
+        suspend_limit(admission, now);
+        return false;
     }
-    capacity->limit = net_lb_capacity_compute_limit(memory, download_mib, capacity->busy_count);
-    if (needs_rules || !net_lb_capacity_can_keep_allowance(capacity, admission->allowance))
-        install_rules(admission, now);
     *ret_status = (struct net_lb_admission_status){
-        .limit = capacity->limit,
-        .is_full = capacity->busy_count >= capacity->limit,
-        .has_delayed = has_delayed,
+        .limit = admission->limit,
+        .is_full = admission->busy_count >= admission->limit,
+        .has_delayed = admission->has_delayed,
     };
+    admission->has_delayed = false;
     return true;
 }

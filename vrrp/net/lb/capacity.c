@@ -3,62 +3,83 @@
 
 #include "base/macro.h"
 
-/* For the system, and for regha, the registry and the store at rest. */
-#define BASE_MIB 512U
-/* Downloads leave this much available, whatever else runs on the node. */
-#define MARGIN_MIB 128U
-/* Between two requests, a client may fetch a token or verify a layer. */
-#define CLIENT_PAUSE_MAX_MS 5000U
-/* This wait is bounded too, because an idle client of HTTP/2 has often sent the last frame. */
-#define RESPONSE_DELAY_MAX_MS 15000U
-/* An overload delays logins, and clients wait this long for a token. */
-#define LOGIN_DELAY_MAX_MS 30000U
-/* A connection that has carried less has not begun a download. */
-#define DOWNLOAD_BYTES_MIN (64U * 1024U)
+/* A server with less unacknowledged data is not blocked by its client. */
+#define STALLED_BYTES_MIN 8192U
+/* In a series of small requests, neither direction carries this many times the other's bytes. */
+#define TRANSFER_RATIO_MIN 16U
+/*
+ * A transfer that waits for the storage looks like a finished one, whose buffers are freed late
+ * anyway. Both stay charged for a time that grows with their size, up to the maximum at 1 MB.
+ */
+#define TRANSFER_BYTES_PER_PAUSE_MS 200U
+#define TRANSFER_PAUSE_MAX_MS       5000U
 
-static uint32_t get_pause_max_ms(const struct tcp_statistics *statistics, bool is_overloaded)
-{
-    const bool has_responded = statistics->awaits_response;
+struct reserve {
+    uint32_t base_mib;   /* What the programs need at rest. */
+    uint32_t margin_mib; /* Downloads leave this much available, whatever else runs. */
+};
 
-    if (is_overloaded && statistics->acked_bytes < DOWNLOAD_BYTES_MIN)
-        return LOGIN_DELAY_MAX_MS;
-    return has_responded ? CLIENT_PAUSE_MAX_MS : RESPONSE_DELAY_MAX_MS;
-}
-
-bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
-                             bool is_overloaded)
-{
-    return unacked_bytes > 0 || statistics->idle_ms < get_pause_max_ms(statistics, is_overloaded);
-}
+static const struct reserve node_reserve = {.base_mib = 512, .margin_mib = 128};
+static const struct reserve unit_reserve = {.base_mib = 128, .margin_mib = 32};
 
 static uint32_t subtract(uint32_t value, uint32_t amount)
 {
     return value > amount ? value - amount : 0;
 }
 
-uint32_t net_lb_capacity_compute_limit(struct memory_amount memory, uint32_t download_mib,
-                                       uint32_t busy_count)
+static uint64_t estimate_transferred_bytes(const struct tcp_statistics *statistics)
 {
-    const uint32_t by_total = subtract(memory.total_mib, BASE_MIB) / download_mib;
-    const uint32_t by_available =
-        busy_count + subtract(memory.available_mib, MARGIN_MIB) / download_mib;
+    const uint64_t larger = MAX(statistics->acked_bytes, statistics->received_bytes);
+    const uint64_t smaller = MIN(statistics->acked_bytes, statistics->received_bytes);
 
-    return MAX(MIN(by_total, by_available), NET_LB_CAPACITY_MIN);
+    return larger / TRANSFER_RATIO_MIN > smaller ? larger - smaller * TRANSFER_RATIO_MIN : 0;
 }
 
-uint32_t net_lb_capacity_compute_allowance(const struct net_lb_capacity *capacity)
+bool net_lb_capacity_has_transfer(const struct tcp_statistics *statistics, uint32_t unacked_bytes)
 {
-    const uint32_t quarter = capacity->limit / 4;
+    const uint64_t pause_ms = estimate_transferred_bytes(statistics) / TRANSFER_BYTES_PER_PAUSE_MS;
 
-    /* A quarter stays free, because an idle connection can become busy without being admitted. */
-    if (capacity->busy_count <= quarter)
-        return capacity->limit - quarter;
-    /* Small steps, because connections that arrive while the rules are replaced are counted late. */
-    return MIN(subtract(capacity->limit, capacity->busy_count), quarter);
+    return unacked_bytes >= STALLED_BYTES_MIN ||
+           statistics->idle_ms < MIN(pause_ms, TRANSFER_PAUSE_MAX_MS);
 }
 
-bool net_lb_capacity_can_keep_allowance(const struct net_lb_capacity *capacity, uint32_t allowance)
+static uint32_t count_fitting_downloads(struct memory_amount memory, struct reserve reserve,
+                                        uint32_t download_mib, uint32_t transfer_count)
 {
-    return allowance >= capacity->limit / 2 &&
-           allowance <= subtract(capacity->limit, capacity->open_count);
+    const uint32_t by_total = subtract(memory.total_mib, reserve.base_mib) / download_mib;
+    const uint64_t further_count =
+        subtract(memory.available_mib, reserve.margin_mib) / download_mib;
+
+    return (uint32_t)MIN(by_total, transfer_count + further_count);
+}
+
+uint32_t net_lb_capacity_compute_limit(struct memory_amount node, struct memory_amount unit,
+                                       uint32_t download_mib, uint32_t transfer_count)
+{
+    const uint32_t by_node =
+        count_fitting_downloads(node, node_reserve, download_mib, transfer_count);
+    const uint32_t by_unit =
+        count_fitting_downloads(unit, unit_reserve, download_mib, transfer_count);
+
+    return MAX(MIN(by_node, by_unit), NET_LB_CAPACITY_MIN);
+}
+
+struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count)
+{
+    return (struct net_lb_allowance){.granted = subtract(limit, busy_count), .limit = limit};
+}
+
+bool net_lb_capacity_is_running_low(struct net_lb_allowance allowance)
+{
+    return allowance.used > allowance.granted / 4 ||
+           subtract(allowance.granted, allowance.used) < NET_LB_CAPACITY_MIN;
+}
+
+bool net_lb_capacity_can_keep(struct net_lb_allowance allowance, struct net_lb_allowance fresh)
+{
+    const uint32_t remaining = subtract(allowance.granted, allowance.used);
+    const uint32_t tolerance = fresh.granted / 16;
+
+    return !net_lb_capacity_is_running_low(allowance) && remaining <= fresh.granted + tolerance &&
+           remaining + tolerance >= fresh.granted && allowance.limit <= fresh.limit + tolerance;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * lb/capacity - decides how many more client connections fit into this node's memory.
+ * lb/capacity - decides how many more requests fit into this node's memory.
  *
  * Pure: no I/O, clock or global state. A download holds its buffers for as long as it runs, and a
- * rollout starts hundreds within a second. The free memory would show that too late, so each busy
- * connection is charged the memory of one download in advance.
+ * rollout starts hundreds within a second. The free memory would show that too late, so each
+ * transfer and each unanswered request is charged the memory of one download. Such a connection is
+ * busy. An idle connection costs nothing. No charge depends on whether clients had to wait, so an
+ * overload ends with its cause.
  */
 #ifndef VRRP_NET_LB_CAPACITY_H
 #define VRRP_NET_LB_CAPACITY_H
@@ -12,25 +14,28 @@
 #include "base/net/tcp_statistics.h"
 #include "base/os/memory.h"
 
-/* A node serves this many connections, however short its memory is. */
+/* A node serves this many busy connections, however short its memory is. */
 #define NET_LB_CAPACITY_MIN 8U
 
-struct net_lb_capacity {
-    uint32_t limit; /* Of busy connections. */
-    uint32_t open_count, busy_count;
+/* Whether a connection has a download or an upload, even a stalled one. */
+bool net_lb_capacity_has_transfer(const struct tcp_statistics *statistics, uint32_t unacked_bytes);
+
+/* Returns the limit of busy connections. `unit` is the tightest limit of the servers' units. */
+uint32_t net_lb_capacity_compute_limit(struct memory_amount node, struct memory_amount unit,
+                                       uint32_t download_mib, uint32_t transfer_count);
+
+/* The number of connections that the kernel may make busy before it gets a new allowance. */
+struct net_lb_allowance {
+    uint32_t granted, used;
+    uint32_t limit; /* At the time of the grant. */
 };
 
-/* Whether a connection has a transfer, or may be about to start one. */
-bool net_lb_capacity_is_busy(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
-                             bool is_overloaded);
+struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count);
 
-uint32_t net_lb_capacity_compute_limit(struct memory_amount memory, uint32_t download_mib,
-                                       uint32_t busy_count);
+/* Whether the allowance could run out before the next regular count of the busy connections. */
+bool net_lb_capacity_is_running_low(struct net_lb_allowance allowance);
 
-/* The allowance is the number of connections, opened from now on, that may exist at a time. */
-uint32_t net_lb_capacity_compute_allowance(const struct net_lb_capacity *capacity);
-
-/* Whether an earlier allowance is still safe and ample, so that a quiet node changes no rules. */
-bool net_lb_capacity_can_keep_allowance(const struct net_lb_capacity *capacity, uint32_t allowance);
+/* Whether an allowance is close enough to a fresh one, so that a quiet node changes no rules. */
+bool net_lb_capacity_can_keep(struct net_lb_allowance allowance, struct net_lb_allowance fresh);
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/net/raw_sockets.h"
 #include "vrrp/net/clients/challenge_ack.h"
 #include "vrrp/net/lb/admission.h"
+#include "vrrp/net/lb/connection.h"
 #include "vrrp/net/lb/counters.h"
 #include "vrrp/net/lb/routes.h"
 #include "vrrp/net/lb/table.h"
@@ -33,8 +34,6 @@
 
 /* Clients beyond this limit notice a dead node only at their TCP keepalive. */
 #define RECORDED_CONNECTIONS_MAX 4096
-/* Size of a port number in an nftables set key, including padding. */
-#define NFT_KEY_PORT_FIELD_BYTES 4
 
 struct connection_list {
     const struct net_lb_desired_state *desired_state;
@@ -42,34 +41,15 @@ struct connection_list {
     struct net_challenge_ack_connection items[RECORDED_CONNECTIONS_MAX];
 };
 
-_Static_assert(sizeof(struct net_challenge_ack_connection) == 2 * (sizeof(struct address) + 2),
-               "no padding: paths are compared as bytes");
-
-static int compare_connections(const void *a, const void *b)
-{
-    return memcmp(a, b, sizeof(struct net_challenge_ack_connection));
-}
-
-/*
- * Parses an nftables set key into a connection. The key is the client's address and port, followed
- * by the server's address and port.
- */
-static void parse_connection_key(void *owner, const uint8_t *key, size_t key_bytes)
+static void add_connection(void *owner, const uint8_t *key, size_t key_bytes)
 {
     struct connection_list *connections = owner;
     const uint8_t family = connections->desired_state->addresses[0].family;
-    const size_t length = address_size_bytes(&connections->desired_state->addresses[0]);
+    struct net_challenge_ack_connection connection;
 
-    if (key_bytes != 2 * (length + NFT_KEY_PORT_FIELD_BYTES) ||
+    if (net_lb_connection_parse_key(family, key, key_bytes, &connection) == 0 ||
         connections->count == RECORDED_CONNECTIONS_MAX)
         return;
-    const uint8_t *peer = key + length + NFT_KEY_PORT_FIELD_BYTES;
-    const struct net_challenge_ack_connection connection = {
-        .target = address_from_bytes(family, key),
-        .peer = address_from_bytes(family, peer),
-        .target_port = (uint16_t)(key[length] << 8 | key[length + 1]),
-        .peer_port = (uint16_t)(peer[length] << 8 | peer[length + 1]),
-    };
     if (net_lb_desired_state_has_endpoint(connections->desired_state, &connection.peer,
                                           connection.peer_port))
         connections->items[connections->count++] = connection;
@@ -89,10 +69,9 @@ static struct connection_list *list_connections(const struct net_lb_table *table
     if (connections == NULL)
         return NULL;
     connections->desired_state = desired_state;
-    (void)net_nft_query_for_each_set_key(table->query_socket, &set, parse_connection_key,
-                                         connections);
+    (void)net_nft_query_for_each_set_key(table->query_socket, &set, add_connection, connections);
     qsort(connections->items, connections->count, sizeof(connections->items[0]),
-          compare_connections);
+          net_lb_connection_compare);
     return connections;
 }
 
@@ -113,7 +92,7 @@ static size_t send_syn_acks_to_recorded_clients(const struct net_lb_table *table
 
     for (size_t i = 0; clients != NULL && uploading_clients != NULL && i < clients->count; i++)
         if (!bsearch(&clients->items[i], uploading_clients->items, uploading_clients->count,
-                     sizeof(uploading_clients->items[0]), compare_connections))
+                     sizeof(uploading_clients->items[0]), net_lb_connection_compare))
             count +=
                 net_challenge_ack_send_spoofed_syn_acks(raw_sockets, &clients->items[i], 1, &error);
     free(clients);
@@ -714,13 +693,18 @@ int net_lb_open(struct loop *loop, const struct net_lb_params *params,
     raw_sockets_open(&lb->raw_sockets);
     lb->query_socket = net_nft_query_open_socket(err);
     lb->route_socket = net_netlink_open(NETLINK_ROUTE, NET_NETLINK_DATAGRAM_BYTES, err);
+    lb->admission = (struct net_lb_admission){
+        .loop = loop,
+        .query_socket = lb->query_socket,
+        .raw_sockets = &lb->raw_sockets,
+        .port_bindings = lb->port_bindings,
+    };
+    net_lb_admission_init(&lb->admission);
     if (lb->query_socket == NULL || lb->route_socket == NULL) {
         net_lb_close(lb);
         return -EIO;
     }
     init_tables(lb);
-    lb->admission = (struct net_lb_admission){
-        .loop = loop, .query_socket = lb->query_socket, .port_bindings = lb->port_bindings};
     *ret_lb = lb;
     return 0;
 }

@@ -12,7 +12,7 @@
  *     lb/table.c       keeps rules and elements installed, in two copies
  *     lb/routes.c      makes the address local for the port
  *     lb/counters.c, lb/transfers.c  measure for outlier detection
- *     lb/admission.c   delays the connections that do not fit into the memory
+ *     lb/admission.c   delays the requests that do not fit into the memory, with lb/gate.c
  *     lb/lb.c          runs all of these, and makes the clients of a dead node reconnect
  *     vrrp/lb/         in regha-vrrp: tests the path to each node, and terminates
  *                      connections that no node owns

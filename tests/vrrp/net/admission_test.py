@@ -1,0 +1,216 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One regha-net limits the downloads of a port. The test is both the server and its clients.
+
+admission_test.py REGHA_NET. Needs root.
+"""
+
+import contextlib
+import pathlib
+import re
+import select
+import signal
+import socket
+import struct
+import sys
+
+import stage
+from stage import Client, Net, in_peer, nft, run, share_goal, wait_for
+
+PORT, LOG = 7000, pathlib.Path("/run/stage/log")
+# By VIP: the addresses of this node, of another node and of a client.
+ADDRESSES = {"10.9.0.100": ("10.9.0.1", "10.9.0.2", "10.9.0.77"), "fd09::100": ("fd09::1", "fd09::2", "fd09::77")}
+UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
+UNIT_BASE_MIB, LIMIT = 128, 10
+MESSAGE = bytes(200)
+HTTP2_PING = bytes(39)
+
+
+def expect(what, condition):
+    assert wait_for(condition) is not None, f"expected {what}:\n{nft('list table inet regha_admit')}"
+
+
+def expect_allowance(count):
+    expect(f"an allowance of {count}", lambda: f">= {count} " in nft("list chain inet regha_admit allowance"))
+
+
+def count_delayed():
+    return int(re.search(r"packets (\d+)", nft("list counter inet regha_admit delayed"))[1])
+
+
+def readable(sockets):
+    return select.select(sockets, [], [], 0)[0]
+
+
+def abort(connection):
+    with contextlib.suppress(OSError), connection:
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+
+
+def exchange(client, server):
+    client.sendall(MESSAGE)
+    server.sendall(server.recv(len(MESSAGE)))
+    assert client.recv(len(MESSAGE)) == MESSAGE
+
+
+def stall_download(server):
+    assert server.recv(len(MESSAGE)) == MESSAGE
+    server.send(bytes(1 << 20))
+
+
+class Connections(contextlib.ExitStack):
+    def __init__(self, net, listener, vip):
+        super().__init__()
+        self.net, self.listener, self.vip = net, listener, vip
+
+    def send_syn(self, is_node=False):
+        client = in_peer(lambda: socket.socket(socket.AF_INET6 if ":" in self.vip else socket.AF_INET))
+        self.callback(abort, client)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
+        client.bind((ADDRESSES[self.vip][1 if is_node else 2], 0))
+        client.setblocking(False)
+        client.connect_ex((self.vip, PORT))
+        client.settimeout(60)
+        return client
+
+    def accept(self):
+        server, _ = self.listener.accept()
+        self.callback(abort, server)
+        return server
+
+    def open_idle(self, count, is_node=False):
+        """Returns the server's socket by the client's. Each connection has carried one request."""
+        pairs = {}
+        for number in range(count):
+            if number % (LIMIT // 2) == 0 and not is_node:
+                expect_full_allowance()
+            client = self.send_syn(is_node)
+            pairs[client] = self.accept()
+            exchange(client, pairs[client])
+        return pairs
+
+
+def expect_full_allowance():
+    expect_no_active_connection()
+    expect_allowance(LIMIT)
+
+
+def expect_no_active_connection():
+    commands = [f"list set inet regha_admit active_{family}" for family in ("ipv4", "ipv6")]
+    expect("no active connection", lambda: all("expires" not in nft(command) for command in commands))
+
+
+def idle_connections_cost_nothing(connections):
+    for client, server in connections.open_idle(2 * LIMIT).items():
+        client.sendall(HTTP2_PING)
+        assert server.recv(len(MESSAGE)) == HTTP2_PING
+    expect_full_allowance()
+
+
+def unanswered_request_is_charged(connections):
+    pairs = connections.open_idle(LIMIT // 2)
+    expect_full_allowance()
+    for client in pairs:
+        client.sendall(MESSAGE)
+    expect_allowance(LIMIT - len(pairs))
+    for server in pairs.values():
+        server.sendall(MESSAGE)
+    expect_full_allowance()
+
+
+def is_prompted(client):
+    """Without a prompt, TCP doubles its timeout at each retransmission."""
+    _, _, retransmit_count, _, backoff_count = client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 5)
+    return backoff_count < retransmit_count
+
+
+def idle_connections_take_turns_to_download(connections):
+    pairs = connections.open_idle(3 * LIMIT)
+    waiting = set(pairs.values())
+    expect_full_allowance()
+    connections.net.kill(signal.SIGSTOP)  # The kernel alone must stop a burst.
+    delayed_count = count_delayed()
+    for client in pairs:
+        client.sendall(MESSAGE)
+    expect("dropped requests", lambda: count_delayed() >= delayed_count + 2 * LIMIT)
+    assert len(readable(waiting)) <= LIMIT
+    connections.net.kill(signal.SIGCONT)
+    expect("prompts", lambda: sum(map(is_prompted, pairs)) >= LIMIT)
+    expect_allowance(0)
+    run("unshare", "--net", "nft", "-f", "-", input=nft("list table inet regha_admit"))  # as in a saved firewall
+    while waiting:
+        expect("the next turn", lambda: readable(waiting))
+        for server in readable(waiting):
+            waiting.remove(server)
+            abort(server)
+
+
+def full_node_serves_only_nodes_and_running_transfers(connections):
+    pairs = connections.open_idle(LIMIT)
+    for client, server in pairs.items():
+        client.sendall(MESSAGE)
+        stall_download(server)
+    expect_no_active_connection()
+    expect_allowance(0)
+    delayed_count = count_delayed()
+    connections.open_idle(1, is_node=True)
+    # With HTTP/2, the frames that let a download continue can follow another request.
+    client.sendall(MESSAGE)
+    assert server.recv(len(MESSAGE)) == MESSAGE
+    late_client = connections.send_syn()
+    expect("a dropped SYN", lambda: count_delayed() > delayed_count)
+    assert not readable([connections.listener])
+    abort(server)
+    exchange(late_client, connections.accept())
+
+
+def prepare_host():
+    run("ip", "address", "add", "fd09::1/64", "dev", "eth0", "nodad")
+    for address in ("fd09::2/64 nodad", "fd09::77/64 nodad", "10.9.0.77/24"):
+        run(*f"ip -n peer address add {address} dev eth1".split())
+    for vip, (own, *_) in ADDRESSES.items():
+        run("ip", "-n", "peer", "route", "add", vip, "via", own)
+    run("mount", "-t", "tmpfs", "tmpfs", "/sys/fs/cgroup")  # Only this mount namespace sees it.
+    UNIT.mkdir(parents=True)
+    (UNIT / "memory.max").write_text(f"{(UNIT_BASE_MIB + LIMIT) << 20}\n")
+
+
+def want(reghad, download_mib):
+    reghad.want(*(share_goal(vip, PORT, node, True, download_mib) for vip, (_, node, _) in ADDRESSES.items()))
+    assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
+
+
+def main():
+    socket.setdefaulttimeout(60)
+    prepare_host()
+    listener = socket.create_server(("", PORT), family=socket.AF_INET6, dualstack_ipv6=True)
+    net, reghad = Net(sys.argv[1], LOG), Client(stage.USERS["regha"])
+    want(reghad, download_mib=1)
+    ipv4, ipv6 = ADDRESSES
+    for vip, case in (
+        (ipv4, unanswered_request_is_charged),
+        (ipv6, idle_connections_cost_nothing),
+        (ipv4, idle_connections_take_turns_to_download),
+        (ipv6, idle_connections_take_turns_to_download),
+        (ipv4, full_node_serves_only_nodes_and_running_transfers),
+        (ipv6, full_node_serves_only_nodes_and_running_transfers),
+    ):
+        with Connections(net, listener, vip) as connections:
+            case(connections)
+        while reghad.read(0):
+            pass
+        print(f"  ok   {vip}: {case.__name__}", flush=True)
+    want(reghad, download_mib=0)
+    expect("the table's removal", lambda: "regha_admit" not in nft("list tables"))
+    want(reghad, download_mib=1)
+    expect_allowance(LIMIT)
+    net.kill(signal.SIGTERM)
+    assert net.wait() == 0
+
+
+stage.enter_namespaces()
+try:
+    main()
+except (AssertionError, OSError):
+    print(LOG.read_text()[-3000:])
+    raise
