@@ -15,15 +15,15 @@ import sys
 
 OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
-ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key", "backup", "restore")
+ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key", "backup", "restore", "import")
 HOST_DEPENDENT_TOPICS = ("version", "env")  # these have no golden file
 # A command line in a code block or code span, up to a shell operator or a comment.
 COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")
 FENCED_SAMPLE = re.compile(r"^ *# (?:sudo )?reghactl show (\w+)\n(.*?)^ *(?:```|# )", re.M | re.S)
 
 
-def usage_of(program):
-    return subprocess.run([program, "--help"], capture_output=True, text=True, check=True).stdout
+def usage_of(program, *words):
+    return subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True).stdout
 
 
 def name_of(synopsis):
@@ -41,6 +41,8 @@ def load_commands(programs):
         name = name_of(synopsis)
         commands[name] = {"-j", "--help", *OPTION.findall(synopsis), *(admin_options if name[0] in ADMIN_COMMANDS else ())}
     commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
+    for name in ("join",), ("store", "move"):
+        commands[name] = set(OPTION.findall(usage_of(programs / "regha-setup", *name)))
     return commands
 
 

@@ -75,6 +75,7 @@ regha_test(supervisord/admin/layout admin)
 regha_test(supervisord/admin/workers admin)
 regha_test(supervisord/admin/monitor_disk admin)
 regha_test(supervisord/setup/garage admin)
+regha_test(supervisord/setup/step setup)
 regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")

@@ -297,7 +297,7 @@
     CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \
          "/etc/garage.toml, then set them and restart Garage, one node at a time")                 \
     CODE(GARAGE_OUTGROWN, "garage-outgrown",                                                       \
-         "reghactl usage, then expire old images or run reghactl setup --move")                    \
+         "reghactl usage, then expire old images or run reghactl store move")                      \
     CODE(GARAGE_RECOVERY_UNPREPARED, "garage-recovery-unprepared", "{detail}")                     \
     /* Backup */                                                                                   \
     CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \
@@ -306,7 +306,7 @@
     CODE(SECOND_SITE, "second-site", "if the main site is lost, run reghactl backup promote")      \
     CODE(SECOND_SITE_BEHIND, "second-site-behind",                                                 \
          "reghactl backup list, then check the main site's backups")                               \
-    CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl setup --move, or repeat it")       \
+    CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl store move, or repeat it")         \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

@@ -84,12 +84,19 @@ static const struct command {
     const char *name;
     admin_call_handler *run;
 } commands[] = {
-    {"apply", admin_apply_run},   {"certificate", admin_certificate_command_run},
-    {"user", admin_user_run},     {"node", admin_node_run},
-    {"backup", admin_backup_run}, {"restore", admin_restore_run},
-    {"key", admin_key_run},       {"init", run_init},
-    {"sync", admin_writer_run},   {"store", run_store},
-    {"prepare", run_prepare},     {"monitor", admin_monitor_run},
+    {"apply", admin_apply_run},
+    {"certificate", admin_certificate_command_run},
+    {"user", admin_user_run},
+    {"node", admin_node_run},
+    {"backup", admin_backup_run},
+    {"restore", admin_restore_run},
+    {"import", admin_restore_run_import},
+    {"key", admin_key_run},
+    {"init", run_init},
+    {"sync", admin_writer_run},
+    {"store", run_store},
+    {"prepare", run_prepare},
+    {"monitor", admin_monitor_run},
 };
 
 static void print_usage(const struct command *only, FILE *out)

@@ -36,8 +36,10 @@ static const char usage[] =
     "4 permission denied, 5 timeout, 6 precondition not met.\n\n";
 
 static const char *const systemctl_verbs[] = {"status", "start", "stop", "restart", NULL};
-static const char *const admin_commands[] = {"apply",  "node",    "user", "certificate",
-                                             "backup", "restore", NULL};
+static const char *const admin_commands[] = {"apply",  "node",    "user",   "certificate",
+                                             "backup", "restore", "import", NULL};
+/* regha-setup gets these names as arguments, and runs `setup` without one. */
+static const char *const setup_commands[] = {"join", "store", "reset", NULL};
 
 struct options {
     struct ctl_session session;
@@ -162,6 +164,7 @@ static int run_help(int arg_count, char **args)
 {
     const bool is_help_command = strcmp(args[0], "help") == 0;
     bool wants_help = is_help_command;
+    char help[] = "--help", join[] = "join", store[] = "store", move[] = "move";
     char topic[LINE_MAX];
     struct strbuf words = strbuf_from_buffer(topic, sizeof(topic));
 
@@ -174,7 +177,11 @@ static int run_help(int arg_count, char **args)
     if (!wants_help || (is_help_command && strchr(topic, ';')))
         return -1;
     if (command_help_starts_with(topic, "setup"))
-        return exec_root_program("regha-setup", (char *[]){(char[]){"--help"}}, 1, false);
+        return exec_root_program("regha-setup", (char *[]){help}, 1, false);
+    if (command_help_starts_with(topic, "join"))
+        return exec_root_program("regha-setup", (char *[]){join, help}, 2, false);
+    if (command_help_starts_with(topic, "store move"))
+        return exec_root_program("regha-setup", (char *[]){store, move, help}, 3, false);
     if (arg_count == 1 && is_help_command) {
         command_help_write_overview(stdout);
         return CTL_RESPONSE_SUCCESS;
@@ -246,11 +253,11 @@ static int run_local_command(const struct options *options, int arg_count, char 
     const bool use_json = options->session.use_json, is_key = strcmp(args[0], "key") == 0;
     const bool is_publication = is_shared_publication(arg_count, args);
     const bool is_setup = strcmp(args[0], "setup") == 0;
-    const bool is_reset = strcmp(args[0], "reset") == 0;
+    const bool is_setup_command = is_one_of(args[0], setup_commands);
     const bool is_admin = is_one_of(args[0], admin_commands) ||
                           (is_key && arg_count > 1 && strcmp(args[1], "rotate") == 0);
 
-    if (!is_publication && !is_admin && !is_setup && !is_reset && !is_key &&
+    if (!is_publication && !is_admin && !is_setup && !is_setup_command && !is_key &&
         !is_one_of(args[0], systemctl_verbs))
         return -1;
     const int status = export_options(options, args[0]);
@@ -261,9 +268,11 @@ static int run_local_command(const struct options *options, int arg_count, char 
                                  arg_count == 3 ? 3 : 1, use_json);
     if (is_admin)
         return exec_root_program("regha-admin", args, arg_count, use_json);
-    if (is_setup && arg_count > 1 && strcmp(args[1], "reset") == 0)
+    if (is_setup && arg_count > 1 && is_one_of(args[1], setup_commands))
         return options_report_error("reghactl setup", "unexpected argument");
-    if (is_reset)
+    if (strcmp(args[0], "store") == 0 && (arg_count == 1 || strcmp(args[1], "move") != 0))
+        return options_report_error("reghactl store", "the command is `reghactl store move`");
+    if (is_setup_command)
         return exec_root_program("regha-setup", args, arg_count, use_json);
     if (is_setup)
         return exec_root_program("regha-setup", args + 1, arg_count - 1, use_json);

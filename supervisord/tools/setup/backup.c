@@ -25,38 +25,38 @@ int setup_backup_check_location(const char *path, struct err *err)
 }
 
 /* `backup init` checks this too, but only after the confirmation. */
-static int check_separate_disk(const struct setup_options *options, struct err *err)
+static int check_separate_disk(const struct setup_choices *choices, struct err *err)
 {
     struct stat backup, store;
     char path[PATH_MAX];
 
     snprintf(path, sizeof(path), "%s",
-             options->store_directory[0] != '\0' ? options->store_directory
-                                                 : options->answers.directory);
-    if (path[0] == '\0' || stat(options->backup_location, &backup) < 0 || !S_ISDIR(backup.st_mode))
+             choices->store_directory[0] != '\0' ? choices->store_directory
+                                                 : choices->answers.directory);
+    if (path[0] == '\0' || stat(choices->backup_location, &backup) < 0 || !S_ISDIR(backup.st_mode))
         return 0;
     /* Setup may have yet to create the store's directory. */
     if (stat(path, &store) < 0 && stat(dirname(path), &store) < 0)
         return 0;
     if (store.st_dev != backup.st_dev)
         return 0;
-    return err_set(err, EPERM, "%s is on the same disk as the images", options->backup_location);
+    return err_set(err, EPERM, "%s is on the same disk as the images", choices->backup_location);
 }
 
-int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
+int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *choices,
                      struct err *err)
 {
-    char *location = options->backup_location;
+    char *location = choices->backup_location;
 
-    if (setup_machine_is_configured(machine) || !options->enables[SETUP_FEATURE_SHARED_CONFIG] ||
+    if (setup_machine_is_configured(machine) || !choices->enables[SETUP_FEATURE_SHARED_CONFIG] ||
         machine->registry.is_pull_through_cache)
         return 0;
     for (;;) {
         if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",
-                              location, sizeof(options->backup_location), err) < 0)
+                              location, sizeof(choices->backup_location), err) < 0)
             return -ECANCELED;
         if (location[0] == '\0' || (setup_backup_check_location(location, err) == 0 &&
-                                    check_separate_disk(options, err) == 0))
+                                    check_separate_disk(choices, err) == 0))
             return 0;
         printf("  %s\n", err->text);
         location[0] = '\0';
@@ -75,22 +75,22 @@ static int run_init(struct admin_call *call, const char *location, struct err *e
 }
 
 /* A draft writes its first snapshot as soon as it serves, with a key that the correction replaces. */
-static bool is_backup_of_replaced_draft(const struct setup_options *options)
+static bool is_backup_of_replaced_draft(const struct setup_choices *choices)
 {
-    CLEANUP(cleanup_free_string) char *location = realpath(options->backup_location, NULL);
+    CLEANUP(cleanup_free_string) char *location = realpath(choices->backup_location, NULL);
 
-    return location && strcmp(location, options->former_backup_location) == 0;
+    return location && strcmp(location, choices->former_backup_location) == 0;
 }
 
-void setup_backup_init(const struct setup_options *options)
+void setup_backup_init(const struct setup_choices *choices)
 {
-    struct admin_call quiet_call = {.is_forced = is_backup_of_replaced_draft(options),
+    struct admin_call quiet_call = {.is_forced = is_backup_of_replaced_draft(choices),
                                     .out = fopen("/dev/null", "we"),
                                     .json = json_object_new_object()};
     struct json_object *key;
     struct err err;
 
-    if (run_init(&quiet_call, options->backup_location, &err) < 0)
+    if (run_init(&quiet_call, choices->backup_location, &err) < 0)
         fprintf(stderr,
                 "\nWarning: the cluster has no backup: %s\n"
                 "When all nodes have joined, run `reghactl backup init LOCATION`.\n",

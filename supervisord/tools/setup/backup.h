@@ -3,19 +3,19 @@
 #ifndef SUPERVISORD_SETUP_BACKUP_H
 #define SUPERVISORD_SETUP_BACKUP_H
 
+#include "supervisord/tools/setup/choices.h"
 #include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
 
 int setup_backup_check_location(const char *path, struct err *err);
 
-/* Prompts for `options->backup_location` if the cluster is new. Returns 0 or -ECANCELED. */
-int setup_backup_ask(const struct setup_machine *machine, struct setup_options *options,
+/* Prompts for `choices->backup_location` if the cluster is new. Returns 0 or -ECANCELED. */
+int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *choices,
                      struct err *err);
 
 /*
  * Prints the recovery key, or a warning, because the cluster also works without a backup. Call it
  * before the configuration is shared: later changes need the other nodes.
  */
-void setup_backup_init(const struct setup_options *options);
+void setup_backup_init(const struct setup_choices *choices);
 
 #endif

@@ -117,7 +117,7 @@ static int check_address_unused(const struct setup_machine *machine,
             node);
     return err_set(
         err, EADDRINUSE,
-        "another host uses %s; choose a free address. If that host runs regha, use --join; if it runs keepalived, see regha-migrate(7)",
+        "another host uses %s; choose a free address. If that host runs regha, use `reghactl join`; if it runs keepalived, see regha-migrate(7)",
         answers->virtual_address);
 }
 

@@ -359,10 +359,10 @@ static int stage_storage_ca(const struct setup_machine *machine, const char *pat
 }
 
 static int stage_regha_config(const struct setup_machine *machine,
-                              const struct setup_options *options, struct admin_change *change,
+                              const struct setup_choices *choices, struct admin_change *change,
                               struct err *err)
 {
-    const struct setup_answers *answers = &options->answers;
+    const struct setup_answers *answers = &choices->answers;
     CLEANUP(cleanup_free_string)
     char *text = copy_or_generate(admin_change_get(change, ADMIN_REGHA_CONF),
                                   setup_config_format_regha_conf, answers);
@@ -376,19 +376,19 @@ static int stage_regha_config(const struct setup_machine *machine,
     int r = edit_regha_config(&text, machine, answers, err);
     if (r >= 0)
         r = setup_store_edit_config(&text, machine, answers, err);
-    if (r >= 0 && options->move_step == SETUP_MOVE_STEP_CREATE_STORE)
+    if (r >= 0 && choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         r = settings_edit_set_string(&text, "registries[0].store.managed_directory",
-                                     options->store_directory, err);
+                                     choices->store_directory, err);
     if (r >= 0)
         r = declare_directory_shared(&text, machine, answers, err);
-    if (r >= 0 && options->enables[SETUP_FEATURE_UNDO])
+    if (r >= 0 && choices->enables[SETUP_FEATURE_UNDO])
         r = settings_edit_set_string(&text, "registries[0].gc.keep_deleted", "72h", err);
-    if (r >= 0 && options->enables[SETUP_FEATURE_GC_SCHEDULE])
+    if (r >= 0 && choices->enables[SETUP_FEATURE_GC_SCHEDULE])
         r = schedule_gc(&text, err);
-    if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN_GUARD])
+    if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN_GUARD])
         r = settings_edit_set(&text, "registries[0].require_login", "true", err);
-    if (r >= 0 && options->storage_ca_path && !answers->skips_storage_verification)
-        r = stage_storage_ca(machine, options->storage_ca_path, change, &text, err);
+    if (r >= 0 && choices->storage_ca_path && !answers->skips_storage_verification)
+        r = stage_storage_ca(machine, choices->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
 }
 
@@ -441,69 +441,69 @@ static int check_values_take_effect(const struct setup_machine *machine,
                    overridden);
 }
 
-void setup_edits_set_names(const struct setup_options *options, struct admin_change *change)
+void setup_edits_set_names(const struct setup_choices *choices, struct admin_change *change)
 {
     struct err ignored_err;
 
-    change->public_name = options->public_name[0] != '\0' ? options->public_name : NULL;
-    for (size_t i = 0; i < options->dns_name_count && !change->default_name; i++)
-        if (admin_public_name_validate(options->dns_names[i], &ignored_err) == 0)
-            change->default_name = options->dns_names[i];
+    change->public_name = choices->public_name[0] != '\0' ? choices->public_name : NULL;
+    for (size_t i = 0; i < choices->dns_name_count && !change->default_name; i++)
+        if (admin_public_name_validate(choices->dns_names[i], &ignored_err) == 0)
+            change->default_name = choices->dns_names[i];
 }
 
 static int stage_certificate(const struct setup_machine *machine,
-                             const struct setup_options *options, struct admin_change *change,
+                             const struct setup_choices *choices, struct admin_change *change,
                              struct err *err)
 {
     const struct admin_certificate_options certificate = {
-        .certificate_path = options->certificate_path,
-        .key_path = options->private_key_path,
-        .dns_names = options->dns_names,
-        .dns_name_count = options->dns_name_count,
-        .constrains_new_ca = options->constrains_ca};
-    const struct admin_file *ca = options->requires_constrained_ca
+        .certificate_path = choices->certificate_path,
+        .key_path = choices->private_key_path,
+        .dns_names = choices->dns_names,
+        .dns_name_count = choices->dns_name_count,
+        .constrains_new_ca = choices->constrains_ca};
+    const struct admin_file *ca = choices->requires_constrained_ca
                                       ? admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH)
                                       : NULL;
     const bool has_new_address =
-        strcmp(options->answers.virtual_address, machine->configured_values.virtual_address) != 0;
+        strcmp(choices->answers.virtual_address, machine->configured_values.virtual_address) != 0;
 
     if (ca && !admin_ca_is_constrained(ca->data))
         return err_set(
             err, EPERM,
             "only a new CA can get constraints: run `reghactl certificate replace-ca --permit %s`",
-            options->answers.virtual_address);
-    if (options->enables[SETUP_FEATURE_TLS])
+            choices->answers.virtual_address);
+    if (choices->enables[SETUP_FEATURE_TLS])
         return admin_certificate_enable(change, &certificate, err);
     return has_new_address && machine->registry.uses_tls
                ? admin_certificate_renew_due(change, false, err)
                : 0;
 }
 
-int setup_edits_stage(const struct setup_machine *machine, const struct setup_options *options,
+int setup_edits_stage(const struct setup_machine *machine, const struct setup_choices *choices,
                       struct admin_change *change, struct admin_htpasswd_password *ret_password,
                       struct err *err)
 {
-    int r = stage_regha_config(machine, options, change, err);
+    int r = stage_regha_config(machine, choices, change, err);
 
     ret_password->text[0] = '\0';
-    setup_edits_set_names(options, change);
+    setup_edits_set_names(choices, change);
     if (r >= 0)
-        r = stage_registry_config(machine, &options->answers, change, err);
+        r = stage_registry_config(machine, &choices->answers, change, err);
     if (r >= 0)
-        r = check_values_take_effect(machine, &options->answers, change, err);
+        r = check_values_take_effect(machine, &choices->answers, change, err);
     if (r >= 0)
         r = stage_cluster_key(machine, change, err);
-    if (r >= 0 && (!change->is_shared || options->move_step == SETUP_MOVE_STEP_CREATE_STORE) &&
-        (options->store_directory[0] != '\0' ||
+    if (r >= 0 && (!change->is_shared || choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE) &&
+        (choices->store_directory[0] != '\0' ||
          admin_garage_files_get_directory(machine->settings)))
         r = admin_garage_files_create(change, err);
     if (r >= 0)
-        r = stage_certificate(machine, options, change, err);
-    if (r >= 0 && options->adopts && !change->is_shared)
+        r = stage_certificate(machine, choices, change, err);
+    if (r >= 0 && choices->keeps_client_access && !change->is_shared)
         r = setup_adopt_files_stage(change, err);
-    if (r >= 0 && options->enables[SETUP_FEATURE_LOGIN])
-        r = admin_user_enable_login(change, options->login_user, ret_password, err);
-    if (r >= 0 && options->enables[SETUP_FEATURE_ROLES])
+    if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN])
+        r = admin_user_enable_login(change, choices->login_user, ret_password, err);
+    if (r >= 0 && choices->enables[SETUP_FEATURE_ROLES])
         r = admin_roles_enable(change, err);
     return MIN(r, 0);
 }

@@ -9,11 +9,11 @@
 
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
+#include "supervisord/tools/setup/choices.h"
 #include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
 
 /* `ret_password` is that of a new user, and empty if no user was added. */
-int setup_edits_stage(const struct setup_machine *machine, const struct setup_options *options,
+int setup_edits_stage(const struct setup_machine *machine, const struct setup_choices *choices,
                       struct admin_change *change, struct admin_htpasswd_password *ret_password,
                       struct err *err);
 
@@ -22,6 +22,6 @@ bool setup_edits_changes_storage(const struct setup_machine *machine,
                                  const struct setup_answers *answers);
 
 /* Passes the operator's DNS names to a change. setup_edits_stage() does that too. */
-void setup_edits_set_names(const struct setup_options *options, struct admin_change *change);
+void setup_edits_set_names(const struct setup_choices *choices, struct admin_change *change);
 
 #endif

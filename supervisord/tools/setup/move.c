@@ -12,63 +12,61 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/questions.h"
 
-static bool has_other_change(const struct setup_options *options)
+static bool has_other_change(const struct setup_choices *choices)
 {
-    const struct setup_answers *answers = &options->answers;
+    const struct setup_answers *answers = &choices->answers;
 
     for (enum setup_feature i = 0; i < SETUP_FEATURE_COUNT; i++)
-        if (options->enables[i])
+        if (choices->enables[i])
             return true;
-    return options->selects_recommended || answers->node_count > 0 ||
+    return choices->selects_recommended || answers->node_count > 0 ||
            answers->virtual_address[0] != '\0' || answers->vrid[0] != '\0' ||
            answers->port[0] != '\0';
 }
 
 int setup_move_check_options(const struct setup_machine *machine,
-                             const struct setup_options *options, struct err *err)
+                             const struct setup_choices *choices, struct err *err)
 {
-    if (!options->moves_images)
-        return 0;
-    if (has_other_change(options))
+    if (has_other_change(choices))
         return err_set(err, EINVAL, "--move can be combined only with the options for the storage");
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
-        return err_set(
-            err, EINVAL,
-            "--move needs a registry that regha runs; import other images with `reghactl restore --from`");
+        return err_set(err, EINVAL, SETUP_MOVE_NO_REGISTRY_TEXT);
     if (machine->settings->registries[0].backup.is_followed)
         return err_set(
             err, EPERM,
-            "a second site needs no move: omit --move, and repeat `reghactl backup follow`");
+            "a second site needs no move: change its storage with `reghactl setup`, and repeat `reghactl backup follow`");
     if (settings_is_local_node_witness(machine->settings))
         return err_set(err, EPERM, "a witness has no storage; run this on another node");
     if (machine->settings->node_count > 1 && !admin_shared_is_enabled())
         return err_set(
             err, EPERM,
-            "--move needs a shared configuration; run `reghactl setup --shared-config` first");
+            "a move needs a shared configuration; run `reghactl setup --shared-config` first");
     return 0;
 }
 
 /* A takeover selects the undo period at once, but gc must leave the adopted storage as it is. */
 static bool has_postponed_gc(const struct setup_machine *machine,
-                             const struct setup_options *options)
+                             const struct setup_choices *choices)
 {
     const struct settings_registry *registry = &machine->settings->registries[0];
 
-    return options->adopts && registry->gc.keep_deleted_ns > 0 &&
+    return registry->gc.keep_deleted_ns > 0 &&
            !value_origin_is_set_in_file(machine->settings->origins, &registry->gc.daily_at_ns) &&
-           setup_questions_supports_gc(machine, &options->answers);
+           setup_questions_supports_gc(machine, &choices->answers);
 }
 
-void setup_move_choose_step(const struct setup_machine *machine, struct setup_options *options)
+void setup_move_choose_phase(const struct setup_machine *machine, enum setup_step step,
+                             struct setup_choices *choices)
 {
-    if (!options->moves_images || options->move_step == SETUP_MOVE_STEP_CREATE_STORE)
+    if (!setup_step_is_move(step) || choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return;
-    if (setup_edits_changes_storage(machine, &options->answers))
-        options->move_step = SETUP_MOVE_STEP_COPY;
+    if (setup_edits_changes_storage(machine, &choices->answers))
+        choices->move_phase = SETUP_MOVE_PHASE_COPY;
     else if (machine->registry.is_readonly_for_move)
-        options->move_step = SETUP_MOVE_STEP_END;
-    options->enables[SETUP_FEATURE_GC_SCHEDULE] =
-        options->move_step == SETUP_MOVE_STEP_COPY && has_postponed_gc(machine, options);
+        choices->move_phase = SETUP_MOVE_PHASE_END;
+    choices->enables[SETUP_FEATURE_GC_SCHEDULE] = choices->move_phase == SETUP_MOVE_PHASE_COPY &&
+                                                  step == SETUP_STEP_MOVE_ADOPTED &&
+                                                  has_postponed_gc(machine, choices);
 }
 
 /* Prints what the operator must do before Garage can have a layout. Returns false if nothing. */
@@ -114,7 +112,7 @@ static int stage_files(void *owner, struct admin_change *change, struct err *err
     const struct setup_plan *plan = owner;
     struct admin_htpasswd_password unused_password; /* A move adds no user. */
 
-    return setup_edits_stage(plan->machine, plan->options, change, &unused_password, err);
+    return setup_edits_stage(plan->machine, plan->choices, change, &unused_password, err);
 }
 
 static int update_drop_ins(void *owner, struct err *err)
@@ -124,19 +122,19 @@ static int update_drop_ins(void *owner, struct err *err)
 
 static int copy_and_switch(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
-    const struct setup_answers *answers = &plan->options->answers;
+    const struct setup_answers *answers = &plan->choices->answers;
     const struct admin_api_bucket bucket = {answers->bucket, answers->access_key,
                                             answers->secret_key};
     const struct admin_move move = {
         .registry_name = plan->settings->registries[0].params.name,
-        .ca_path = plan->options->storage_ca_path,
+        .ca_path = plan->choices->storage_ca_path,
         .owner = plan,
         .stage = stage_files,
         .on_switched = update_drop_ins,
     };
     int r = plan->opens_firewall ? setup_firewall_open(&plan->firewall, err) : 0;
 
-    if (r == 0 && plan->options->store_directory[0] != '\0')
+    if (r == 0 && plan->choices->store_directory[0] != '\0')
         r = admin_api_create_bucket(&plan->garage.files.api, &bucket, err);
     if (r == 0)
         r = setup_plan_prepare_storage(plan, err);
@@ -145,12 +143,12 @@ static int copy_and_switch(struct setup_plan *plan, struct admin_call *call, str
 
 int setup_move_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
-    if (plan->options->move_step == SETUP_MOVE_STEP_CREATE_STORE)
+    if (plan->choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return create_store(plan, call, err);
-    if (plan->options->move_step == SETUP_MOVE_STEP_COPY)
+    if (plan->choices->move_phase == SETUP_MOVE_PHASE_COPY)
         return copy_and_switch(plan, call, err);
     const int r = setup_plan_apply(plan, call, err);
-    if (r < 0 || plan->options->move_step != SETUP_MOVE_STEP_END)
+    if (r < 0 || plan->choices->move_phase != SETUP_MOVE_PHASE_END)
         return r;
     return admin_move_end(call, plan->settings->registries[0].params.name, err);
 }

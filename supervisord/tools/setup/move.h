@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * move - setup's part in `--move`: checks the options, and chooses and runs the next step.
+ * move - setup's part in `store move`: checks the options, and chooses and runs the next phase.
  *
  * Setup prepares the new storage and edits the files as usual. admin/backup/move.h decides when.
  */
@@ -9,12 +9,16 @@
 
 #include "supervisord/tools/setup/plan.h"
 
+#define SETUP_MOVE_NO_REGISTRY_TEXT                                                                \
+    "a move needs a registry that regha runs; add other images with `reghactl import`"
+
 /* Call before the answers are completed. */
 int setup_move_check_options(const struct setup_machine *machine,
-                             const struct setup_options *options, struct err *err);
+                             const struct setup_choices *choices, struct err *err);
 
-/* Sets `move_step`. Call with the complete answers. */
-void setup_move_choose_step(const struct setup_machine *machine, struct setup_options *options);
+/* Sets `move_phase`. Call with the complete answers. */
+void setup_move_choose_phase(const struct setup_machine *machine, enum setup_step step,
+                             struct setup_choices *choices);
 
 /* Replaces setup_plan_apply() and the summary. */
 int setup_move_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);

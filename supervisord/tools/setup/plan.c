@@ -41,8 +41,8 @@ static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *fil
         return 0;
     plan->garage = (struct setup_garage_server){
         .settings = plan->settings,
-        .requested_program = plan->options->garage_program,
-        .is_for_move = plan->options->moves_images || plan->options->is_move_pending,
+        .requested_program = plan->choices->garage_program,
+        .is_for_move = setup_step_is_move(plan->step) || plan->choices->is_move_pending,
         .may_be_empty = plan->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&plan->garage, files, err);
     plan->changes_layout = r == 0 && setup_garage_store_needs_layout(&plan->garage);
@@ -70,12 +70,12 @@ static int commit_files(struct setup_plan *plan, struct admin_call *call, struct
     if (r < 0)
         return r;
     change->may_be_unconfirmed = true;
-    r = setup_edits_stage(plan->machine, plan->options, change, &password.secret, err);
+    r = setup_edits_stage(plan->machine, plan->choices, change, &password.secret, err);
     const bool adds_user = r == 0 && !call->is_dry_run && password.secret.text[0] != '\0';
     if (adds_user) {
         setup_password_report(&plan->password,
                               call); /* Of another user, from an interrupted run. */
-        memcpy(password.user, plan->options->login_user, sizeof(password.user));
+        memcpy(password.user, plan->choices->login_user, sizeof(password.user));
         r = setup_password_save(&password, err);
     }
     if (r == 0 && call->is_dry_run)
@@ -146,7 +146,7 @@ static const struct setup_directory *get_directory(const struct setup_plan *plan
 
 /*
  * Returns the directory to manage, or NULL. A directory that was configured by hand is left alone,
- * unless "--folder" names it or this node is new.
+ * unless "--directory" names it or this node is new.
  */
 static const char *choose_directory(const struct setup_plan *plan, bool has_drop_ins)
 {
@@ -158,8 +158,8 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
 
     if (settings_is_local_node_witness(settings))
         return NULL;
-    if (plan->options->answers.directory[0] != '\0')
-        return plan->options->answers.directory;
+    if (plan->choices->answers.directory[0] != '\0')
+        return plan->choices->answers.directory;
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
         return NULL;
     return is_new_node || has_drop_ins ? configured : NULL;
@@ -231,11 +231,11 @@ static int plan_directory(struct setup_plan *plan, struct err *err)
 
 int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
 {
-    const struct setup_options *options = plan->options;
-    const bool changes_storage = setup_edits_changes_storage(plan->machine, &options->answers);
+    const struct setup_choices *choices = plan->choices;
+    const bool changes_storage = setup_edits_changes_storage(plan->machine, &choices->answers);
     int r = preview_files(plan, err);
 
-    plan->changes_directory = changes_storage && options->answers.directory[0] != '\0';
+    plan->changes_directory = changes_storage && choices->answers.directory[0] != '\0';
     if (r == 0 && plan->settings->registry_count > 0)
         r = plan_directory(plan, err);
     if (r < 0)
@@ -246,13 +246,13 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->tests_bucket =
         !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
     plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
-    setup_firewall_inspect(plan->settings, options->answers.port, plan->registry.issuer_port,
+    setup_firewall_inspect(plan->settings, choices->answers.port, plan->registry.issuer_port,
                            &plan->firewall);
-    plan->opens_firewall = options->opens_firewall && plan->firewall.command_count > 0;
+    plan->opens_firewall = plan->options->opens_firewall && plan->firewall.command_count > 0;
     plan->creates_shared_config =
-        options->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
+        choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
     plan_units(plan);
-    if (!plan->creates_shared_config || options->is_correction)
+    if (!plan->creates_shared_config || choices->is_correction)
         return 0;
     return admin_living_cluster_check(plan->settings, err);
 }
@@ -270,7 +270,7 @@ bool setup_plan_has_changes(const struct setup_plan *plan)
            plan->creates_directory || plan->updates_drop_ins || plan->changes_files ||
            plan->lowers_port_limit || plan->opens_firewall || plan->creates_shared_config ||
            plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit ||
-           plan->options->move_step != SETUP_MOVE_STEP_NONE;
+           plan->choices->move_phase != SETUP_MOVE_PHASE_NONE;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -278,9 +278,9 @@ static bool replaces_registry_config(const struct setup_plan *plan)
     const struct setup_machine *machine = plan->machine;
 
     /* An adoption keeps its own copies. */
-    return !machine->join && !plan->options->adopts &&
+    return !machine->join && !setup_step_is_takeover(plan->step) &&
            (machine->needs_new_registry_config ||
-            (plan->is_new_node && setup_edits_changes_storage(machine, &plan->options->answers))) &&
+            (plan->is_new_node && setup_edits_changes_storage(machine, &plan->choices->answers))) &&
            access(machine->registry_path, F_OK) == 0;
 }
 
@@ -309,9 +309,10 @@ static void print_abandoned_images(const struct setup_plan *plan, FILE *out)
     const struct setup_machine *machine = plan->machine;
 
     if (strcmp(machine->registry.storage_driver, "filesystem") == 0 &&
-        !plan->options->moves_images && plan->tests_bucket && setup_machine_is_configured(machine))
+        !setup_step_is_move(plan->step) && plan->tests_bucket &&
+        setup_machine_is_configured(machine))
         fputs(
-            "  stop using the registry's local image directory; any images in it are not copied without --move\n",
+            "  stop using the registry's local image directory; any images in it are not copied (see `reghactl store move`)\n",
             out);
 }
 
@@ -334,9 +335,9 @@ static void print_directory(const struct setup_plan *plan, FILE *out)
         fprintf(out, "  create the directory %s/docker/registry/v2 for the user %s\n",
                 plan->directory.path, plan->directory.user);
     if (plan->changes_directory && setup_machine_is_configured(plan->machine) &&
-        !plan->options->moves_images)
+        !setup_step_is_move(plan->step))
         fputs(
-            "  stop serving the images in the current storage; they are not copied without --move\n",
+            "  stop serving the images in the current storage; they are not copied (see `reghactl store move`)\n",
             out);
     if (plan->updates_drop_ins)
         fprintf(out,
@@ -364,25 +365,25 @@ static void print_takeover(const struct setup_plan *plan, FILE *out)
     fputs("  adopt this machine's registry, which stops for some seconds\n"
           "  keep its images, and copy its configuration to " SETUP_ADOPT_FILES_DIR "\n",
           out);
-    if (plan->options->is_move_pending)
+    if (plan->choices->is_move_pending)
         fputs("  use its storage until all nodes have joined, and then move the images\n", out);
 }
 
 /* What the operator must see in every plan, because it affects security or other programs. */
 static void print_side_effects(const struct setup_plan *plan, FILE *out)
 {
-    const struct setup_answers *answers = &plan->options->answers;
+    const struct setup_answers *answers = &plan->choices->answers;
 
     if (plan->tests_bucket && answers->skips_storage_verification)
         fprintf(out, "  use %s without verifying its certificate (skipverify)\n",
                 answers->minio_url);
-    if (plan->options->adopts && !setup_machine_is_configured(plan->machine))
+    if (setup_step_is_takeover(plan->step) && !setup_machine_is_configured(plan->machine))
         print_takeover(plan, out);
-    if (plan->options->move_step == SETUP_MOVE_STEP_COPY)
+    if (plan->choices->move_phase == SETUP_MOVE_PHASE_COPY)
         fputs("  copy the images, and refuse pushes during the last copy and the switch\n", out);
-    if (plan->options->move_step == SETUP_MOVE_STEP_END)
+    if (plan->choices->move_phase == SETUP_MOVE_PHASE_END)
         fputs("  end the interrupted move, and accept pushes in the current storage\n", out);
-    if (plan->options->enables[SETUP_FEATURE_ROLES])
+    if (plan->choices->enables[SETUP_FEATURE_ROLES])
         print_roles(plan, out);
     if (plan->lowers_port_limit)
         print_port_limit(plan, out);
@@ -396,7 +397,7 @@ static void print_side_effects(const struct setup_plan *plan, FILE *out)
 
 static void print_all_steps(const struct setup_plan *plan, FILE *out)
 {
-    const struct setup_answers *answers = &plan->options->answers;
+    const struct setup_answers *answers = &plan->choices->answers;
 
     if (plan->creates_bucket)
         fprintf(out, "  create the bucket %s at %s\n", answers->bucket, answers->minio_url);
@@ -437,7 +438,7 @@ static void print_join(const struct setup_plan *plan, FILE *out)
 {
     fprintf(out,
             "  make this machine node %s of the cluster at %s, with the cluster's configuration\n",
-            settings_get_local_node_name(plan->settings), plan->options->answers.virtual_address);
+            settings_get_local_node_name(plan->settings), plan->choices->answers.virtual_address);
     if (plan->machine->join->shared)
         fputs("  let root on any node change that configuration\n", out);
     if (plan->garage.settings)
@@ -448,15 +449,15 @@ static void print_join(const struct setup_plan *plan, FILE *out)
 void setup_plan_print(const struct setup_plan *plan, FILE *out)
 {
     const struct setup_machine *machine = plan->machine;
-    const struct setup_options *options = plan->options;
+    const struct setup_choices *choices = plan->choices;
     const bool edits_existing_files =
         !plan->is_new_node || (!machine->join && !machine->needs_new_registry_config);
 
     if (plan->is_new_node && machine->join)
         print_join(plan, out);
-    else if (plan->is_new_node && !options->is_confirmed)
-        setup_outline_print(options, out);
-    if (edits_existing_files || options->is_verbose || options->dry_run) {
+    else if (plan->is_new_node && plan->step != SETUP_STEP_RECREATE_DRAFT)
+        setup_outline_print(choices, out);
+    if (edits_existing_files || plan->options->is_verbose || plan->options->dry_run) {
         print_all_steps(plan, out);
         return;
     }
@@ -536,7 +537,7 @@ static int remove_empty_directory(const char *path, struct err *err)
 
 int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err)
 {
-    const struct setup_answers *answers = &plan->options->answers;
+    const struct setup_answers *answers = &plan->choices->answers;
     int r = plan->creates_bucket ? setup_http_create_bucket(answers, err) : 0;
 
     if (r == 0 && plan->tests_bucket)
@@ -570,8 +571,8 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
         r = apply_files(plan, call, err);
     if (r == 0 && plan->garage.settings)
         r = setup_garage_store_start(&plan->garage, err);
-    if (r == 0 && plan->options->backup_location[0] != '\0')
-        setup_backup_init(plan->options);
+    if (r == 0 && plan->choices->backup_location[0] != '\0')
+        setup_backup_init(plan->choices);
     if (r == 0 && plan->creates_shared_config)
         r = admin_shared_create(call, err);
     return r < 0 ? r : apply_units(plan, err);

@@ -7,12 +7,15 @@
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/garage/store.h"
+#include "supervisord/tools/setup/options.h"
 #include "supervisord/tools/setup/system/firewall.h"
 #include "supervisord/tools/setup/terminal/password.h"
 
 struct setup_plan {
     const struct setup_machine *machine;
     const struct setup_options *options;
+    enum setup_step step;
+    const struct setup_choices *choices;
 
     /* regha.conf and the first registry's config.yml as they will be. */
     struct settings *settings;
@@ -39,7 +42,7 @@ struct setup_plan {
 };
 
 /*
- * Completes `plan`, in which only `machine` and `options` are set, and changes nothing. Fails if the
+ * Completes `plan`, in which only the first four members are set, and changes nothing. Fails if the
  * files cannot be edited, or if reghad would reject them. Free the plan even after a failure.
  */
 int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err);

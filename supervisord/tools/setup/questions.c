@@ -74,7 +74,7 @@ static int complete_virtual_address(const struct setup_machine *machine,
     if (answers->virtual_address[0] != '\0')
         return setup_check_virtual_address(machine, answers, &must_join, err);
     if (!is_interactive)
-        return fail_missing_option("the address that clients use", "--address", err);
+        return fail_missing_option("the address that clients use", "--vip", err);
     for (;;) {
         if (setup_prompt_text("Address that clients use (an unused IP in the nodes' network)",
                               answers->virtual_address, sizeof(answers->virtual_address), err) < 0)
@@ -100,15 +100,15 @@ static void detect_gateway(const struct setup_machine *machine, struct setup_ans
 }
 
 static int check_storage_endpoint(const struct setup_machine *machine,
-                                  struct setup_options *options, struct err *err)
+                                  struct setup_choices *choices, struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     /* A join cannot adapt the files, so it must work with the URL as it is. */
     const int r = machine->join ? 0 : setup_http_negotiate_tls(answers, err);
     if (r < 0)
         return r;
     setup_check_warn_single_storage_node(machine, answers);
-    return setup_store_identify(machine, options, err);
+    return setup_store_identify(machine, choices, err);
 }
 
 static int check_key_syntax(const struct setup_answers *answers, struct err *err)
@@ -163,18 +163,18 @@ static bool concerns_storage(const struct setup_machine *machine, const struct s
 }
 
 /* Returns like setup_questions_complete(). */
-static int complete_storage(const struct setup_machine *machine, struct setup_options *options,
+static int complete_storage(const struct setup_machine *machine, struct setup_choices *choices,
                             bool is_interactive, struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     const bool has_url = answers->minio_url[0] != '\0';
 
     setup_answers_fill_missing(answers, &machine->guessed_values);
-    int r = has_url ? 0 : setup_store_guess_url(options, err);
+    int r = has_url ? 0 : setup_store_guess_url(choices, err);
     if (r == 0)
         r = setup_check_storage_options(machine, answers, err);
     if (r == 0)
-        r = check_storage_endpoint(machine, options, err);
+        r = check_storage_endpoint(machine, choices, err);
     return r < 0 ? r : complete_s3_keys(answers, is_interactive, err);
 }
 
@@ -190,11 +190,11 @@ bool setup_questions_supports_gc(const struct setup_machine *machine,
     return listing == STORE_LISTING_CONSISTENT_IF_CONFIRMED && answers->store.is_consistent;
 }
 
-static bool lacks_feature(const struct setup_machine *machine, const struct setup_options *options,
+static bool lacks_feature(const struct setup_machine *machine, const struct setup_choices *choices,
                           enum setup_feature feature)
 {
     /* These would lock out the clients of an adopted registry. */
-    if (options->adopts && !machine->needs_new_registry_config &&
+    if (choices->keeps_client_access && !machine->needs_new_registry_config &&
         (feature == SETUP_FEATURE_TLS || feature == SETUP_FEATURE_LOGIN ||
          feature == SETUP_FEATURE_ROLES))
         return false;
@@ -206,17 +206,17 @@ static bool lacks_feature(const struct setup_machine *machine, const struct setu
     case SETUP_FEATURE_LOGIN:
         return !machine->has_login;
     case SETUP_FEATURE_LOGIN_GUARD:
-        return machine->has_login || options->enables[SETUP_FEATURE_LOGIN];
+        return machine->has_login || choices->enables[SETUP_FEATURE_LOGIN];
     case SETUP_FEATURE_ROLES: /* Roles build on regha's own users, so a third-party token server stays. */
         return machine->has_login ? strcmp(machine->registry.auth_backend, "htpasswd") == 0
-                                  : options->enables[SETUP_FEATURE_LOGIN];
+                                  : choices->enables[SETUP_FEATURE_LOGIN];
     case SETUP_FEATURE_UNDO: /* The operator's own value stays, even if it is 0. */
         return !setup_machine_is_configured(machine) ||
                !value_origin_is_set_in_file(machine->settings->origins,
                                             &machine->settings->registries[0].gc.keep_deleted_ns);
     case SETUP_FEATURE_GC_SCHEDULE: /* A repeated setup must not begin to delete data. */
-        return !setup_machine_is_configured(machine) && !options->is_move_pending &&
-               setup_questions_supports_gc(machine, &options->answers);
+        return !setup_machine_is_configured(machine) && !choices->is_move_pending &&
+               setup_questions_supports_gc(machine, &choices->answers);
     case SETUP_FEATURE_COUNT:
         break;
     }
@@ -232,21 +232,21 @@ static const char *const feature_questions[SETUP_FEATURE_COUNT] = {
     [SETUP_FEATURE_ROLES] = "Use roles, for which clients need a second port?",
 };
 
-static int name_first_user(struct setup_options *options, bool should_prompt, struct err *err)
+static int name_first_user(struct setup_choices *choices, bool should_prompt, struct err *err)
 {
     for (;;) {
-        snprintf(options->login_user, sizeof(options->login_user), "admin");
-        if (should_prompt && setup_prompt_text("Name of the first user", options->login_user,
-                                               sizeof(options->login_user), err) < 0)
+        snprintf(choices->login_user, sizeof(choices->login_user), "admin");
+        if (should_prompt && setup_prompt_text("Name of the first user", choices->login_user,
+                                               sizeof(choices->login_user), err) < 0)
             return -ECANCELED;
-        if (admin_htpasswd_validate_name(options->login_user, err) == 0)
+        if (admin_htpasswd_validate_name(choices->login_user, err) == 0)
             return 0;
         printf("  %s\n", err->text);
     }
 }
 
 /* Selects each recommended feature that the cluster lacks. If `should_prompt`, the operator can decline it. */
-static int select_features(const struct setup_machine *machine, struct setup_options *options,
+static int select_features(const struct setup_machine *machine, struct setup_choices *choices,
                            bool should_prompt, struct err *err)
 {
     for (enum setup_feature i = 0; i < SETUP_FEATURE_COUNT; i++) {
@@ -254,43 +254,43 @@ static int select_features(const struct setup_machine *machine, struct setup_opt
         const bool is_implied = i == SETUP_FEATURE_ROLES && machine->needs_new_registry_config;
         const char *question = should_prompt && !is_implied ? feature_questions[i] : NULL;
 
-        if (!options->enables[i] && lacks_feature(machine, options, i))
-            options->enables[i] = !question || setup_prompt_confirm(question, true);
+        if (!choices->enables[i] && lacks_feature(machine, choices, i))
+            choices->enables[i] = !question || setup_prompt_confirm(question, true);
     }
-    if (options->enables[SETUP_FEATURE_LOGIN] && options->login_user[0] == '\0')
-        return name_first_user(options, should_prompt, err);
+    if (choices->enables[SETUP_FEATURE_LOGIN] && choices->login_user[0] == '\0')
+        return name_first_user(choices, should_prompt, err);
     return 0;
 }
 
 /* The features without a question come together with undo, and some depend on other answers. */
 static int complete_draft_features(const struct setup_machine *machine,
-                                   struct setup_options *options, struct err *err)
+                                   struct setup_choices *choices, struct err *err)
 {
-    if (options->selects_recommended)
-        return select_features(machine, options, false, err);
-    for (enum setup_feature i = 0; options->enables[SETUP_FEATURE_UNDO] && i < SETUP_FEATURE_COUNT;
+    if (choices->selects_recommended)
+        return select_features(machine, choices, false, err);
+    for (enum setup_feature i = 0; choices->enables[SETUP_FEATURE_UNDO] && i < SETUP_FEATURE_COUNT;
          i++)
-        if (!feature_questions[i] && lacks_feature(machine, options, i))
-            options->enables[i] = true;
+        if (!feature_questions[i] && lacks_feature(machine, choices, i))
+            choices->enables[i] = true;
     return 0;
 }
 
-static int ask_for_public_name(const struct setup_machine *machine, struct setup_options *options,
+static int ask_for_public_name(const struct setup_machine *machine, struct setup_choices *choices,
                                struct err *err)
 {
-    char *name = options->public_name;
-    const bool needs_name = options->enables[SETUP_FEATURE_TLS] ||
-                            (options->enables[SETUP_FEATURE_ROLES] && machine->registry.uses_tls);
+    char *name = choices->public_name;
+    const bool needs_name = choices->enables[SETUP_FEATURE_TLS] ||
+                            (choices->enables[SETUP_FEATURE_ROLES] && machine->registry.uses_tls);
 
-    if (!needs_name || name[0] != '\0' || options->dns_name_count > 0)
+    if (!needs_name || name[0] != '\0' || choices->dns_name_count > 0)
         return 0;
     puts("Some clients need a name for the registry. It also works without a DNS server.");
-    if (options->enables[SETUP_FEATURE_TLS] && !options->certificate_path)
+    if (choices->enables[SETUP_FEATURE_TLS] && !choices->certificate_path)
         puts("To add or change it later, you must give every client a new CA.");
     for (;;) {
         if (setup_prompt_text(
                 "Name that clients use (such as registry.example.org; empty for none)", name,
-                sizeof(options->public_name), err) < 0)
+                sizeof(choices->public_name), err) < 0)
             return -ECANCELED;
         if (name[0] == '\0' || admin_public_name_validate(name, err) == 0)
             return 0;
@@ -299,13 +299,13 @@ static int ask_for_public_name(const struct setup_machine *machine, struct setup
     }
 }
 
-int setup_questions_complete(const struct setup_machine *machine, struct setup_options *options,
-                             bool is_interactive, struct err *err)
+int setup_questions_complete(const struct setup_machine *machine, enum setup_step step,
+                             struct setup_choices *choices, bool is_interactive, struct err *err)
 {
     const struct setup_answers *guess = &machine->guessed_values;
-    struct setup_answers *answers = &options->answers, defaults = {.node_count = 0};
+    struct setup_answers *answers = &choices->answers, defaults = {.node_count = 0};
     const bool has_s3_setting = setup_answers_has_s3_setting(answers);
-    bool checks_storage = options->garage_config_path || concerns_storage(machine, answers);
+    bool checks_storage = choices->garage_config_path || concerns_storage(machine, answers);
 
     memcpy(defaults.vrid, guess->vrid, sizeof(defaults.vrid));
     memcpy(defaults.port, guess->port, sizeof(defaults.port));
@@ -317,12 +317,12 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     int r = setup_check_numbers(answers, err);
     if (r == 0)
         r = complete_nodes(machine, answers, is_interactive, err);
-    if (r == 0 && !options->is_correction)
+    if (r == 0 && !choices->is_correction)
         r = complete_virtual_address(machine, answers, is_interactive, err);
     if (r < 0)
         return r;
     detect_gateway(machine, answers);
-    const int choice = setup_garage_store_choose(machine, options, is_interactive, err);
+    const int choice = setup_garage_store_choose(machine, step, choices, is_interactive, err);
     if (choice < 0)
         return choice;
     const bool is_managed = choice == SETUP_GARAGE_STORE_MANAGED;
@@ -330,21 +330,21 @@ int setup_questions_complete(const struct setup_machine *machine, struct setup_o
     if (!checks_storage && !is_managed)
         setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
-        checks_storage ? complete_storage(machine, options, is_interactive, err) : 1;
-    if (has_bucket >= 0 && options->is_from_draft) {
-        r = complete_draft_features(machine, options, err);
+        checks_storage ? complete_storage(machine, choices, is_interactive, err) : 1;
+    if (has_bucket >= 0 && setup_step_uses_draft(step)) {
+        r = complete_draft_features(machine, choices, err);
         return r < 0 ? r : has_bucket;
     }
     /* A configured cluster gets a feature only through its option. */
     if (has_bucket >= 0 &&
-        (options->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
-        r = select_features(machine, options, !options->selects_recommended, err);
-    options->constrains_ca |= is_interactive;
+        (choices->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
+        r = select_features(machine, choices, !choices->selects_recommended, err);
+    choices->constrains_ca |= is_interactive;
     if (r == 0 && has_bucket >= 0 && is_interactive &&
         (!setup_machine_is_configured(machine) || !machine->registry.uses_tls))
-        r = ask_for_public_name(machine, options, err);
+        r = ask_for_public_name(machine, choices, err);
     if (r == 0 && has_bucket >= 0 && is_interactive)
-        r = setup_backup_ask(machine, options, err);
+        r = setup_backup_ask(machine, choices, err);
     return r < 0 ? r : has_bucket;
 }
 
@@ -358,57 +358,57 @@ static int revise_optional_text(const char *prompt, char *answer, size_t size_by
     return r;
 }
 
-static int revise_tls(struct setup_options *options, struct err *err)
+static int revise_tls(struct setup_choices *choices, struct err *err)
 {
-    bool *uses_tls = &options->enables[SETUP_FEATURE_TLS];
+    bool *uses_tls = &choices->enables[SETUP_FEATURE_TLS];
 
-    if (!options->certificate_path && !options->selects_recommended)
+    if (!choices->certificate_path && !choices->selects_recommended)
         *uses_tls = setup_prompt_confirm(feature_questions[SETUP_FEATURE_TLS], *uses_tls);
     if (*uses_tls)
-        return revise_optional_text("Name that clients use (- for none)", options->public_name,
-                                    sizeof(options->public_name), err);
-    options->public_name[0] = '\0';
-    options->dns_name_count = 0;
+        return revise_optional_text("Name that clients use (- for none)", choices->public_name,
+                                    sizeof(choices->public_name), err);
+    choices->public_name[0] = '\0';
+    choices->dns_name_count = 0;
     return 0;
 }
 
-static int revise_login(struct setup_options *options, struct err *err)
+static int revise_login(struct setup_choices *choices, struct err *err)
 {
-    const bool had_login = options->enables[SETUP_FEATURE_LOGIN];
-    const bool has_login = options->selects_recommended ||
+    const bool had_login = choices->enables[SETUP_FEATURE_LOGIN];
+    const bool has_login = choices->selects_recommended ||
                            setup_prompt_confirm(feature_questions[SETUP_FEATURE_LOGIN], had_login);
 
     if (has_login != had_login) {
-        options->enables[SETUP_FEATURE_LOGIN] = options->enables[SETUP_FEATURE_ROLES] = has_login;
-        snprintf(options->login_user, sizeof(options->login_user), "%s", has_login ? "admin" : "");
+        choices->enables[SETUP_FEATURE_LOGIN] = choices->enables[SETUP_FEATURE_ROLES] = has_login;
+        snprintf(choices->login_user, sizeof(choices->login_user), "%s", has_login ? "admin" : "");
     }
     if (!has_login)
         return 0;
-    return setup_prompt_text("Name of the first user", options->login_user,
-                             sizeof(options->login_user), err);
+    return setup_prompt_text("Name of the first user", choices->login_user,
+                             sizeof(choices->login_user), err);
 }
 
-int setup_questions_revise(const struct setup_machine *machine, struct setup_options *options,
+int setup_questions_revise(const struct setup_machine *machine, struct setup_choices *choices,
                            struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     int r = prompt_nodes(machine, answers, err);
 
     if (r == 0)
         r = setup_prompt_text("Address that clients use", answers->virtual_address,
                               sizeof(answers->virtual_address), err);
-    if (r == 0 && options->store_directory[0] != '\0')
-        r = setup_prompt_text("Directory for the images on each node", options->store_directory,
-                              sizeof(options->store_directory), err);
+    if (r == 0 && choices->store_directory[0] != '\0')
+        r = setup_prompt_text("Directory for the images on each node", choices->store_directory,
+                              sizeof(choices->store_directory), err);
     if (r == 0 && answers->directory[0] != '\0')
         r = setup_prompt_text("Directory for the images", answers->directory,
                               sizeof(answers->directory), err);
     if (r == 0)
-        r = revise_tls(options, err);
+        r = revise_tls(choices, err);
     if (r == 0)
-        r = revise_login(options, err);
+        r = revise_login(choices, err);
     if (r == 0)
-        r = revise_optional_text("Daily backup to (- for none)", options->backup_location,
-                                 sizeof(options->backup_location), err);
+        r = revise_optional_text("Daily backup to (- for none)", choices->backup_location,
+                                 sizeof(choices->backup_location), err);
     return r;
 }

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * setup - takes a node from installed packages to a working registry. It prompts for settings,
- * inspects the machine, lists and applies the changes, and prints instructions for clients and the
- * other nodes.
+ * setup - runs the step that step/step.h chooses for a command, and the steps that follow from it.
+ * README.md lists them.
  */
 #ifndef SUPERVISORD_SETUP_H
 #define SUPERVISORD_SETUP_H
@@ -14,6 +13,6 @@
  * Returns 0, or a negative errno with `err` set. Changes made before a failure have already been
  * printed.
  */
-int setup_run(struct setup_options *options, struct admin_call *call, struct err *err);
+int setup_run(const struct setup_options *options, struct admin_call *call, struct err *err);
 
 #endif

@@ -44,16 +44,16 @@ static bool find_common_host(const char *bind_address, const char *s3_host, size
             (is_bound_to_loopback(bind_address) ? is_local : !is_local || node_count == 1));
 }
 
-int setup_store_guess_url(struct setup_options *options, struct err *err)
+int setup_store_guess_url(struct setup_choices *choices, struct err *err)
 {
-    struct setup_answers *guess = &options->answers;
+    struct setup_answers *guess = &choices->answers;
     struct garage_server garage;
     char host[URL_HOST_BYTES] = "127.0.0.1";
     struct url url;
 
     if (url_parse(guess->minio_url, &url) != URL_OK || setup_machine_is_listening(url.port))
         return 0;
-    (void)garage_server_inspect(options->garage_config_path, &garage);
+    (void)garage_server_inspect(choices->garage_config_path, &garage);
     uint16_t port = garage_toml_get_port(garage.toml.s3_address);
     const bool is_running = garage.pid > 0 && garage.error.text[0] == '\0';
     if (is_running &&
@@ -142,19 +142,19 @@ static bool is_store_on_nodes(const struct setup_machine *machine,
              strcmp(answers->virtual_address, address) == 0));
 }
 
-static int confirm_garage(const struct setup_machine *machine, struct setup_options *options,
+static int confirm_garage(const struct setup_machine *machine, struct setup_choices *choices,
                           struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     const struct settings_store *configured = find_configured_store(machine, answers);
     struct garage_server garage;
     struct url url = {.host = ""};
-    const int r = garage_server_inspect(options->garage_config_path, &garage);
+    const int r = garage_server_inspect(choices->garage_config_path, &garage);
 
     (void)url_parse(answers->minio_url, &url);
     const bool is_on_nodes = is_store_on_nodes(machine, answers, url.host);
     /* If the mode is already confirmed, this node need not have the file. */
-    if (r < 0 && (options->garage_config_path || !configured || !configured->is_consistent))
+    if (r < 0 && (choices->garage_config_path || !configured || !configured->is_consistent))
         return err_set(err, -r,
                        "cannot confirm that Garage runs in consistent mode: %s %s; correct "
                        "it, or use --garage-config FILE",
@@ -228,10 +228,10 @@ static int check_s3_api(const struct setup_answers *answers, const struct setup_
                    answers->minio_url, root->status);
 }
 
-int setup_store_identify(const struct setup_machine *machine, struct setup_options *options,
+int setup_store_identify(const struct setup_machine *machine, struct setup_choices *choices,
                          struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     struct setup_http_response root, health;
     int r = setup_http_get_unsigned(answers, "", &root, err);
 
@@ -242,7 +242,7 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_optio
         if (machine->configured_values.region[0] == '\0' &&
             strcmp(answers->region, machine->guessed_values.region) == 0)
             copy_region(root.body, answers);
-        return confirm_garage(machine, options, err);
+        return confirm_garage(machine, choices, err);
     }
     if (store_kind_get(answers->store.kind)->health_api != STORE_HEALTH_API_MINIO)
         return 0;

@@ -7,11 +7,11 @@
 #ifndef SUPERVISORD_SETUP_STORE_H
 #define SUPERVISORD_SETUP_STORE_H
 
+#include "supervisord/tools/setup/choices.h"
 #include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
 
 /* If nothing listens at the guessed URL, tries the ports of the other stores on loopback. */
-int setup_store_guess_url(struct setup_options *options, struct err *err);
+int setup_store_guess_url(struct setup_choices *choices, struct err *err);
 
 /* For a run of setup that does not call setup_store_identify(). */
 void setup_store_warn_about_configured_garage(const struct setup_machine *machine);
@@ -20,7 +20,7 @@ void setup_store_warn_about_configured_garage(const struct setup_machine *machin
  * Recognizes the server at the storage's URL without credentials, and fills in `answers.store`.
  * Replaces a guessed region by the one that Garage reports.
  */
-int setup_store_identify(const struct setup_machine *machine, struct setup_options *options,
+int setup_store_identify(const struct setup_machine *machine, struct setup_choices *choices,
                          struct err *err);
 
 /*

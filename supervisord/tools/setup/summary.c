@@ -122,7 +122,7 @@ static bool is_registry_up(const struct setup_plan *plan, const char *url)
 {
     char local_url[URL_BYTES];
 
-    if (plan->options->is_correction &&
+    if (plan->choices->is_correction &&
         !setup_http_is_registry_responding(format_url(plan, "127.0.0.1", local_url)))
         return false;
     return setup_http_is_registry_responding(url);
@@ -143,20 +143,20 @@ static void wait_for_registry(const struct setup_plan *plan, const char *url)
     if (plan->removes_directory)
         return;
     if (plan->changes_layout || plan->tests_bucket || plan->changes_directory ||
-        plan->options->adopts || (plan->starts_reghad && !plan->machine->join))
+        setup_step_is_takeover(plan->step) || (plan->starts_reghad && !plan->machine->join))
         push_probe_image(plan);
 }
 
 static int print_client_instructions(const struct setup_plan *plan, struct admin_call *call,
                                      struct err *err)
 {
-    const char *user = plan->options->login_user;
+    const char *user = plan->choices->login_user;
     struct admin_change *change;
     int r = admin_change_begin(call, &change, err);
 
     if (r < 0)
         return r;
-    setup_edits_set_names(plan->options, change);
+    setup_edits_set_names(plan->choices, change);
     puts("\nOn each client, paste:\n");
     r = admin_certificate_print_client_instructions(change, user[0] ? user : NULL, stdout, err);
     admin_change_free(change);
@@ -171,7 +171,7 @@ static int invite_other_nodes(const struct setup_plan *plan, struct admin_call *
 
     if (settings->node_count < 2 || settings->self_index == SETTINGS_NO_NODE)
         return 0;
-    if (admin_shared_is_enabled() && !plan->options->enables[SETUP_FEATURE_SHARED_CONFIG])
+    if (admin_shared_is_enabled() && !plan->choices->enables[SETUP_FEATURE_SHARED_CONFIG])
         return 0;
     if (call->json && access(PROCESS_DRAFT_PATH, F_OK) == 0)
         json_object_object_add(call->json, "draft", json_object_new_boolean(true));
@@ -200,7 +200,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
     if (r < 0)
         return r;
     if (has_registry)
-        add_to_json(call, "url", format_url(plan, plan->options->answers.virtual_address, url));
+        add_to_json(call, "url", format_url(plan, plan->choices->answers.virtual_address, url));
     const int storage = plan->changes_layout && is_running
                             ? setup_garage_store_join_layout(&plan->garage, call, err)
                             : ADMIN_GARAGE_UPDATE_DONE;
@@ -208,7 +208,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
         return storage;
     plan->is_layout_postponed = storage == ADMIN_GARAGE_UPDATE_POSTPONED;
     if (has_registry && is_running &&
-        (storage == ADMIN_GARAGE_UPDATE_DONE || plan->options->is_move_pending))
+        (storage == ADMIN_GARAGE_UPDATE_DONE || plan->choices->is_move_pending))
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;
@@ -220,7 +220,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
 
 static void warn_about_directory(const struct setup_plan *plan)
 {
-    if (plan->settings->node_count < 2 || plan->machine->join || plan->options->is_move_pending)
+    if (plan->settings->node_count < 2 || plan->machine->join || plan->choices->is_move_pending)
         return;
     if (plan->changes_directory && strcmp(plan->directory.mount_point, "/") == 0)
         fprintf(
@@ -231,7 +231,7 @@ static void warn_about_directory(const struct setup_plan *plan)
         fprintf(
             stderr,
             "\nWarning: the other nodes need the same drop-ins. Run `reghactl setup%s` on each.\n",
-            plan->directory.path ? " --folder PATH" : "");
+            plan->directory.path ? " --directory PATH" : "");
 }
 
 /* Distribution 2.8 truncates a tag's link before it writes the link. Version 3 renames a file. */
@@ -258,7 +258,7 @@ static void warn_about_name(const struct setup_plan *plan)
         fprintf(stderr,
                 "\nWarning: %s does not resolve to %s on this node.\n"
                 "Set that in DNS, or in /etc/hosts of the nodes and the clients.\n",
-                name, is_behind_proxy ? "the proxy" : plan->options->answers.virtual_address);
+                name, is_behind_proxy ? "the proxy" : plan->choices->answers.virtual_address);
 }
 
 static void warn_about_upload_host(const struct setup_plan *plan)
@@ -266,7 +266,7 @@ static void warn_about_upload_host(const struct setup_plan *plan)
     const char *name = plan->client_url.host;
     struct url uploads;
 
-    if (plan->options->public_name[0] != '\0' &&
+    if (plan->choices->public_name[0] != '\0' &&
         url_parse(plan->registry.external_url, &uploads) == URL_OK &&
         strcasecmp(uploads.host, name) != 0)
         fprintf(stderr,
@@ -295,11 +295,11 @@ static void warn_about_realm_address(const struct setup_plan *plan)
 /* The registry has one realm, so a client that pulls from the VIP must resolve its name too. */
 static void warn_about_default_realm_name(const struct setup_plan *plan)
 {
-    const char *vip = plan->options->answers.virtual_address;
+    const char *vip = plan->choices->answers.virtual_address;
     struct address address;
     struct url realm;
 
-    if (plan->machine->join || plan->options->public_name[0] != '\0' ||
+    if (plan->machine->join || plan->choices->public_name[0] != '\0' ||
         strcmp(plan->registry.token_realm, plan->machine->registry.token_realm) == 0 ||
         url_parse(plan->registry.token_realm, &realm) != URL_OK ||
         address_parse(realm.host, &address) == 0)

@@ -262,7 +262,7 @@ def keeps_the_files_of_a_former_cluster(stage):
     stage.ctl("certificate install --own-ca")
     stage.sh("regha-admin init")
     former = {path: stage.path(path).read_bytes() for path in (YAML, "/etc/regha/ca.key")}
-    stage.sh("reghactl setup --yes --join join")
+    stage.sh("reghactl join --yes join")
     expect(stage.path(YAML).read_text() == CONFIG, "the node has not joined")
     expect(all(stage.path(f"{path}.unpublished").read_bytes() == data for path, data in former.items()), "lost")
 

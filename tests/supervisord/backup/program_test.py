@@ -628,7 +628,8 @@ class Moves(Case):
 
     def test_read_only_registry_stays_so(self):
         one_node.use_storage(self.store.yaml + "  maintenance: {readonly: {enabled: true}}\n")
-        move("--folder", self.target.root)
+        one_node.run(BIN / "regha-setup", "store", "move", "--yes", "--directory", self.target.root)
+        self.assertIn(str(self.target.root), CONFIG_YML.read_text())
         self.assertTrue(is_frozen())
 
 

@@ -142,7 +142,7 @@ def images_are_never_dropped_silently(node):
     assert "has images" not in node.ctl(f"{SETUP} --folder {OLD}/. --dry-run")
     node.stop()
     before = node.old_files()
-    assert f"reghactl restore --from {OLD}\n" in node.ctl(f"{SETUP} {NEW}")
+    assert f"reghactl import {OLD}\n" in node.ctl(f"{SETUP} {NEW}")
     assert node.read(f"{CONFIG}.before-setup") == CLOSED_CONFIG and node.old_files() == before
     node.refuses(f"{SETUP} {NEW} --adopt", "regha already runs this registry")
 
@@ -173,7 +173,7 @@ def a_terminal_gets_the_offer(node):
     output = node.converse(line, ("Import them", ""), ("Share the configuration", "n"))
     assert "adopt this machine's registry" in output and "Use TLS" not in output and "login?" not in output, output
     output = node.converse(f"{line} {NEW} --recommended", ("Import them", "n"), ("Name that", ""), ("Daily backup", ""))
-    assert f"restore --from {OLD}" in output and "adopt this" not in output, output
+    assert f"import {OLD}" in output and "adopt this" not in output, output
     node.pull("v1")
 
 
@@ -209,7 +209,7 @@ def one_machine_keeps_its_directory(node):
     assert "admins: alice\n" in node.ctl(f"{SETUP} --adopt")
     node.pull("v1")
     assert "Nothing to change" in node.ctl(f"{SETUP} --adopt") and "token" not in node.read(CONFIG)
-    node.refuses(f"{SETUP} --adopt {NEW}", "--move changes its storage")
+    node.refuses(f"{SETUP} --adopt {NEW}", "store move` changes its storage")
     assert "admins: alice\n" in node.ctl("setup --recommended --dry-run")
 
 

@@ -189,7 +189,7 @@ static int fail_frozen(const struct admin_backup_task *task, int error)
 {
     return err_set(
         task->err, -error,
-        "pushes may be refused until you repeat this command, or run `reghactl setup --move` alone: %s",
+        "pushes may be refused until you repeat this command, or run `reghactl store move --end`: %s",
         task->err->text);
 }
 
@@ -266,7 +266,7 @@ int admin_move_run(struct admin_call *call, const struct admin_move *move, struc
     if (r == 0 && mover.may_listings_lag)
         admin_backup_task_print(
             task,
-            "Warning: its listings may lag, so the last pushes may be missing. `reghactl restore --from FILE`\nadds them, if FILE is a config.yml for the old store.");
+            "Warning: its listings may lag, so the last pushes may be missing. `reghactl import FILE`\nadds them, if FILE is a config.yml for the old store.");
     if (r == 0 && task->store.registry->backup.location[0] != '\0')
         admin_backup_task_print(
             task, "Run `reghactl backup`, because the saved configuration names the old store.");

@@ -76,6 +76,22 @@ static int restore_images(struct admin_backup_task *task)
     return 0;
 }
 
+static int run_task(struct admin_backup_task *task)
+{
+    task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
+    int r = admin_backup_task_load(task);
+    if (r == 0 && task->store.registry->backup.is_followed)
+        return err_set(
+            task->err, EPERM,
+            "a second site would delete these images again; run reghactl backup promote first");
+    if (r == 0)
+        r = admin_backup_task_locate_store(task);
+    if (r == 0)
+        r = admin_backup_task_locate_backup(task);
+    task->store.location.create_mode = 0755; /* The registry does that only with the first push. */
+    return r < 0 ? r : admin_backup_task_run(task, "restore", restore_images);
+}
+
 int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err *err)
 {
     CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
@@ -87,16 +103,18 @@ int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err
     if (argc > 1 || (argc == 1 && argv[0][0] == '-'))
         return ADMIN_CALL_USAGE_ERROR;
     task.image = argc == 1 ? argv[0] : NULL;
-    call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
-    int r = admin_backup_task_load(&task);
-    if (r == 0 && task.store.registry->backup.is_followed)
-        return err_set(
-            err, EPERM,
-            "a second site would delete these images again; run reghactl backup promote first");
-    if (r == 0)
-        r = admin_backup_task_locate_store(&task);
-    if (r == 0)
-        r = admin_backup_task_locate_backup(&task);
-    task.store.location.create_mode = 0755; /* The registry does that only with the first push. */
-    return r < 0 ? r : admin_backup_task_run(&task, "restore", restore_images);
+    return run_task(&task);
+}
+
+int admin_restore_run_import(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
+
+    task.registry_name = admin_target_take_option(&argc, argv);
+    task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
+    if (argc < 1 || argc > 2 || argv[0][0] == '-' || argv[argc - 1][0] == '-')
+        return ADMIN_CALL_USAGE_ERROR;
+    task.from = argv[0];
+    task.image = argc == 2 ? argv[1] : NULL;
+    return run_task(&task);
 }

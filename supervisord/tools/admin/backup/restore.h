@@ -7,4 +7,7 @@
 
 admin_call_handler admin_restore_run;
 
+/* `reghactl import LOCATION`, which is the same as `restore --from LOCATION`. */
+admin_call_handler admin_restore_run_import;
+
 #endif

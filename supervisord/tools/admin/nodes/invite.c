@@ -111,6 +111,7 @@ static void print_token(const struct admin_call *call, const struct settings *se
                 address_format_host(&settings->nodes[i].address, address));
         separator = ", ";
     }
+    /* The other machine may have a release before 0.4.0, which lacks `reghactl join`. */
     fprintf(call->out, ":\n\n  %sreghactl setup --join - <<<%s\n\n",
             getenv("SUDO_UID") ? "sudo " : "", text);
 }

@@ -93,7 +93,7 @@ static int load_from_file(struct admin_join *join, const char *path, struct err 
     if (admin_join_token_has_prefix(path))
         return err_set(err, EINVAL,
                        "other users can read a token in a command line; pass it on standard input: "
-                       "reghactl setup --join - <<<TOKEN");
+                       "reghactl join <<<TOKEN");
     if (file_read(path, ADMIN_JOIN_FILE_BYTES_MAX, &file, &cause) < 0)
         return err_set(err, EIO, "%s %s", path, cause.text);
     const int r = admin_join_file_parse(file.bytes, file.length_bytes, join->arena, &join->files);

@@ -57,8 +57,7 @@ int admin_state_load(FILE *out, struct admin_state **ret_state, struct err *err)
         r = set_generation(state, &file, &cause);
     if (r < 0)
         return err_set(err, -r,
-                       STATE_PATH
-                       ": %s; remove that file's directory and run reghactl setup --join again",
+                       STATE_PATH ": %s; remove that file's directory and run reghactl join again",
                        cause.text);
     (void)admin_stage_parse(admin_generation_get_active(&state->generation), out, &state->settings,
                             &cause);

@@ -15,60 +15,53 @@
 #include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/prompt.h"
 
-static bool names_storage(const struct setup_options *options)
-{
-    return options->store_directory[0] != '\0' || options->answers.directory[0] != '\0' ||
-           options->garage_config_path || setup_answers_has_s3_setting(&options->answers);
-}
-
 /* Whether the options leave the registry in the directory or the bucket that `current` has. */
-static bool keeps_location(const struct setup_options *options, const struct setup_answers *current)
+static bool keeps_location(const struct setup_choices *choices, const struct setup_answers *current)
 {
-    const struct setup_answers *given = &options->answers;
+    const struct setup_answers *given = &choices->answers;
 
-    if (options->store_directory[0] != '\0')
+    if (choices->store_directory[0] != '\0')
         return false;
     if (given->directory[0] != '\0' || current->directory[0] != '\0')
         return setup_directory_is_same(given->directory, current->directory);
     return given->bucket[0] == '\0' || strcmp(given->bucket, current->bucket) == 0;
 }
 
-static bool names_other_storage(const struct setup_options *options,
+static bool names_other_storage(const struct setup_choices *choices,
                                 const struct setup_answers *current)
 {
     /* The scheme does not count, because setup chooses https if the storage requires it. */
-    const char *server = strchr(options->answers.minio_url, ':');
+    const char *server = strchr(choices->answers.minio_url, ':');
 
-    return names_storage(options) &&
-           (!keeps_location(options, current) ||
+    return setup_choices_name_storage(choices) &&
+           (!keeps_location(choices, current) ||
             (server && strcmp(server, strchrnul(current->minio_url, ':')) != 0));
 }
 
 static int take_over(struct setup_machine *machine, const struct setup_old_registry *old,
-                     struct setup_options *options, struct err *err)
+                     const struct setup_options *options, struct setup_choices *choices,
+                     struct err *err)
 {
     if (admin_shared_is_enabled())
-        return err_set(err, EPERM,
-                       "this node belongs to a cluster; import with `reghactl restore --from`");
+        return err_set(err, EPERM, "this node belongs to a cluster; import with `reghactl import`");
     if (old->values.directory[0] == '\0' && old->values.bucket[0] == '\0')
         return err_set(err, ENAMETOOLONG, "the name of the registry's storage is too long");
     /* Only a package's example, at which nobody can log in, is replaced. */
     machine->needs_new_registry_config &= old->info.auth_backend[0] != '\0';
     if (machine->needs_new_registry_config && options->assume_yes &&
-        !options->selects_recommended && !options->enables[SETUP_FEATURE_LOGIN])
+        !choices->selects_recommended && !choices->enables[SETUP_FEATURE_LOGIN])
         return err_set(err, EPERM,
                        "the registry admits nobody, and would become open to all; add "
                        "--recommended or --login");
     setup_answers_fill_missing(&machine->configured_values, &old->values);
     memcpy(machine->configured_values.directory, old->values.directory,
            sizeof(old->values.directory));
-    options->adopts = true;
-    options->is_move_pending = names_other_storage(options, &old->values);
+    choices->is_move_pending = names_other_storage(choices, &old->values);
     return setup_old_registry_check_unit(old, err);
 }
 
-static int adopt_on_request(struct setup_machine *machine, struct setup_options *options,
-                            struct err *err)
+int setup_adopt_prepare_takeover(struct setup_machine *machine, const struct setup_options *options,
+                                 struct setup_choices *choices, struct err *err)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     int r = setup_old_registry_load(&old, err);
@@ -78,9 +71,9 @@ static int adopt_on_request(struct setup_machine *machine, struct setup_options 
     if (r < 0)
         return err_set(
             err, -r,
-            "nothing to adopt: %s. For a container's volume, omit --adopt and run `reghactl restore --from` later",
+            "nothing to adopt: %s. For a container's volume, omit --adopt and run `reghactl import` later",
             err->text);
-    return take_over(machine, &old, options, err);
+    return take_over(machine, &old, options, choices, err);
 }
 
 static int refuse_replacement(const struct setup_old_registry *old, bool has_images,
@@ -97,24 +90,23 @@ static int refuse_replacement(const struct setup_old_registry *old, bool has_ima
                    old->location.name);
 }
 
-static int offer(struct setup_machine *machine, struct setup_options *options, struct err *err)
+int setup_adopt_offer(const struct setup_options *options, struct err *err)
 {
+    const struct setup_choices *choices = &options->given;
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     struct err ignored_err;
 
     if (setup_old_registry_load(&old, &ignored_err) < 0)
         return 0;
-    const bool is_same_location = keeps_location(options, &old.values);
-    if (is_same_location && !names_other_storage(options, &old.values))
+    const bool is_same_location = keeps_location(choices, &old.values);
+    if (is_same_location && !names_other_storage(choices, &old.values))
         return 0;
     const int r = setup_old_registry_check_images(&old, err);
     if (r == -ENOENT)
         return 0;
     if (r == 0 && !options->assume_yes && setup_prompt_has_terminal()) {
         printf("This machine's docker-registry has images in %s.\n", old.location.name);
-        return setup_prompt_confirm("Import them, with its users and its certificate?", true)
-                   ? take_over(machine, &old, options, err)
-                   : 0;
+        return setup_prompt_confirm("Import them, with its users and its certificate?", true);
     }
     /* The same bucket at another address can be the same storage, so the plan only warns. */
     if (is_same_location || !setup_old_registry_is_running(&old))
@@ -130,92 +122,66 @@ static bool is_pending_here(const struct setup_machine *machine)
            strcmp(node, settings_get_local_node_name(machine->settings)) == 0;
 }
 
-static int resume(const struct setup_machine *machine, struct setup_options *options,
-                  struct err *err)
+int setup_adopt_resume(const struct setup_machine *machine, enum setup_request request,
+                       struct setup_choices *choices, struct err *err)
 {
-    if (options->adopts && !names_storage(options) &&
+    if (request == SETUP_REQUEST_ADOPT && !setup_choices_name_storage(choices) &&
         !admin_garage_files_get_directory(machine->settings))
         return err_set(err, EINVAL, "the images have yet to move; repeat the storage's options");
-    options->adopts = options->is_move_pending = true;
+    choices->is_move_pending = true;
     return 0;
 }
 
-/* Without a pending move, --adopt only repeats a command that has succeeded. */
-static int check_repetition(const struct setup_machine *machine,
-                            const struct setup_options *options, struct err *err)
+bool setup_adopt_is_repetition(const struct setup_machine *machine,
+                               const struct setup_choices *choices)
 {
-    char node[SETTINGS_NAME_BYTES];
-
-    if (setup_adopt_files_read_marker(node))
-        return err_set(err, EPERM, "node %s has the images; run this command there", node);
-    if (access(SETUP_ADOPT_FILES_DIR, F_OK) < 0 ||
-        (options->store_directory[0] == '\0' &&
-         names_other_storage(options, &machine->configured_values)))
-        return err_set(
-            err, EEXIST,
-            "regha already runs this registry; --move changes its storage, and `reghactl restore --from` imports images");
-    return 0;
+    return choices->store_directory[0] != '\0' ||
+           !names_other_storage(choices, &machine->configured_values);
 }
 
-int setup_adopt_choose(struct setup_machine *machine, struct setup_options *options,
-                       struct err *err)
-{
-    if (options->moves_images || options->restore_source)
-        return 0;
-    setup_answers_normalize_url(&options->answers);
-    if (!setup_machine_is_configured(machine))
-        return options->adopts ? adopt_on_request(machine, options, err)
-                               : offer(machine, options, err);
-    if (is_pending_here(machine))
-        return resume(machine, options, err);
-    return options->adopts ? check_repetition(machine, options, err) : 0;
-}
-
-void setup_adopt_split_options(const struct setup_machine *machine, struct setup_options *options,
-                               struct setup_options *ret_move)
+void setup_adopt_split_choices(const struct setup_machine *machine, struct setup_choices *choices,
+                               struct setup_choices *ret_move)
 {
     const char *garage_directory = admin_garage_files_get_directory(machine->settings);
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
 
-    if (options->is_move_pending && garage_directory && !names_storage(options))
-        snprintf(options->store_directory, sizeof(options->store_directory), "%s",
+    if (choices->is_move_pending && garage_directory && !setup_choices_name_storage(choices))
+        snprintf(choices->store_directory, sizeof(choices->store_directory), "%s",
                  garage_directory);
-    *ret_move = (struct setup_options){.answers = *answers,
-                                       .storage_ca_path = options->storage_ca_path,
-                                       .garage_config_path = options->garage_config_path,
-                                       .garage_program = options->garage_program,
-                                       .moves_images = true,
-                                       .adopts = true,
-                                       .assume_yes = options->assume_yes,
-                                       .dry_run = options->dry_run};
-    memcpy(ret_move->store_directory, options->store_directory, sizeof(options->store_directory));
-    if (options->is_move_pending) {
+    *ret_move = (struct setup_choices){.answers = *answers,
+                                       .storage_ca_path = choices->storage_ca_path,
+                                       .garage_config_path = choices->garage_config_path,
+                                       .garage_program = choices->garage_program,
+                                       .keeps_client_access = true};
+    memcpy(ret_move->store_directory, choices->store_directory, sizeof(choices->store_directory));
+    choices->keeps_client_access = true;
+    if (choices->is_move_pending) {
         setup_answers_clear_storage(answers);
-        options->storage_ca_path = options->garage_config_path = NULL;
+        choices->storage_ca_path = choices->garage_config_path = NULL;
     }
 }
 
 int setup_adopt_begin(const struct setup_plan *plan, struct err *err)
 {
-    const struct setup_options *options = plan->options;
+    const struct setup_choices *choices = plan->choices;
     const char *node = settings_get_local_node_name(plan->settings);
 
     if (plan->machine->join ? !plan->is_new_node : setup_machine_is_configured(plan->machine))
         return 0;
     /* After an interrupted takeover, the files in use may no longer be the originals. */
-    const bool needs_copies = options->adopts && !setup_adopt_files_are_kept();
+    const bool needs_copies = plan->step == SETUP_STEP_TAKE_OVER && !setup_adopt_files_are_kept();
     const int r = needs_copies ? setup_adopt_files_keep(plan->machine, err) : 0;
     /* A takeover that was interrupted before it wrote regha.conf may have left a marker. */
-    return r < 0 ? r : setup_adopt_files_write_marker(options->is_move_pending ? node : NULL, err);
+    return r < 0 ? r : setup_adopt_files_write_marker(choices->is_move_pending ? node : NULL, err);
 }
 
-bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_options *move)
+bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_choices *move)
 {
     const struct settings *settings = machine->settings;
     struct err ignored_err;
 
     if (!setup_machine_is_configured(machine) || !machine->is_reghad_running ||
-        !is_pending_here(machine) || !names_storage(move) ||
+        !is_pending_here(machine) || !setup_choices_name_storage(move) ||
         access(MANAGED_STORE_PENDING, F_OK) == 0)
         return false;
     for (size_t i = 0; i < settings->node_count; i++)
@@ -226,11 +192,11 @@ bool setup_adopt_can_move(const struct setup_machine *machine, const struct setu
     return true;
 }
 
-int setup_adopt_finish(const struct setup_machine *machine, const struct setup_options *move,
+int setup_adopt_finish(const struct setup_machine *machine, const struct setup_choices *move,
                        struct admin_call *call, struct err *err)
 {
-    if (!move->moves_images || move->dry_run || !is_pending_here(machine) || !names_storage(move) ||
-        move->move_step == SETUP_MOVE_STEP_CREATE_STORE)
+    if (!is_pending_here(machine) || !setup_choices_name_storage(move) ||
+        move->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return 0;
     const int r =
         setup_adopt_files_commit_end(call, machine->settings->registries[0].params.name, err);

@@ -2,7 +2,7 @@
 /*
  * adopt - turns a docker-registry that has images into a cluster.
  *
- * An adoption is two ordinary runs of setup:
+ * An adoption is two steps of setup:
  *
  *  1. The takeover founds the cluster on the registry's own config.yml and storage. If that is a
  *     local directory, only this node serves.
@@ -16,24 +16,35 @@
 #include "supervisord/tools/setup/plan.h"
 
 /*
- * Offers or resumes an adoption, and sets `adopts`. `machine` then describes the old registry. Fails if
- * setup would otherwise take the images of a running registry out of service without a question.
+ * Returns 1 if the operator chooses to adopt this machine's registry, and otherwise 0. Fails if setup
+ * would take the images of a running registry out of service without a question.
  */
-int setup_adopt_choose(struct setup_machine *machine, struct setup_options *options,
-                       struct err *err);
+int setup_adopt_offer(const struct setup_options *options, struct err *err);
 
-/* Leaves the options for the takeover in `options`, and puts those for a new storage in `ret_move`. */
-void setup_adopt_split_options(const struct setup_machine *machine, struct setup_options *options,
-                               struct setup_options *ret_move);
+/* Checks that the old registry can be taken over. `machine` then describes that registry. */
+int setup_adopt_prepare_takeover(struct setup_machine *machine, const struct setup_options *options,
+                                 struct setup_choices *choices, struct err *err);
+
+/* For a node whose adopted images have yet to move. */
+int setup_adopt_resume(const struct setup_machine *machine, enum setup_request request,
+                       struct setup_choices *choices, struct err *err);
+
+/* Whether `choices` can be those of the adoption that has finished on this node. */
+bool setup_adopt_is_repetition(const struct setup_machine *machine,
+                               const struct setup_choices *choices);
+
+/* Leaves the choices for the takeover in `choices`, and puts those for a new storage in `ret_move`. */
+void setup_adopt_split_choices(const struct setup_machine *machine, struct setup_choices *choices,
+                               struct setup_choices *ret_move);
 
 /* Call before any setup changes the machine. */
 int setup_adopt_begin(const struct setup_plan *plan, struct err *err);
 
 /* Whether the takeover is complete on all nodes, and `move` names a storage. */
-bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_options *move);
+bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_choices *move);
 
 /* Call after any move that has succeeded. Ends the adoption, if the move was its last step. */
-int setup_adopt_finish(const struct setup_machine *machine, const struct setup_options *move,
+int setup_adopt_finish(const struct setup_machine *machine, const struct setup_choices *move,
                        struct admin_call *call, struct err *err);
 
 #endif

@@ -34,7 +34,7 @@ void setup_adopt_report_abandoned_images(const struct setup_plan *plan)
         stderr,
         "Warning: this machine's docker-registry has images in %s, and the cluster has another\n"
         "storage. The images are kept. To serve them, run this when all nodes have joined:\n"
-        "  reghactl restore --from %s\n",
+        "  reghactl import %s\n",
         old.location.name,
         backup_location_is_directory(&old.location) ? old.location.name : OLD_CONFIG_COPY);
 }
@@ -48,9 +48,9 @@ bool setup_adopt_report_next_step(const struct setup_plan *plan)
                node);
         return true;
     }
-    if (plan->options->adopts && !plan->options->is_move_pending && plan->is_new_node)
+    if (setup_step_is_takeover(plan->step) && !plan->choices->is_move_pending && plan->is_new_node)
         setup_adopt_report_end(plan->machine);
-    return plan->options->is_move_pending;
+    return plan->choices->is_move_pending;
 }
 
 void setup_adopt_report_pending_move(struct admin_call *call)

@@ -22,15 +22,16 @@
 #include "supervisord/tools/setup/terminal/interrupt.h"
 #include "supervisord/tools/setup/terminal/outline.h"
 
-int setup_draft_begin(const struct setup_machine *machine, const struct setup_options *options,
-                      struct err *err)
+int setup_draft_begin(const struct setup_machine *machine, enum setup_step step,
+                      const struct setup_choices *choices, struct err *err)
 {
     if (machine->settings && !machine->join)
         return 0;
     /* The answers could not reproduce the operator's own config.yml, and a reset needs systemd. */
-    if (!machine->join && options->enables[SETUP_FEATURE_SHARED_CONFIG] &&
-        machine->needs_new_registry_config && !options->adopts && setup_command_has_systemd())
-        return setup_record_save(options, err);
+    if (!machine->join && choices->enables[SETUP_FEATURE_SHARED_CONFIG] &&
+        machine->needs_new_registry_config && !setup_step_is_takeover(step) &&
+        setup_command_has_systemd())
+        return setup_record_save(choices, err);
     setup_record_remove();
     return 0;
 }
@@ -76,7 +77,7 @@ static void copy_backup_directory(const struct setup_machine *machine,
 static void add_configured_values(const struct setup_machine *machine, struct json_object *record)
 {
     const struct setup_answers *configured = &machine->configured_values;
-    struct setup_options values = {.answers.node_count = configured->node_count};
+    struct setup_choices values = {.answers.node_count = configured->node_count};
 
     memcpy(values.answers.nodes, configured->nodes, sizeof(configured->nodes));
     memcpy(values.answers.virtual_address, configured->virtual_address,
@@ -88,11 +89,11 @@ static void add_configured_values(const struct setup_machine *machine, struct js
 }
 
 /* Another spelling of the same answer is no correction. */
-static int normalize(const struct setup_machine *machine, struct setup_options *options,
+static int normalize(const struct setup_machine *machine, struct setup_choices *choices,
                      struct err *err)
 {
     const struct setup_answers *configured = &machine->configured_values;
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     struct address address;
     const int r = answers->node_count > 0 ? setup_check_nodes(machine, answers, err) : 0;
 
@@ -100,7 +101,7 @@ static int normalize(const struct setup_machine *machine, struct setup_options *
         memcpy(answers->nodes, configured->nodes, sizeof(answers->nodes));
     if (address_parse(answers->virtual_address, &address) == 0)
         address_format_host(&address, answers->virtual_address);
-    setup_answers_remove_trailing_slashes(options->store_directory);
+    setup_answers_remove_trailing_slashes(choices->store_directory);
     setup_answers_normalize_url(answers);
     /* Setup chooses https if the storage requires it. */
     if (strcmp(strchrnul(answers->minio_url, ':'), strchrnul(configured->minio_url, ':')) == 0 &&
@@ -112,8 +113,9 @@ static int normalize(const struct setup_machine *machine, struct setup_options *
 /* One run of setup on a draft. */
 struct correction {
     const struct setup_machine *machine;
+    const struct setup_options *options;
     struct json_object *old_record, *new_record;
-    struct setup_options old, new; /* They point into their records. */
+    struct setup_choices old, new; /* They point into their records. */
 };
 
 static void free_correction(struct correction *correction)
@@ -122,7 +124,7 @@ static void free_correction(struct correction *correction)
     explicit_bzero(correction, sizeof(*correction));
 }
 
-static int merge_options(struct correction *correction, struct err *err)
+static int merge_choices(struct correction *correction, struct err *err)
 {
     const struct setup_answers *configured = &correction->machine->configured_values;
     struct setup_answers *answers = &correction->new.answers;
@@ -190,7 +192,7 @@ static void print_correction(const struct correction *correction, const struct s
     const struct setup_answers *old = &correction->old.answers;
 
     printf("\nThe cluster is unfinished and has no images, so setup %s start it over:\n",
-           correction->new.dry_run ? "would" : "will");
+           correction->options->dry_run ? "would" : "will");
     setup_reset_print_plan(reset, stdout);
     setup_outline_print(&correction->new, stdout);
     puts("The password, the CA and any recovery key will be new.\n"
@@ -218,8 +220,9 @@ static int replace_files(struct correction *correction, const struct setup_reset
 static int start_over(struct correction *correction, struct err *err)
 {
     CLEANUP(setup_reset_fini) struct setup_reset reset = {.settings = NULL};
-    struct setup_options *options = &correction->new;
-    int r = setup_validate_correction(correction->machine, &correction->old.answers, options, err);
+    const struct setup_options *options = correction->options;
+    int r = setup_validate_correction(correction->machine, &correction->old.answers,
+                                      &correction->new, err);
 
     if (r == 0)
         r = setup_reset_inspect(&reset, err);
@@ -227,10 +230,9 @@ static int start_over(struct correction *correction, struct err *err)
         return r;
     print_correction(correction, &reset);
     if (options->dry_run)
-        return SETUP_DRAFT_RESET;
+        return SETUP_STEP_RECREATE_DRAFT;
     if (!options->assume_yes && !setup_prompt_confirm("\nMake these changes?", false))
         return err_set(err, ECANCELED, "nothing was changed");
-    options->is_confirmed = true;
     /* A node can join, or a client can push, while the operator answers. */
     r = check_still_draft(correction->machine, err);
     if (r == 0)
@@ -240,41 +242,43 @@ static int start_over(struct correction *correction, struct err *err)
         return err_set(err, EPERM, "%s; run `reghactl setup` to start regha again", err->text);
     if (r == 0)
         r = replace_files(correction, &reset, err);
-    return r < 0 ? r : SETUP_DRAFT_RESET;
+    return r < 0 ? r : SETUP_STEP_RECREATE_DRAFT;
 }
 
-int setup_draft_resume(const struct setup_machine *machine, struct json_object **record,
-                       struct setup_options *options, struct err *err)
+int setup_draft_review(const struct setup_machine *machine, const struct setup_options *options,
+                       struct json_object **record, struct setup_choices *choices, struct err *err)
 {
     CLEANUP(free_correction)
     struct correction correction = {.machine = machine,
+                                    .options = options,
                                     .old_record = *record,
                                     .new_record = json_object_new_object(),
-                                    .new = *options};
+                                    .new = *choices};
     struct err reason;
 
     if (!correction.new_record)
         return err_set(err, ENOMEM, "out of memory");
-    options->enables[SETUP_FEATURE_SHARED_CONFIG] = true; /* Prints a new join line. */
+    choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true; /* Prints a new join line. */
     if (check_still_draft(machine, &reason) < 0) {
         fprintf(stderr, "Note: %s.\nTo start over anyway, use `reghactl reset`.\n", reason.text);
-        return SETUP_DRAFT_CONTINUE;
+        return SETUP_STEP_CHANGE;
     }
-    int r = merge_options(&correction, err);
+    int r = merge_choices(&correction, err);
     if (r == 0 && !correction.old.is_correction &&
         do_all_nodes_run(machine, &correction.old.answers))
-        return SETUP_DRAFT_CONTINUE;
+        return SETUP_STEP_CHANGE;
     if (r == 0 && !has_new_answers(&correction) && !options->assume_yes &&
         setup_prompt_has_terminal())
         r = offer_questions(&correction, err);
     if (r < 0)
         return r;
+    if (!has_new_answers(&correction) && is_founded(machine))
+        return SETUP_STEP_CHANGE;
     const int result =
-        has_new_answers(&correction) ? start_over(&correction, err) : SETUP_DRAFT_CONTINUE;
-    if (result < 0 || (result == SETUP_DRAFT_CONTINUE && is_founded(machine)))
+        has_new_answers(&correction) ? start_over(&correction, err) : SETUP_STEP_FINISH_DRAFT;
+    if (result < 0)
         return result;
-    *options = correction.new;
-    options->is_from_draft = true;
+    *choices = correction.new;
     setup_record_free(record);
     *record = json_object_get(correction.new_record);
     return result;

@@ -11,24 +11,25 @@
 
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
 
 /* Call before setup changes the machine. Saves the answers if they found a draft. */
-int setup_draft_begin(const struct setup_machine *machine, const struct setup_options *options,
-                      struct err *err);
+int setup_draft_begin(const struct setup_machine *machine, enum setup_step step,
+                      const struct setup_choices *choices, struct err *err);
+
+/*
+ * Completes `choices` from the draft's `*record`, which may be replaced and must outlive them. Resets
+ * this node if an answer differs. Returns the enum setup_step that follows, or a negative errno.
+ */
+int setup_draft_review(const struct setup_machine *machine, const struct setup_options *options,
+                       struct json_object **record, struct setup_choices *choices, struct err *err);
 
 enum setup_draft_result {
     SETUP_DRAFT_CONTINUE,
     SETUP_DRAFT_RESET, /* This node was reset, or would be without --dry-run. */
 };
 
-/*
- * Completes `options` from the draft's `*record`, which may be replaced and must outlive them. Resets
- * this node if an answer differs. Returns an enum setup_draft_result, or a negative errno.
- */
-int setup_draft_resume(const struct setup_machine *machine, struct json_object **record,
-                       struct setup_options *options, struct err *err);
-
-/* Resets this node if `join` is the correction of its draft. Returns like setup_draft_resume(). */
+/* Resets this node if `join` is the correction of its draft. Returns that enum, or a negative errno. */
 int setup_draft_leave(const struct admin_join *join, const struct setup_options *options,
                       struct err *err);
 

@@ -28,7 +28,7 @@ enum field_type {
 enum storage { STORAGE_ANY, STORAGE_CREATED, STORAGE_DIRECTORY, STORAGE_S3 };
 
 #define MEMBER(name)                                                                               \
-    offsetof(struct setup_options, name), sizeof(((struct setup_options *)NULL)->name)
+    offsetof(struct setup_choices, name), sizeof(((struct setup_choices *)NULL)->name)
 
 static const struct field {
     const char *key;
@@ -73,16 +73,16 @@ static const char *get_string(struct json_object *value)
     return json_object_is_type(value, json_type_string) ? json_object_get_string(value) : NULL;
 }
 
-/* From the options to the record. */
+/* From the choices to the record. */
 
 /* A created Garage also has the settings of S3, but setup generates those. */
-static enum storage get_storage(const struct setup_options *options)
+static enum storage get_storage(const struct setup_choices *choices)
 {
-    if (options->store_directory[0] != '\0')
+    if (choices->store_directory[0] != '\0')
         return STORAGE_CREATED;
-    if (options->answers.directory[0] != '\0')
+    if (choices->answers.directory[0] != '\0')
         return STORAGE_DIRECTORY;
-    return setup_answers_has_s3_setting(&options->answers) ? STORAGE_S3 : STORAGE_ANY;
+    return setup_answers_has_s3_setting(&choices->answers) ? STORAGE_S3 : STORAGE_ANY;
 }
 
 static struct json_object *encode_path(const char *path)
@@ -94,9 +94,9 @@ static struct json_object *encode_path(const char *path)
 
 /* Returns NULL if the option is not set. */
 static struct json_object *encode_field(const struct field *field,
-                                        const struct setup_options *options)
+                                        const struct setup_choices *choices)
 {
-    const void *member = (const char *)options + field->offset;
+    const void *member = (const char *)choices + field->offset;
 
     if (field->type == FIELD_FLAG)
         return *(const bool *)member ? json_object_new_boolean(true) : NULL;
@@ -106,43 +106,43 @@ static struct json_object *encode_field(const struct field *field,
     return path ? encode_path(path) : NULL;
 }
 
-static void update_lists(struct json_object *record, const struct setup_options *options)
+static void update_lists(struct json_object *record, const struct setup_choices *choices)
 {
     char nodes[SETUP_NODES_LIST_BYTES];
-    struct json_object *names = options->dns_name_count > 0 ? json_object_new_array() : NULL;
+    struct json_object *names = choices->dns_name_count > 0 ? json_object_new_array() : NULL;
 
-    setup_nodes_format(&options->answers, nodes, sizeof(nodes));
-    if (options->answers.node_count > 0)
+    setup_nodes_format(&choices->answers, nodes, sizeof(nodes));
+    if (choices->answers.node_count > 0)
         json_object_object_add(record, "nodes", json_object_new_string(nodes));
     if (!names)
         return;
-    for (size_t i = 0; i < options->dns_name_count; i++)
-        json_object_array_add(names, json_object_new_string(options->dns_names[i]));
+    for (size_t i = 0; i < choices->dns_name_count; i++)
+        json_object_array_add(names, json_object_new_string(choices->dns_names[i]));
     json_object_object_add(record, "dns-names", names);
 }
 
-void setup_record_update(struct json_object *record, const struct setup_options *options)
+void setup_record_update(struct json_object *record, const struct setup_choices *choices)
 {
-    const enum storage storage = get_storage(options);
+    const enum storage storage = get_storage(choices);
 
-    update_lists(record, options);
+    update_lists(record, choices);
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++) {
         if (storage != STORAGE_ANY && field->storage != STORAGE_ANY && field->storage != storage) {
             json_object_object_del(record, field->key);
             continue;
         }
-        struct json_object *value = encode_field(field, options);
+        struct json_object *value = encode_field(field, choices);
         if (value)
             json_object_object_add(record, field->key, value);
     }
 }
 
-/* From the record to the options. */
+/* From the record to the choices. */
 
 static bool decode_field(const struct field *field, struct json_object *value,
-                         struct setup_options *options)
+                         struct setup_choices *choices)
 {
-    void *member = (char *)options + field->offset;
+    void *member = (char *)choices + field->offset;
     const char *text = get_string(value);
 
     if (field->type == FIELD_FLAG) {
@@ -157,37 +157,37 @@ static bool decode_field(const struct field *field, struct json_object *value,
     return true;
 }
 
-static bool decode_dns_names(struct json_object *names, struct setup_options *options)
+static bool decode_dns_names(struct json_object *names, struct setup_choices *choices)
 {
     if (!names)
         return true;
     if (!json_object_is_type(names, json_type_array) ||
-        json_object_array_length(names) > SETUP_OPTIONS_DNS_NAMES_MAX)
+        json_object_array_length(names) > SETUP_CHOICES_DNS_NAMES_MAX)
         return false;
-    options->dns_name_count = json_object_array_length(names);
-    for (size_t i = 0; i < options->dns_name_count; i++) {
-        options->dns_names[i] = get_string(json_object_array_get_idx(names, i));
-        if (!options->dns_names[i])
+    choices->dns_name_count = json_object_array_length(names);
+    for (size_t i = 0; i < choices->dns_name_count; i++) {
+        choices->dns_names[i] = get_string(json_object_array_get_idx(names, i));
+        if (!choices->dns_names[i])
             return false;
     }
     return true;
 }
 
-int setup_record_apply(struct json_object *record, struct setup_options *options, struct err *err)
+int setup_record_apply(struct json_object *record, struct setup_choices *choices, struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     const char *nodes = get_string(json_object_object_get(record, "nodes"));
-    bool is_valid = nodes && decode_dns_names(json_object_object_get(record, "dns-names"), options);
+    bool is_valid = nodes && decode_dns_names(json_object_object_get(record, "dns-names"), choices);
 
     for (size_t i = 0; is_valid && i < ARRAY_SIZE(fields); i++)
-        is_valid = decode_field(&fields[i], json_object_object_get(record, fields[i].key), options);
-    if (is_valid && options->storage_ca_path)
+        is_valid = decode_field(&fields[i], json_object_object_get(record, fields[i].key), choices);
+    if (is_valid && choices->storage_ca_path)
         is_valid = strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path),
-                                       "%s", options->storage_ca_path) >= 0;
+                                       "%s", choices->storage_ca_path) >= 0;
     if (!is_valid)
         return err_set(err, EINVAL, "a saved answer is invalid");
-    options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
-    options->enables[SETUP_FEATURE_LOGIN] = options->login_user[0] != '\0';
+    choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    choices->enables[SETUP_FEATURE_LOGIN] = choices->login_user[0] != '\0';
     return setup_nodes_parse(nodes, answers, err);
 }
 
@@ -210,14 +210,14 @@ void setup_record_relocate(struct json_object *record, const char *directory)
 struct json_object *setup_record_load(void)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
-    struct setup_options options = {.assume_yes = false};
+    struct setup_choices choices = {.dns_name_count = 0};
     struct err ignored_err;
 
     if (access(PROCESS_DRAFT_PATH, F_OK) < 0 ||
         file_read(RECORD_PATH, RECORD_BYTES_MAX, &file, &ignored_err) < 0)
         return NULL;
     struct json_object *record = json_tokener_parse(file.bytes);
-    if (setup_record_apply(record, &options, &ignored_err) < 0) {
+    if (setup_record_apply(record, &choices, &ignored_err) < 0) {
         fputs("Warning: " RECORD_PATH " is damaged, so setup cannot correct this cluster.\n",
               stderr);
         setup_record_free(&record);
@@ -238,13 +238,13 @@ static int write_file(const char *path, const char *text, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
 
-int setup_record_save(const struct setup_options *options, struct err *err)
+int setup_record_save(const struct setup_choices *choices, struct err *err)
 {
     CLEANUP(setup_record_free) struct json_object *record = json_object_new_object();
 
     if (!record)
         return err_set(err, ENOMEM, "out of memory");
-    setup_record_update(record, options);
+    setup_record_update(record, choices);
     const int r = write_file(RECORD_PATH,
                              json_object_to_json_string_ext(
                                  record, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE),

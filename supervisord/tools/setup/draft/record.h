@@ -9,7 +9,7 @@
 #define SUPERVISORD_SETUP_DRAFT_RECORD_H
 
 #include "base/err.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/choices.h"
 
 struct json_object;
 
@@ -17,14 +17,14 @@ void setup_record_free(struct json_object **record); /* For CLEANUP(). */
 
 /* Returns NULL if there is no draft, or if its file is damaged. */
 struct json_object *setup_record_load(void);
-int setup_record_save(const struct setup_options *options, struct err *err);
+int setup_record_save(const struct setup_choices *choices, struct err *err);
 void setup_record_remove(void);
 
-/* Adds the answers that `options` has. Those for one kind of storage replace those for the others. */
-void setup_record_update(struct json_object *record, const struct setup_options *options);
+/* Adds the answers that `choices` has. Those for one kind of storage replace those for the others. */
+void setup_record_update(struct json_object *record, const struct setup_choices *choices);
 
-/* Sets the answers in `options`, some of which then point into `record`. */
-int setup_record_apply(struct json_object *record, struct setup_options *options, struct err *err);
+/* Sets the answers in `choices`, some of which then point into `record`. */
+int setup_record_apply(struct json_object *record, struct setup_choices *choices, struct err *err);
 
 /* Follows the operator's files, such as a certificate, that a reset has moved to `directory`. */
 void setup_record_relocate(struct json_object *record, const char *directory);

@@ -28,11 +28,11 @@ static int check_added_nodes(const struct setup_machine *machine, const struct s
     return 0;
 }
 
-static int check_files(const struct setup_options *options, struct err *err)
+static int check_files(const struct setup_choices *choices, struct err *err)
 {
-    const char *const paths[] = {options->certificate_path, options->private_key_path,
-                                 options->storage_ca_path, options->garage_config_path,
-                                 options->garage_program};
+    const char *const paths[] = {choices->certificate_path, choices->private_key_path,
+                                 choices->storage_ca_path, choices->garage_config_path,
+                                 choices->garage_program};
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         if (paths[i] && access(paths[i], R_OK) < 0)
@@ -44,9 +44,9 @@ static int check_files(const struct setup_options *options, struct err *err)
 }
 
 int setup_validate_correction(const struct setup_machine *machine, const struct setup_answers *old,
-                              struct setup_options *options, struct err *err)
+                              struct setup_choices *choices, struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     bool ignored_must_join;
     int r = setup_check_numbers(answers, err);
 
@@ -56,13 +56,13 @@ int setup_validate_correction(const struct setup_machine *machine, const struct 
     if (r == 0 && (strcmp(answers->virtual_address, old->virtual_address) != 0 ||
                    setup_answers_find_address(answers, answers->virtual_address)))
         r = setup_check_virtual_address(machine, answers, &ignored_must_join, err);
-    if (r == 0 && options->store_directory[0] != '\0')
-        r = setup_garage_store_check_options(options, err);
-    if (r == 0 && options->public_name[0] != '\0')
-        r = admin_public_name_validate(options->public_name, err);
-    if (r == 0 && options->login_user[0] != '\0')
-        r = admin_htpasswd_validate_name(options->login_user, err);
-    if (r == 0 && options->backup_location[0] != '\0')
-        r = setup_backup_check_location(options->backup_location, err);
-    return r < 0 ? r : check_files(options, err);
+    if (r == 0 && choices->store_directory[0] != '\0')
+        r = setup_garage_store_check_options(choices, err);
+    if (r == 0 && choices->public_name[0] != '\0')
+        r = admin_public_name_validate(choices->public_name, err);
+    if (r == 0 && choices->login_user[0] != '\0')
+        r = admin_htpasswd_validate_name(choices->login_user, err);
+    if (r == 0 && choices->backup_location[0] != '\0')
+        r = setup_backup_check_location(choices->backup_location, err);
+    return r < 0 ? r : check_files(choices, err);
 }

@@ -8,10 +8,10 @@
 #ifndef SUPERVISORD_SETUP_DRAFT_VALIDATE_H
 #define SUPERVISORD_SETUP_DRAFT_VALIDATE_H
 
+#include "supervisord/tools/setup/choices.h"
 #include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
 
 int setup_validate_correction(const struct setup_machine *machine, const struct setup_answers *old,
-                              struct setup_options *options, struct err *err);
+                              struct setup_choices *choices, struct err *err);
 
 #endif

@@ -19,18 +19,16 @@
 
 #define DEFAULT_DIRECTORY       "/var/lib/garage"
 #define DEFAULT_PLAIN_DIRECTORY "/var/lib/docker-registry"
-#define FEW_NODES_TEXT                                                                              \
-    "regha creates a storage only on three or more machines: with fewer, a failed machine stops "   \
-    "the pushes or loses images. With one machine, use --folder. With two, use --folder on a file " \
+#define FEW_NODES_TEXT                                                                                    \
+    "regha creates a storage only on three or more machines: with fewer, a failed machine stops "         \
+    "the pushes or loses images. With one machine, use --directory. With two, use --directory on a file " \
     "server, or --s3, or add a third"
 
 static bool is_storage_chosen(const struct setup_machine *machine,
-                              const struct setup_options *options)
+                              const struct setup_choices *choices)
 {
     return machine->join || setup_machine_is_configured(machine) ||
-           !machine->needs_new_registry_config || options->store_directory[0] != '\0' ||
-           options->answers.directory[0] != '\0' || options->garage_config_path ||
-           setup_answers_has_s3_setting(&options->answers);
+           !machine->needs_new_registry_config || setup_choices_name_storage(choices);
 }
 
 static bool has_no_storage(const struct setup_machine *machine)
@@ -43,18 +41,18 @@ static bool has_no_storage(const struct setup_machine *machine)
     return true;
 }
 
-static int prompt_directory(struct setup_options *options, struct err *err)
+static int prompt_directory(struct setup_choices *choices, struct err *err)
 {
     const char *problem;
 
     puts("No storage server runs on this machine, so regha will keep a copy of the images on each "
-         "node,\nwith Garage. To use another storage, start setup again with --s3 or --folder.");
+         "node,\nwith Garage. To use another storage, start setup again with --s3 or --directory.");
     do {
-        snprintf(options->store_directory, sizeof(options->store_directory), DEFAULT_DIRECTORY);
-        if (setup_prompt_text("Directory for the images on each node", options->store_directory,
-                              sizeof(options->store_directory), err) < 0)
+        snprintf(choices->store_directory, sizeof(choices->store_directory), DEFAULT_DIRECTORY);
+        if (setup_prompt_text("Directory for the images on each node", choices->store_directory,
+                              sizeof(choices->store_directory), err) < 0)
             return -ECANCELED;
-        problem = setup_garage_config_validate_path(options->store_directory);
+        problem = setup_garage_config_validate_path(choices->store_directory);
         if (problem)
             printf("  the directory %s\n", problem);
     } while (problem);
@@ -71,7 +69,7 @@ static int prompt_plain_directory(struct setup_answers *answers, struct err *err
     return r;
 }
 
-static int offer_storage(const struct setup_machine *machine, struct setup_options *options,
+static int offer_storage(const struct setup_machine *machine, struct setup_choices *choices,
                          bool is_interactive, struct err *err)
 {
     char former_directory[PATH_MAX];
@@ -85,11 +83,11 @@ static int offer_storage(const struct setup_machine *machine, struct setup_optio
             former_directory);
     if (!is_interactive || !has_no_storage(machine))
         return 0;
-    if (options->answers.node_count == 1)
-        return prompt_plain_directory(&options->answers, err);
-    if (options->answers.node_count < MANAGED_STORE_COPIES)
+    if (choices->answers.node_count == 1)
+        return prompt_plain_directory(&choices->answers, err);
+    if (choices->answers.node_count < MANAGED_STORE_COPIES)
         return err_set(err, EINVAL, "no storage answers. " FEW_NODES_TEXT);
-    return prompt_directory(options, err);
+    return prompt_directory(choices, err);
 }
 
 /* Garage accepts only keys of this form. */
@@ -131,22 +129,22 @@ static int derive_s3_key(struct setup_answers *answers, struct err *err)
     return 0;
 }
 
-int setup_garage_store_check_options(const struct setup_options *options, struct err *err)
+int setup_garage_store_check_options(const struct setup_choices *choices, struct err *err)
 {
-    const char *problem = setup_garage_config_validate_path(options->store_directory);
+    const char *problem = setup_garage_config_validate_path(choices->store_directory);
 
     if (problem)
         return err_set(err, EINVAL, "the directory of --create-store %s", problem);
-    if (options->answers.node_count < MANAGED_STORE_COPIES)
+    if (choices->answers.node_count < MANAGED_STORE_COPIES)
         return err_set(err, EINVAL, FEW_NODES_TEXT);
     return 0;
 }
 
-static int create(const struct setup_machine *machine, struct setup_options *options,
+static int create(const struct setup_machine *machine, struct setup_choices *choices,
                   struct err *err)
 {
-    struct setup_answers *answers = &options->answers;
-    const int r = setup_garage_store_check_options(options, err);
+    struct setup_answers *answers = &choices->answers;
+    const int r = setup_garage_store_check_options(choices, err);
 
     if (r < 0)
         return r;
@@ -158,7 +156,7 @@ static int create(const struct setup_machine *machine, struct setup_options *opt
     setup_answers_fill_missing(answers, &machine->guessed_values);
     answers->store = (struct settings_store){
         .kind = STORE_KIND_GARAGE, .is_consistent = true, .spare_node_count = 1};
-    memcpy(answers->store.managed_directory, options->store_directory,
+    memcpy(answers->store.managed_directory, choices->store_directory,
            sizeof(answers->store.managed_directory));
     return 0;
 }
@@ -173,102 +171,102 @@ static bool uses_created_garage(const struct setup_machine *machine)
 }
 
 /* The registry keeps its storage until Garage has a layout. */
-static int choose_for_move(const struct setup_machine *machine, struct setup_options *options,
+static int choose_for_move(const struct setup_machine *machine, struct setup_choices *choices,
                            struct err *err)
 {
     const char *configured = admin_garage_files_get_directory(machine->settings);
 
-    if (configured && strcmp(configured, options->store_directory) != 0)
+    if (configured && strcmp(configured, choices->store_directory) != 0)
         return err_set(err, EEXIST, "the new storage is already in %s", configured);
     if (!configured || access(MANAGED_STORE_PENDING, F_OK) == 0) {
-        options->move_step = SETUP_MOVE_STEP_CREATE_STORE;
-        options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+        choices->move_phase = SETUP_MOVE_PHASE_CREATE_STORE;
+        choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
         return SETUP_GARAGE_STORE_MANAGED;
     }
-    int r = derive_s3_key(&options->answers, err);
+    int r = derive_s3_key(&choices->answers, err);
     if (r == 0)
-        r = create(machine, options, err);
+        r = create(machine, choices, err);
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
 /* Several nodes cannot use the local directory of an adopted registry. */
 static int offer_storage_for_adoption(const struct setup_machine *machine,
-                                      struct setup_options *options, bool is_interactive,
+                                      struct setup_choices *choices, bool is_interactive,
                                       struct err *err)
 {
     if (!is_interactive || !has_no_storage(machine) ||
-        options->answers.node_count < MANAGED_STORE_COPIES)
+        choices->answers.node_count < MANAGED_STORE_COPIES)
         return err_set(err, EINVAL,
-                       "name a storage for all nodes, with --create-store, --folder or --s3; "
-                       "--folder %s keeps that directory, if all nodes mount it",
+                       "name a storage for all nodes, with --create-store, --directory or --s3; "
+                       "--directory %s keeps that directory, if all nodes mount it",
                        machine->configured_values.directory);
-    options->is_move_pending = true;
-    return prompt_directory(options, err);
+    choices->is_move_pending = true;
+    return prompt_directory(choices, err);
 }
 
 /* The takeover keeps the registry's storage, and only prepares a Garage beside it. */
-static int choose_for_takeover(const struct setup_machine *machine, struct setup_options *options,
+static int choose_for_takeover(const struct setup_machine *machine, struct setup_choices *choices,
                                bool is_interactive, struct err *err)
 {
     const char *configured = admin_garage_files_get_directory(machine->settings);
-    struct setup_answers *answers = &options->answers;
+    struct setup_answers *answers = &choices->answers;
     const bool keeps_directory = answers->directory[0] != '\0';
     int r = 0;
 
     if (!keeps_directory)
         memcpy(answers->directory, machine->configured_values.directory,
                sizeof(answers->directory));
-    if (!options->is_move_pending && !keeps_directory && answers->directory[0] != '\0' &&
+    if (!choices->is_move_pending && !keeps_directory && answers->directory[0] != '\0' &&
         answers->node_count > 1)
-        r = offer_storage_for_adoption(machine, options, is_interactive, err);
-    options->enables[SETUP_FEATURE_SHARED_CONFIG] |=
-        options->is_move_pending && answers->node_count > 1;
-    if (r < 0 || options->store_directory[0] == '\0')
+        r = offer_storage_for_adoption(machine, choices, is_interactive, err);
+    choices->enables[SETUP_FEATURE_SHARED_CONFIG] |=
+        choices->is_move_pending && answers->node_count > 1;
+    if (r < 0 || choices->store_directory[0] == '\0')
         return r < 0 ? r : SETUP_GARAGE_STORE_UNMANAGED;
-    setup_answers_remove_trailing_slashes(options->store_directory);
-    if (configured && strcmp(configured, options->store_directory) != 0)
+    setup_answers_remove_trailing_slashes(choices->store_directory);
+    if (configured && strcmp(configured, choices->store_directory) != 0)
         return err_set(err, EEXIST, "the new storage is already in %s", configured);
     if (!configured || !admin_shared_is_enabled())
-        options->move_step = SETUP_MOVE_STEP_CREATE_STORE;
-    r = setup_garage_store_check_options(options, err);
+        choices->move_phase = SETUP_MOVE_PHASE_CREATE_STORE;
+    r = setup_garage_store_check_options(choices, err);
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
-int setup_garage_store_choose(const struct setup_machine *machine, struct setup_options *options,
-                              bool is_interactive, struct err *err)
+int setup_garage_store_choose(const struct setup_machine *machine, enum setup_step step,
+                              struct setup_choices *choices, bool is_interactive, struct err *err)
 {
     const char *configured = admin_garage_files_get_directory(machine->settings);
-    char *directory = options->store_directory;
+    char *directory = choices->store_directory;
 
-    if (options->is_move_pending || (options->adopts && !setup_machine_is_configured(machine)))
-        return choose_for_takeover(machine, options, is_interactive, err);
-    if (!is_storage_chosen(machine, options)) {
-        const int r = offer_storage(machine, options, is_interactive, err);
+    if (choices->is_move_pending || step == SETUP_STEP_TAKE_OVER)
+        return choose_for_takeover(machine, choices, is_interactive, err);
+    if (!is_storage_chosen(machine, choices)) {
+        const int r = offer_storage(machine, choices, is_interactive, err);
         if (r < 0)
             return r;
     }
     setup_answers_remove_trailing_slashes(directory);
     if (!configured && directory[0] == '\0')
-        return options->garage_program && !machine->join
+        return choices->garage_program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
                    : SETUP_GARAGE_STORE_UNMANAGED;
-    if (directory[0] != '\0' && options->moves_images && !uses_created_garage(machine))
-        return choose_for_move(machine, options, err);
+    if (directory[0] != '\0' && setup_step_is_move(step) && !uses_created_garage(machine))
+        return choose_for_move(machine, choices, err);
     if (directory[0] != '\0' && setup_machine_is_configured(machine) &&
         strcmp(directory, configured ? configured : "") != 0)
         return err_set(
             err, EEXIST,
             "the registry already has a storage, and --create-store does not move images%s",
-            configured ? "" : " without --move");
+            configured ? "" : "; `reghactl store move` does");
     /* With this, a repeated setup also prints the join command again. */
     if (!machine->join && (directory[0] != '\0' || !admin_shared_is_enabled()))
-        options->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+        choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     /* An interrupted setup may have written only one of regha.conf and config.yml. */
     if (configured && !machine->needs_new_registry_config)
         return SETUP_GARAGE_STORE_MANAGED;
     if (configured)
-        snprintf(directory, sizeof(options->store_directory), "%s", configured);
-    const int r = create(machine, options, err);
+        snprintf(directory, sizeof(choices->store_directory), "%s", configured);
+    const int r = create(machine, choices, err);
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 

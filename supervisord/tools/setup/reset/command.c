@@ -9,7 +9,6 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/net/tcp_probe.h"
-#include "base/os/options.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/garage_toml.h"
@@ -20,26 +19,6 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/reset/contents.h"
 #include "supervisord/tools/setup/reset/reset.h"
-
-static const char usage[] =
-    "usage: reghactl reset [--yes] [--dry-run] [--force] [--json]\n"
-    "\n"
-    "Stops regha on this node and moves its files aside, so that setup can start over.\n";
-
-int setup_reset_command_parse(int argc, char **argv, struct setup_options *options)
-{
-    const struct options_entry entries[] = {
-        {"yes", 'y', .flag = &options->assume_yes},
-        {"dry-run", .flag = &options->dry_run},
-        {"force", .flag = &options->forces_reset},
-        {"json", 'j', .flag = &options->prints_json},
-        {.name = NULL},
-    };
-    const struct options_table table = {"regha-setup", usage, "reghactl reset", OPTIONS_NO_OPERANDS,
-                                        .entries = entries};
-
-    return options_read(argc, argv, &table);
-}
 
 static bool is_member(const struct settings *settings)
 {

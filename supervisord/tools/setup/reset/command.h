@@ -6,9 +6,6 @@
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/setup/options.h"
 
-/* Returns like options_read(). */
-int setup_reset_command_parse(int argc, char **argv, struct setup_options *options);
-
 int setup_reset_command_run(const struct setup_options *options, struct admin_call *call,
                             struct err *err);
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/terminal/outline.h"
 
-static void print_storage(const struct setup_options *options, FILE *out)
+static void print_storage(const struct setup_choices *choices, FILE *out)
 {
-    const struct setup_answers *answers = &options->answers;
+    const struct setup_answers *answers = &choices->answers;
 
-    if (options->store_directory[0] != '\0')
+    if (choices->store_directory[0] != '\0')
         fprintf(out, "  keep three copies of the images with Garage, in %s of the nodes\n",
-                options->store_directory);
+                choices->store_directory);
     else if (answers->directory[0] != '\0')
         fprintf(out, "  keep the images in %s\n", answers->directory);
     else if (answers->bucket[0] != '\0' && answers->minio_url[0] != '\0')
@@ -17,28 +17,28 @@ static void print_storage(const struct setup_options *options, FILE *out)
         fputs("  keep the images in an S3 storage\n", out);
 }
 
-void setup_outline_print(const struct setup_options *options, FILE *out)
+void setup_outline_print(const struct setup_choices *choices, FILE *out)
 {
-    const struct setup_answers *answers = &options->answers;
+    const struct setup_answers *answers = &choices->answers;
 
     fputs("  run the registry on", out);
     for (size_t i = 0; i < answers->node_count; i++)
         fprintf(out, "%s %s (%s)", i > 0 ? "," : "", answers->nodes[i].name,
                 answers->nodes[i].address);
     fprintf(out, "\n  serve clients at %s, port %s", answers->virtual_address, answers->port);
-    if (options->public_name[0] != '\0')
-        fprintf(out, ", as %s", options->public_name);
+    if (choices->public_name[0] != '\0')
+        fprintf(out, ", as %s", choices->public_name);
     fputc('\n', out);
-    print_storage(options, out);
-    if (options->enables[SETUP_FEATURE_TLS])
+    print_storage(choices, out);
+    if (choices->enables[SETUP_FEATURE_TLS])
         fprintf(out, "  use TLS, with %s\n",
-                options->certificate_path ? options->certificate_path : "the cluster's own CA");
-    if (options->enables[SETUP_FEATURE_LOGIN])
-        fprintf(out, "  require a login, and add the user %s\n", options->login_user);
-    if (options->enables[SETUP_FEATURE_UNDO])
+                choices->certificate_path ? choices->certificate_path : "the cluster's own CA");
+    if (choices->enables[SETUP_FEATURE_LOGIN])
+        fprintf(out, "  require a login, and add the user %s\n", choices->login_user);
+    if (choices->enables[SETUP_FEATURE_UNDO])
         fputs("  keep deleted images for an undo period\n", out);
-    if (options->enables[SETUP_FEATURE_GC_SCHEDULE])
+    if (choices->enables[SETUP_FEATURE_GC_SCHEDULE])
         fputs("  free the space of deleted images once a day\n", out);
-    if (options->backup_location[0] != '\0')
-        fprintf(out, "  back up once a day to %s\n", options->backup_location);
+    if (choices->backup_location[0] != '\0')
+        fprintf(out, "  back up once a day to %s\n", choices->backup_location);
 }

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/choices.h"
 
-void setup_outline_print(const struct setup_options *options, FILE *out);
+void setup_outline_print(const struct setup_choices *choices, FILE *out);
 
 #endif

@@ -13,7 +13,7 @@
 #include "supervisord/tools/admin/config/snapshot.h"
 
 #define PASSWORD_PATH ADMIN_REGHA_DIR "/.unshown-password" /* USER:PASSWORD */
-#define LINE_BYTES    (SETUP_OPTIONS_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
+#define LINE_BYTES    (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
 
 int setup_password_save(const struct setup_password *password, struct err *err)
 {

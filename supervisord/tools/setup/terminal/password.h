@@ -9,10 +9,10 @@
 
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/choices.h"
 
 struct setup_password {
-    char user[SETUP_OPTIONS_USER_BYTES];
+    char user[SETUP_CHOICES_USER_BYTES];
     struct admin_htpasswd_password secret; /* Its text is "" if there is nothing to show. */
 };
 

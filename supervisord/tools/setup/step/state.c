@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/step/state.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/setup/adopt/files.h"
+#include "supervisord/tools/setup/draft/record.h"
+#include "supervisord/tools/setup/reset/reset.h"
+
+static enum setup_state classify(const struct settings *settings)
+{
+    CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
+    char node[SETTINGS_NAME_BYTES];
+
+    if (!settings || settings->registry_count == 0)
+        return draft ? SETUP_STATE_ANSWERS_SAVED : SETUP_STATE_NEW;
+    if (draft)
+        return SETUP_STATE_DRAFT;
+    if (setup_adopt_files_read_marker(node))
+        return strcmp(node, settings_get_local_node_name(settings)) == 0
+                   ? SETUP_STATE_ADOPTING_HERE
+                   : SETUP_STATE_ADOPTING_ELSEWHERE;
+    return access(SETUP_ADOPT_FILES_DIR, F_OK) == 0 ? SETUP_STATE_ADOPTED : SETUP_STATE_CONFIGURED;
+}
+
+enum setup_state setup_state_read(void)
+{
+    if (setup_reset_has_orphaned_registry())
+        return SETUP_STATE_PURGED;
+
+    /* A step that needs the configuration reads it again under the lock, and prints its errors. */
+    FILE *discarded = fopen("/dev/null", "we");
+    struct admin_call call = {.is_read_only = true, .out = discarded ? discarded : stderr};
+    struct admin_change *change = NULL;
+    struct err ignored_err;
+    const int r = admin_change_begin(&call, &change, &ignored_err);
+    const enum setup_state state = r < 0 ? SETUP_STATE_INVALID : classify(change->settings);
+
+    admin_change_free(change);
+    if (discarded)
+        fclose(discarded);
+    return state;
+}
