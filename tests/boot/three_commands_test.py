@@ -86,10 +86,11 @@ class TestBookworm:
             cluster.terminal.run(f"cd /{CLONE}")
             yield cluster
 
-    def test_installation_starts_only_debians_registry(self, cluster):
+    def test_installation_starts_no_service(self, cluster):
         first = cluster.nodes[0]
         cluster.terminal.run(first_pull.readme("The first pull")[1])
-        wait_for("Debian's registry", lambda: "docker-registry" in first.run("ss", "-ltnp", "sport", "5000"))
+        state = first.show("docker-registry", "ActiveState", "UnitFileState")
+        assert state == {"ActiveState": "inactive", "UnitFileState": "disabled"}
         assert first.show("reghad", "ActiveState") == "inactive"
         return " ".join(first.run("dpkg-query", "--show", "regha", "garage").split())
 

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What is shipped for other programs: alert rules, dashboard, completion.
-foreach(name alerts build_packages completion dashboard garage_package garage_unit join_nodes purge scripts)
+foreach(name alerts build_packages completion dashboard garage_package garage_unit join_nodes preset purge scripts)
   add_test(NAME etc/${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
     ${CMAKE_SOURCE_DIR})
   set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS "unit;plain")
 endforeach()
+set_tests_properties(etc/preset PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME etc/prefix COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/prefix_test.py
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})
 add_test(NAME etc/rpm COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/rpm_test.py
