@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/tcp_sockets.h"
 #include "registry-launcher/port/listen.h"
-#include "registry-launcher/port/sockets.h"
 #include "registry-launcher/spawn/allowlist.h"
 
 #define MEASUREMENT_INTERVAL_MIN_NS (500 * NS_PER_MS)
@@ -20,11 +20,11 @@ struct slot_reply {
 
 struct measurement {
     const struct registry_drain_meter *meter;
-    struct registry_socket_set sockets[REGISTRY_SLOT_COUNT];
+    struct tcp_socket_set sockets[REGISTRY_SLOT_COUNT];
     struct slot_reply replies[REGISTRY_SLOT_COUNT];
 };
 
-static void count_socket(void *owner, const struct registry_socket *socket)
+static void count_socket(void *owner, const struct tcp_socket *socket)
 {
     struct measurement *measurement = owner;
     const struct registry_drain_meter *meter = measurement->meter;
@@ -34,7 +34,7 @@ static void count_socket(void *owner, const struct registry_socket *socket)
         struct slot_reply *reply = &measurement->replies[slot];
 
         if (!(is_client && meter->is_only_process) &&
-            !registry_sockets_set_contains(&measurement->sockets[slot], socket->inode))
+            !tcp_sockets_set_contains(&measurement->sockets[slot], socket->inode))
             continue;
         if (is_client) {
             reply->client_count++;
@@ -54,16 +54,16 @@ static void measure_in_child(const void *argument, int socket)
     for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
         const pid_t pid = meter->pids[slot];
         const bool has_sockets =
-            pid != 0 && registry_sockets_read_set(pid, &measurement.sockets[slot]) == 0;
+            pid != 0 && tcp_sockets_read_set(pid, &measurement.sockets[slot]) == 0;
 
         measurement.replies[slot] = (struct slot_reply){
             .is_known = has_sockets || meter->is_only_process, .idle_ms = UINT32_MAX};
     }
-    if (registry_sockets_for_each(REGISTRY_SOCKETS_CONNECTED, count_socket, &measurement) == 0)
+    if (tcp_sockets_for_each(TCP_SOCKETS_CONNECTED, count_socket, &measurement) == 0)
         registry_helper_process_send_reply(socket, measurement.replies, sizeof(measurement.replies),
                                            -1);
     for (size_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++)
-        registry_sockets_free_set(&measurement.sockets[slot]);
+        tcp_sockets_free_set(&measurement.sockets[slot]);
 }
 
 static void handle_reply(void *owner, struct registry_helper_process_reply *reply,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "registry-launcher/port/sockets.h"
+#include "base/net/tcp_sockets.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -25,14 +25,14 @@
 #define SET_GROWTH 1024
 
 struct listing {
-    void (*handle)(void *owner, const struct registry_socket *socket);
+    void (*handle)(void *owner, const struct tcp_socket *socket);
     void *owner;
 };
 
-static struct registry_socket parse_socket(struct nlmsghdr *header)
+static struct tcp_socket parse_socket(struct nlmsghdr *header)
 {
     const struct inet_diag_msg *message = NLMSG_DATA(header);
-    struct registry_socket socket = {
+    struct tcp_socket socket = {
         .local_address = address_from_bytes(message->idiag_family, message->id.idiag_src),
         .local_port = ntohs(message->id.idiag_sport),
         .inode = message->idiag_inode,
@@ -65,15 +65,14 @@ static int parse_reply(const struct listing *listing, struct nlmsghdr *header, s
         if (header->nlmsg_type == NLMSG_ERROR ||
             header->nlmsg_len < NLMSG_LENGTH(sizeof(struct inet_diag_msg)))
             return -EPROTO;
-        const struct registry_socket socket = parse_socket(header);
+        const struct tcp_socket socket = parse_socket(header);
         listing->handle(listing->owner, &socket);
     }
     return -EAGAIN;
 }
 
-int registry_sockets_for_each(enum registry_sockets_state state,
-                              void (*handle)(void *owner, const struct registry_socket *socket),
-                              void *owner)
+int tcp_sockets_for_each(enum tcp_sockets_state state,
+                         void (*handle)(void *owner, const struct tcp_socket *socket), void *owner)
 {
     const struct listing listing = {handle, owner};
     const struct timeval timeout = {.tv_sec = REPLY_TIMEOUT_S};
@@ -85,7 +84,7 @@ int registry_sockets_for_each(enum registry_sockets_state state,
         {.nlmsg_len = sizeof(request),
          .nlmsg_type = TCPDIAG_GETSOCK,
          .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
-        {.idiag_states = state == REGISTRY_SOCKETS_LISTENING ? 1U << TCP_LISTEN : CONNECTED_STATES,
+        {.idiag_states = state == TCP_SOCKETS_LISTENING ? 1U << TCP_LISTEN : CONNECTED_STATES,
          .idiag_ext = 1U << (INET_DIAG_INFO - 1)},
     };
     union {
@@ -116,7 +115,7 @@ static int compare_inodes(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
-static int add_descriptor_if_socket(struct registry_socket_set *set, DIR *dir, const char *name)
+static int add_descriptor_if_socket(struct tcp_socket_set *set, DIR *dir, const char *name)
 {
     char target[64] = "";
     uint32_t inode;
@@ -135,13 +134,13 @@ static int add_descriptor_if_socket(struct registry_socket_set *set, DIR *dir, c
     return 0;
 }
 
-int registry_sockets_read_set(pid_t pid, struct registry_socket_set *ret_set)
+int tcp_sockets_read_set(pid_t pid, struct tcp_socket_set *ret_set)
 {
     char path[32];
     const struct dirent *entry;
     int r = 0;
 
-    *ret_set = (struct registry_socket_set){.count = 0};
+    *ret_set = (struct tcp_socket_set){.count = 0};
     snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
     DIR *dir = opendir(path);
     if (dir == NULL)
@@ -150,20 +149,20 @@ int registry_sockets_read_set(pid_t pid, struct registry_socket_set *ret_set)
         r = add_descriptor_if_socket(ret_set, dir, entry->d_name);
     closedir(dir);
     if (r < 0)
-        registry_sockets_free_set(ret_set);
+        tcp_sockets_free_set(ret_set);
     else if (ret_set->count > 0)
         qsort(ret_set->inodes, ret_set->count, sizeof(uint32_t), compare_inodes);
     return r;
 }
 
-bool registry_sockets_set_contains(const struct registry_socket_set *set, uint32_t inode)
+bool tcp_sockets_set_contains(const struct tcp_socket_set *set, uint32_t inode)
 {
     return set->count > 0 &&
            bsearch(&inode, set->inodes, set->count, sizeof(inode), compare_inodes) != NULL;
 }
 
-void registry_sockets_free_set(struct registry_socket_set *set)
+void tcp_sockets_free_set(struct tcp_socket_set *set)
 {
     free(set->inodes);
-    *set = (struct registry_socket_set){.count = 0};
+    *set = (struct tcp_socket_set){.count = 0};
 }
