@@ -21,6 +21,7 @@
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/system/ports.h"
 #include "supervisord/tools/setup/terminal/admins.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 #include "supervisord/tools/setup/terminal/outline.h"
@@ -229,6 +230,18 @@ static int plan_directory(struct setup_plan *plan, struct err *err)
     return 0;
 }
 
+/* On a node that is set up, the ports that stay the same may belong to its own processes. */
+static int check_ports(const struct setup_plan *plan, struct err *err)
+{
+    const struct setup_machine *machine = plan->machine;
+
+    if (plan->is_new_node && !machine->is_reghad_running)
+        return setup_ports_check_node(plan->settings, &plan->registry, err);
+    if (machine->registry.port != 0 && plan->registry.port != machine->registry.port)
+        return setup_ports_check_registry(plan->settings, &plan->registry, err);
+    return 0;
+}
+
 int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
 {
     const struct setup_choices *choices = plan->choices;
@@ -252,8 +265,9 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->creates_shared_config =
         choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
     plan_units(plan);
-    if (!plan->creates_shared_config || choices->is_correction)
-        return 0;
+    r = check_ports(plan, err);
+    if (r < 0 || !plan->creates_shared_config || choices->is_correction)
+        return r;
     return admin_living_cluster_check(plan->settings, err);
 }
 

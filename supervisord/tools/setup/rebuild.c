@@ -19,6 +19,7 @@
 #include "supervisord/tools/backup/archive.h"
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/ports.h"
 
 static int read_recovery_key(char key[LINE_MAX], struct err *err)
 {
@@ -112,6 +113,20 @@ static int confirm_and_install(const struct setup_options *options, const struct
     return admin_join_install(files, call, err);
 }
 
+static int check_ports(const struct setup_options *options, const struct admin_join *files,
+                       struct err *err)
+{
+    struct registry_config_info registry = {.port = 0};
+    const int r = files->settings->registry_count > 0
+                      ? admin_stage_parse_registry(
+                            &files->files, &files->settings->registries[0].params, &registry, err)
+                      : 0;
+
+    if (options->given.answers.port[0] != '\0') /* The plan checks a port that --port changes. */
+        registry.port = 0;
+    return r < 0 ? r : setup_ports_check_node(files->settings, &registry, err);
+}
+
 int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
                                 struct err *err)
 {
@@ -125,6 +140,8 @@ int setup_rebuild_install_files(const struct setup_options *options, struct admi
     if (!files)
         return r;
     r = admin_living_cluster_check(files->settings, err);
+    if (r == 0)
+        r = check_ports(options, files, err);
     if (r == 0)
         r = confirm_and_install(options, files, call, err);
     admin_join_free(files);

@@ -78,7 +78,8 @@ class OldNode(Node):
 
     def stop(self):
         self.shell("for file in /run/test/*.pid; do if [ -e $file ]; then kill $(cat $file); rm $file; fi; done")
-        wait_for("the end of the registry", lambda: not self.shell("ss -Hltn sport 5000 or sport 9651"), 60)
+        listeners = "ss -Hltn sport 5000 or sport 9651 or sport 9652"
+        wait_for("the end of the registry", lambda: not self.shell(listeners), 60)
 
     def reset(self):
         self.stop()
@@ -203,6 +204,24 @@ def config_yml_is_replaced_after_the_files_that_it_names(node):
     assert len(names) == 4 and names[-1] == b"config.yml", names
 
 
+def the_owner_of_a_needed_port_is_named(node):
+    def occupy(port):
+        node.stop()
+        program = f"import signal, socket; server = socket.create_server(('', {port})); signal.pause()"
+        pid = node.shell(f'/usr/bin/python3 -c "{program}" >/dev/null 2>&1 & echo $! | tee /run/test/other.pid').strip()
+        wait_for("the other program", lambda: node.shell(f"ss -Hltn sport {port}"), 30)
+        return f"port {port} is in use by python3 (pid {pid}"
+
+    for port in (9652, 9651, 5000):
+        owner = occupy(port)
+        node.refuses(f"{SETUP} {NEW}", owner)
+        assert not node.exists("/var/lib/images")
+    node.ctl(f"{SETUP.replace(' --recommended', '')} {NEW} --port 5001")
+    node.refuses("setup --yes --port 5000", owner)
+    node.shell("rm -r /run/systemd")
+    assert f"Warning: {owner}" in node.ctl("setup --yes --port 5000")
+
+
 def one_machine_keeps_its_directory(node):
     node.start_old()
     node.shell("touch /run/test/starts-regha")
@@ -267,6 +286,7 @@ CASES = (
     a_terminal_gets_the_offer,
     a_reset_undoes_the_takeover,
     config_yml_is_replaced_after_the_files_that_it_names,
+    the_owner_of_a_needed_port_is_named,
 )
 LONG_CASES = (
     one_machine_keeps_its_directory,

@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
+#include "base/net/port_owner.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/settings/garage_toml.h"
@@ -181,6 +182,16 @@ static int choose_program(struct setup_garage_server *server, const char *unit, 
     return check_program(server->program, err);
 }
 
+static int refuse_busy_port(uint16_t port, struct err *err)
+{
+    struct port_owner owner;
+    struct err description;
+
+    port_owner_find("", port, &owner);
+    port_owner_describe(&owner, description.text, sizeof(description.text));
+    return err_set(err, EEXIST, NOT_OURS "%s", description.text);
+}
+
 static int check_no_other_garage(const char *toml, const char *unit, struct err *err)
 {
     static const uint16_t ports[] = {MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT,
@@ -196,7 +207,7 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
         return err_set(err, EEXIST, NOT_OURS "the unit " MANAGED_STORE_UNIT " is not from setup");
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
         if (setup_machine_is_listening(ports[i]))
-            return err_set(err, EEXIST, NOT_OURS "another program listens on port %u", ports[i]);
+            return refuse_busy_port(ports[i], err);
     return 0;
 }
 

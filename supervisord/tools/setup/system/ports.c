@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/system/ports.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/net/port_owner.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/config.h"
+
+#define DESCRIPTION_BYTES 192
+
+static bool is_replaced_by_setup(const struct port_owner *owner)
+{
+    if (strcmp(owner->systemd_unit, SETUP_CONFIG_REGISTRY_UNIT) == 0 ||
+        strcmp(owner->systemd_unit, "reghad.service") == 0 ||
+        string_has_prefix(owner->systemd_unit, "regha-"))
+        return true;
+    /* Not every kernel and cgroup layout shows the unit of a socket. */
+    return strcmp(owner->process_name, "docker-registry") == 0 &&
+           setup_command_check_unit_state("is-active", SETUP_CONFIG_REGISTRY_UNIT);
+}
+
+static int check_port(const char *host, int port, const char *remedy, struct err *err)
+{
+    char description[DESCRIPTION_BYTES];
+    struct port_owner owner;
+
+    if (port == 0 || !port_owner_exists(host, (uint16_t)port))
+        return 0;
+    port_owner_find(host, (uint16_t)port, &owner);
+    if (is_replaced_by_setup(&owner))
+        return 0;
+    port_owner_describe(&owner, description, sizeof(description));
+    if (!setup_command_has_systemd()) {
+        fprintf(stderr, "Warning: %s; stop that program, %s.\n", description, remedy);
+        return 0;
+    }
+    return err_set(err, EADDRINUSE, "%s; stop that program, %s", description, remedy);
+}
+
+int setup_ports_check_registry(const struct settings *settings,
+                               const struct registry_config_info *registry, struct err *err)
+{
+    if (settings_is_local_node_witness(settings))
+        return 0;
+    return check_port(registry->host, registry->port,
+                      "or give the cluster another port with `reghactl setup --port`", err);
+}
+
+int setup_ports_check_node(const struct settings *settings,
+                           const struct registry_config_info *registry, struct err *err)
+{
+    static const char for_metrics[] = "because regha needs the port for metrics (metrics.port)";
+    char own_address[ADDRESS_TEXT_BYTES] = "";
+    int r = setup_ports_check_registry(settings, registry, err);
+
+    if (settings->self_index != SETTINGS_NO_NODE)
+        address_format_host(&settings->nodes[settings->self_index].address, own_address);
+    if (r == 0 && !settings_is_local_node_witness(settings))
+        r = check_port("", registry->issuer_port, "because clients log in at that port", err);
+    if (r == 0)
+        r = check_port(own_address, settings->cluster.port,
+                       "because the nodes connect to that port (cluster.port)", err);
+    if (r == 0)
+        r = check_port(own_address, settings->metrics.port, for_metrics, err);
+    return r < 0 ? r : check_port("127.0.0.1", settings->metrics.port, for_metrics, err);
+}
