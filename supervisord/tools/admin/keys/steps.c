@@ -35,7 +35,7 @@ static const char *const texts[STEP_COUNT] = {
                "update the clients again. A client that lacks the new CA fails after --finish.",
     [CERTIFICATE] = "TLS key: run `reghactl certificate install CERT KEY` with a new key, and have "
                     "the old certificate revoked. This interrupts nothing.",
-    [PASSWORDS] = "Password hashes: run `reghactl user add NAME --force` for each of your users. A "
+    [PASSWORDS] = "Password hashes: run `reghactl user passwd NAME` for each of your users. A "
                   "user's clients fail until they have the new password.",
     [S3_SERVER] =
         "Storage server, if the machine ran one: take it out of the storage, and change the "

@@ -20,6 +20,8 @@
 struct user_arguments {
     const char *name;
     struct admin_htpasswd_password password; /* From standard input, or "". */
+    bool resets_password;                    /* Generates a password for an existing user too. */
+    bool reports_default_role;
     struct admin_rights rights;
     struct admin_roles_realm realm;
 };
@@ -38,12 +40,18 @@ static int refuse_probe_user(const struct admin_login *login, const char *name, 
     return err_set(err, EPERM, "regha's probes log in as %s; see %s", name, login->credential_path);
 }
 
+static void print_default_role(const struct admin_target *target, const char *name)
+{
+    fprintf(target->change->call->out,
+            "Note: %s becomes an admin, who can pull, push and delete all images. %s\n", name,
+            target->info.has_roles ? "--role limits that." : "This registry has no roles.");
+}
+
 /*
  * Adds the user with `user->password`, which is generated if it is "". An existing user keeps its
- * password in that case, unless `should_reset`.
+ * password in that case, unless `user->resets_password`.
  */
-static int add_user(struct admin_target *target, struct user_arguments *user, bool should_reset,
-                    struct err *err)
+static int add_user(struct admin_target *target, struct user_arguments *user, struct err *err)
 {
     CLEANUP(admin_login_free) struct admin_login login = {.target = target};
     struct admin_htpasswd_password *password = &user->password;
@@ -59,12 +67,14 @@ static int add_user(struct admin_target *target, struct user_arguments *user, bo
                        "this registry has no roles, so every user is an admin; "
                        "`reghactl user enable-roles` turns them on");
     const bool is_new = !admin_htpasswd_has_user(login.htpasswd, user->name);
-    if (is_new && should_reset && !user->rights.is_given)
+    if (is_new && user->resets_password && !user->rights.is_given)
         fprintf(
             target->change->call->out,
             "Warning: there is no user %s whose password could be changed, so this adds an admin.\n",
             user->name);
-    if (password->text[0] == '\0' && (should_reset || is_new))
+    else if (is_new && !user->rights.is_given && user->reports_default_role)
+        print_default_role(target, user->name);
+    if (password->text[0] == '\0' && (user->resets_password || is_new))
         admin_htpasswd_generate_password(password);
     if (password->text[0] != '\0' || !user->rights.is_given)
         r = refuse_probe_user(&login, user->name, err);
@@ -83,7 +93,7 @@ int admin_user_enable_login(struct admin_change *change, const char *name,
     int r = admin_target_open(change, NULL, &target, err);
 
     if (r == 0)
-        r = add_user(&target, &user, false, err);
+        r = add_user(&target, &user, err);
     *ret_password = user.password;
     return r;
 }
@@ -153,7 +163,7 @@ static int run_add(struct admin_target *target, const void *argument, struct err
     const bool was_open = target->info.auth_backend[0] == '\0';
     struct htpasswd_entry entry;
     const bool had_tokens = find_user(target, user.name, &entry);
-    int r = add_user(target, &user, call->is_forced, err);
+    int r = add_user(target, &user, err);
 
     if (r < 0)
         return r;
@@ -165,13 +175,12 @@ static int run_add(struct admin_target *target, const void *argument, struct err
     if (r < 0)
         return r;
     if (user.password.text[0] == '\0' && !user.rights.is_given)
-        fprintf(call->out,
-                "The user %s exists. To change its password, add --force or --password-stdin.\n",
+        fprintf(call->out, "The user %s exists. `reghactl user passwd` changes its password.\n",
                 user.name);
     if (user.password.text[0] != '\0' && admin_htpasswd_is_weak(user.name, &user.password))
         fprintf(
             call->out,
-            "Warning: this password is easy to guess. `reghactl user add %s --force` generates one.\n",
+            "Warning: this password is easy to guess. `reghactl user passwd %s` generates one.\n",
             user.name);
     if (!call->is_dry_run && find_user(target, user.name, &entry)) {
         fprintf(call->out, "Role of %s: ", user.name);
@@ -187,6 +196,19 @@ static int run_add(struct admin_target *target, const void *argument, struct err
               "--tls`.\n",
               call->out);
     return 0;
+}
+
+static int run_passwd(struct admin_target *target, const void *argument, struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    const char *name = ((const struct user_arguments *)argument)->name;
+    const int r = admin_login_load(&login, err);
+
+    if (r < 0)
+        return r;
+    if (!admin_login_is_on(&login) || !admin_htpasswd_has_user(login.htpasswd, name))
+        return err_set(err, ENOENT, "there is no user %s; `reghactl user add` adds one", name);
+    return run_add(target, argument, err);
 }
 
 static size_t count_users(const struct admin_login *login)
@@ -354,7 +376,9 @@ int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *e
     const char *registry = admin_target_take_option(&argc, argv);
     const bool reads_password = admin_target_take_flag(&argc, argv, "--password-stdin");
     const char *action = argc > 0 ? argv[0] : "";
-    struct user_arguments arguments = {.name = NULL};
+    struct user_arguments arguments = {.resets_password =
+                                           call->is_forced || strcmp(action, "passwd") == 0,
+                                       .reports_default_role = true};
     admin_target_handler *handler = NULL;
     int r = 0;
 
@@ -367,6 +391,8 @@ int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *e
     arguments.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL;
     if (arguments.name && strcmp(action, "add") == 0)
         handler = run_add;
+    else if (arguments.name && strcmp(action, "passwd") == 0)
+        handler = run_passwd;
     else if (arguments.name && strcmp(action, "remove") == 0)
         handler = run_remove;
     else if (argc == 1 && strcmp(action, "list") == 0)
@@ -375,7 +401,7 @@ int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *e
         handler = run_enable_roles;
     else if (argc == 1 && strcmp(action, "rotate-key") == 0 && !registry && !reads_password)
         return run_rotate_key(call, err);
-    if (!handler || (reads_password && handler != run_add))
+    if (!handler || (reads_password && handler != run_add && handler != run_passwd))
         return ADMIN_CALL_USAGE_ERROR;
     r = reads_password ? read_password(&arguments.password, err) : 0;
     return r < 0 ? r : admin_target_run(call, registry, handler, &arguments, err);
