@@ -222,6 +222,34 @@ def the_owner_of_a_needed_port_is_named(node):
     assert f"Warning: {owner}" in node.ctl("setup --yes --port 5000")
 
 
+def a_reset_undoes_an_adoption_that_kept_its_storage(node):
+    users = "/etc/docker/registry/users"
+    config = CLOSED_CONFIG.replace(HTPASSWD, users)
+    node.write(users, USERS)
+    node.start_old(config)
+    node.ctl(f"{SETUP} --adopt")
+    assert "regha-probe" in node.read(users) and "put back" in node.ctl("reset --yes")
+    assert (node.read(CONFIG), node.read(users)) == (config, USERS)
+    node.ctl(f"{SETUP} --adopt")
+    node.write(CONFIG, node.read(CONFIG).replace(OLD, "/var/lib/images"))
+    assert "put back" not in node.ctl("reset --dry-run")
+
+
+def links_to_certbots_files_are_copied(node):
+    archive, directory = "/etc/letsencrypt/archive/site", "/etc/docker/registry"
+    for name in ("site", "tls"):
+        node.reset()
+        for kind in ("crt", "key"):
+            node.shell(f"install -D -o docker-registry own.{kind} {archive}/{kind}1.pem")
+            node.shell(f"ln -s {archive}/{kind}1.pem {directory}/{name}.{kind}")
+        node.start_old(CLOSED_CONFIG.replace("/etc/ssl/own", f"{directory}/{name}"))
+        assert "after each renewal" in node.ctl(f"{SETUP} --adopt")
+        assert node.shell(f"stat -c %A {directory}/tls.key") == "-rw-r-----\n"
+        assert node.read(f"{directory}/tls.crt") == node.read(f"{archive}/crt1.pem")
+        node.ctl("reset --yes")
+        assert node.shell(f"readlink {directory}/{name}.key") == f"{archive}/key1.pem\n"
+
+
 def one_machine_keeps_its_directory(node):
     node.start_old()
     node.shell("touch /run/test/starts-regha")
@@ -287,6 +315,8 @@ CASES = (
     a_reset_undoes_the_takeover,
     config_yml_is_replaced_after_the_files_that_it_names,
     the_owner_of_a_needed_port_is_named,
+    a_reset_undoes_an_adoption_that_kept_its_storage,
+    links_to_certbots_files_are_copied,
 )
 LONG_CASES = (
     one_machine_keeps_its_directory,

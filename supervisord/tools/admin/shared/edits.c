@@ -99,21 +99,24 @@ static const struct admin_file *find_outside_file(const struct admin_snapshot *f
 }
 
 /* certbot renews a certificate by pointing the links in live/ at new files in archive/. */
+bool admin_edits_is_renewed_by_certbot(const char *path)
+{
+    CLEANUP(cleanup_free_string) char *target = path[0] == '/' ? realpath(path, NULL) : NULL;
+
+    return target &&
+           (fnmatch("*/letsencrypt/live/*", path, 0) == 0 ||
+            (strcmp(target, path) != 0 && fnmatch("*/archive/*[0-9].pem", target, 0) == 0));
+}
+
 static int refuse_renewed_files(const struct admin_snapshot *files, struct err *err)
 {
-    ADMIN_SNAPSHOT_FOR_EACH (file, files) {
-        CLEANUP(cleanup_free_string)
-        char *target = file->path[0] == '/' ? realpath(file->path, NULL) : NULL;
-
-        if (target &&
-            (fnmatch("*/letsencrypt/live/*", file->path, 0) == 0 ||
-             (strcmp(target, file->path) != 0 && fnmatch("*/archive/*[0-9].pem", target, 0) == 0)))
+    ADMIN_SNAPSHOT_FOR_EACH (file, files)
+        if (admin_edits_is_renewed_by_certbot(file->path))
             return err_set(
                 err, EPERM,
                 "a copy of %s would miss certbot's renewals; run reghactl certificate install with the "
                 "files, also as a deploy hook, or list them in local_files",
                 file->path);
-    }
     return 0;
 }
 

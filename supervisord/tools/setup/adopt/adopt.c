@@ -170,9 +170,13 @@ int setup_adopt_begin(const struct setup_plan *plan, struct err *err)
         return 0;
     /* After an interrupted takeover, the files in use may no longer be the originals. */
     const bool needs_copies = plan->step == SETUP_STEP_TAKE_OVER && !setup_adopt_files_are_kept();
-    const int r = needs_copies ? setup_adopt_files_keep(plan->machine, err) : 0;
+    int r = needs_copies ? setup_adopt_files_keep(plan->machine, err) : 0;
     /* A takeover that was interrupted before it wrote regha.conf may have left a marker. */
-    return r < 0 ? r : setup_adopt_files_write_marker(choices->is_move_pending ? node : NULL, err);
+    if (r == 0)
+        r = setup_adopt_files_write_marker(choices->is_move_pending ? node : NULL, err);
+    if (r == 0 && plan->step == SETUP_STEP_TAKE_OVER)
+        r = setup_adopt_files_replace_links(plan->settings, err);
+    return r;
 }
 
 bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_choices *move)

@@ -12,8 +12,22 @@
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/login.h"
+#include "supervisord/tools/setup/adopt/old_registry.h"
+#include "supervisord/tools/setup/config.h"
+
+#define KEPT_CONFIG SETUP_ADOPT_FILES_DIR SETUP_CONFIG_REGISTRY_PATH
+#define LINK_SUFFIX ".link" /* A symbolic link is kept beside the copy of its target. */
+
+static bool is_link(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+}
 
 static bool is_regular_file(const char *path)
 {
@@ -32,12 +46,28 @@ static int copy_file(const char *source, const char *target, struct err *err)
     return 0;
 }
 
+static int copy_link(const char *source, const char *target, struct err *err)
+{
+    const char *const command[] = {"cp", "-PT", "--remove-destination", "--", source, target, NULL};
+
+    if (process_run(command, STDERR_FILENO, STDERR_FILENO) != 0)
+        return err_set(err, EIO, "cannot copy the link %s to %s", source, target);
+    return 0;
+}
+
+static const char *format_copy_path(const char *path, const char *suffix, char copy[PATH_MAX])
+{
+    snprintf(copy, PATH_MAX, SETUP_ADOPT_FILES_DIR "/%s%s", path + (path[0] == '/'), suffix);
+    return copy;
+}
+
 static int keep_file(const char *path, struct err *err)
 {
     char copy[PATH_MAX];
+    const int r = copy_file(path, format_copy_path(path, "", copy), err);
 
-    snprintf(copy, sizeof(copy), SETUP_ADOPT_FILES_DIR "/%s", path + (path[0] == '/'));
-    return copy_file(path, copy, err);
+    (void)unlink(format_copy_path(path, LINK_SUFFIX, copy)); /* Of an earlier adoption. */
+    return r == 0 && is_link(path) && is_regular_file(path) ? copy_link(path, copy, err) : r;
 }
 
 int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
@@ -62,12 +92,69 @@ bool setup_adopt_files_are_kept(void)
     return access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 && access(SETUP_ADOPT_FILES_DIR, F_OK) == 0;
 }
 
+static bool parse_config(const char *path, struct registry_config_info *ret_info)
+{
+    const struct admin_snapshot no_files = {.count = 0};
+    struct registry_params params = {.config_path = ""};
+    struct err ignored_err;
+
+    snprintf(params.config_path, sizeof(params.config_path), "%s", path);
+    return admin_stage_parse_registry(&no_files, &params, ret_info, &ignored_err) == 0;
+}
+
+bool setup_adopt_files_name_current_storage(void)
+{
+    struct registry_config_info kept, current;
+
+    /* A draft is never an adoption, so the copies are those of an earlier cluster. */
+    return access(PROCESS_DRAFT_PATH, F_OK) < 0 && parse_config(KEPT_CONFIG, &kept) &&
+           parse_config(SETUP_CONFIG_REGISTRY_PATH, &current) &&
+           setup_old_registry_has_same_storage(&kept, &current);
+}
+
+bool setup_adopt_files_find_users(char ret_path[PATH_MAX])
+{
+    struct registry_config_info kept;
+
+    if (!parse_config(KEPT_CONFIG, &kept) ||
+        !admin_snapshot_is_below(kept.htpasswd_path, SETUP_CONFIG_REGISTRY_DIR))
+        return false;
+    snprintf(ret_path, PATH_MAX, "%s", kept.htpasswd_path);
+    return true;
+}
+
 int setup_adopt_files_put_back(const char *path, struct err *err)
 {
     char copy[PATH_MAX];
 
-    snprintf(copy, sizeof(copy), SETUP_ADOPT_FILES_DIR "%s", path);
-    return setup_adopt_files_are_kept() ? copy_file(copy, path, err) : 0;
+    if (is_link(format_copy_path(path, LINK_SUFFIX, copy)))
+        return copy_link(copy, path, err);
+    return copy_file(format_copy_path(path, "", copy), path, err);
+}
+
+static int replace_certbot_link(const struct settings *settings, const char *path, struct err *err)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+
+    if (!admin_edits_is_renewed_by_certbot(path))
+        return 0;
+    const int r = file_read(path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &file, err);
+    if (r < 0)
+        return err_set(err, -r, "%s %s", path, err->text);
+    const struct admin_file copy = {.path = path,
+                                    .data = file.bytes,
+                                    .length = file.length_bytes,
+                                    .user = "root",
+                                    .group = ADMIN_REGISTRY_GROUP,
+                                    .mode = 0640};
+    return admin_disk_write_file(settings, &copy, err);
+}
+
+int setup_adopt_files_replace_links(const struct settings *settings, struct err *err)
+{
+    const int r = replace_certbot_link(settings, SETUP_CONFIG_REGISTRY_DIR "/tls.crt", err);
+
+    return r < 0 ? r : replace_certbot_link(settings, SETUP_CONFIG_REGISTRY_DIR "/tls.key", err);
 }
 
 static int stage_login(struct admin_target *target, struct err *err)
@@ -80,15 +167,19 @@ static int stage_login(struct admin_target *target, struct err *err)
     return r < 0 ? r : admin_login_store(&login, err);
 }
 
+static bool can_share(const struct settings *settings, const char *path)
+{
+    return admin_disk_is_writable_path(settings, path) && !admin_edits_is_renewed_by_certbot(path);
+}
+
 static int stage_certificate(struct admin_target *target, struct err *err)
 {
     const struct registry_config_info old = target->info; /* An edit changes the target's paths. */
     const struct admin_certificate_options pair = {.certificate_path = old.certificate_path,
                                                    .key_path = old.key_path};
 
-    if (old.certificate_path[0] == '\0' ||
-        (admin_disk_is_writable_path(target->settings, old.certificate_path) &&
-         admin_disk_is_writable_path(target->settings, old.key_path)))
+    if (old.certificate_path[0] == '\0' || (can_share(target->settings, old.certificate_path) &&
+                                            can_share(target->settings, old.key_path)))
         return 0;
     fprintf(target->change->call->out,
             "use a copy of %s; after each renewal, run `reghactl certificate install`\n",

@@ -8,6 +8,8 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_FILES_H
 #define SUPERVISORD_SETUP_ADOPT_FILES_H
 
+#include <limits.h>
+
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/setup/machine.h"
 
@@ -20,8 +22,20 @@ int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
 /* Whether this node has the copies of an unfinished adoption. */
 bool setup_adopt_files_are_kept(void);
 
-/* For a reset, which has moved `path` away: restores the old file if the adoption is unfinished. */
+/* Whether the copy of config.yml still describes the images, because they have never moved. */
+bool setup_adopt_files_name_current_storage(void);
+
+/* Finds the old registry's htpasswd file, if it is one that regha edits in place. */
+bool setup_adopt_files_find_users(char ret_path[PATH_MAX]);
+
+/* For a reset, which has moved `path` away: restores the old file or link, if there was one. */
 int setup_adopt_files_put_back(const char *path, struct err *err);
+
+/*
+ * Replaces links to certbot's files that have the names of regha's own certificate and key. A change
+ * would leave those links, because their content is already right.
+ */
+int setup_adopt_files_replace_links(const struct settings *settings, struct err *err);
 
 /* Adds the probes' user, and brings the users and the certificate to where all nodes can get them. */
 int setup_adopt_files_stage(struct admin_change *change, struct err *err);

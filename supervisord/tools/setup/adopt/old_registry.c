@@ -7,6 +7,7 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/reset/contents.h"
 
@@ -41,6 +42,14 @@ int setup_old_registry_check_images(const struct setup_old_registry *old, struct
     if (r == 0 || r == -ENOENT)
         return err_set(err, ENOENT, "%s has no images", old->location.name);
     return r == -ENOTEMPTY ? 0 : r;
+}
+
+bool setup_old_registry_has_same_storage(const struct registry_config_info *a,
+                                         const struct registry_config_info *b)
+{
+    if (a->bucket[0] == '\0' && b->bucket[0] == '\0')
+        return setup_directory_is_same(a->root_directory, b->root_directory);
+    return strcmp(a->bucket, b->bucket) == 0 && strcmp(a->s3_url, b->s3_url) == 0;
 }
 
 bool setup_old_registry_is_running(const struct setup_old_registry *old)

@@ -20,6 +20,9 @@ void setup_old_registry_fini(struct setup_old_registry *old);
 /* Returns 0 if the storage has images, and otherwise a negative errno with the reason. */
 int setup_old_registry_check_images(const struct setup_old_registry *old, struct err *err);
 
+bool setup_old_registry_has_same_storage(const struct registry_config_info *a,
+                                         const struct registry_config_info *b);
+
 bool setup_old_registry_is_running(const struct setup_old_registry *old);
 
 /* Fails unless setup can stop the registry, and config.yml has all its settings. */

@@ -13,21 +13,13 @@
 
 #define OLD_CONFIG_COPY SETUP_CONFIG_REGISTRY_PATH ".before-setup"
 
-static bool has_same_storage(const struct registry_config_info *a,
-                             const struct registry_config_info *b)
-{
-    if (a->bucket[0] == '\0' && b->bucket[0] == '\0')
-        return setup_directory_is_same(a->root_directory, b->root_directory);
-    return strcmp(a->bucket, b->bucket) == 0 && strcmp(a->s3_url, b->s3_url) == 0;
-}
-
 void setup_adopt_report_abandoned_images(const struct setup_plan *plan)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     struct err ignored_err;
 
     if (setup_old_registry_load(&old, &ignored_err) < 0 ||
-        has_same_storage(&old.info, &plan->registry) ||
+        setup_old_registry_has_same_storage(&old.info, &plan->registry) ||
         setup_old_registry_check_images(&old, &ignored_err) < 0)
         return;
     fprintf(
