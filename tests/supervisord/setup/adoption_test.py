@@ -250,6 +250,14 @@ def links_to_certbots_files_are_copied(node):
         assert node.shell(f"readlink {directory}/{name}.key") == f"{archive}/key1.pem\n"
 
 
+def one_machine_moves_its_images_before_it_grows(node):
+    node.ctl(f"{SETUP} {NEW}")
+    # The test's /var/lib can be any file system, but a missing directory is on the root's.
+    node.write(CONFIG, node.read(CONFIG).replace("/var/lib/images", "/regha-images"))
+    node.refuses(f"node add n2 {SECOND}", "first run `reghactl store move`")
+    node.refuses(f"node add n2 {SECOND} --force", "not running")
+
+
 def one_machine_keeps_its_directory(node):
     node.start_old()
     node.shell("touch /run/test/starts-regha")
@@ -317,6 +325,7 @@ CASES = (
     the_owner_of_a_needed_port_is_named,
     a_reset_undoes_an_adoption_that_kept_its_storage,
     links_to_certbots_files_are_copied,
+    one_machine_moves_its_images_before_it_grows,
 )
 LONG_CASES = (
     one_machine_keeps_its_directory,

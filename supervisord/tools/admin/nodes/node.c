@@ -19,6 +19,7 @@
 #include "supervisord/tools/admin/garage/update.h"
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/nodes/invite.h"
+#include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/admin/shared/shared.h"
 
 #define NAME_CHARACTERS        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -342,6 +343,9 @@ static int add_node(struct node_change *change, const char *address, struct err 
     if (r > 0 && settings_find_node(change->settings, name) != SETTINGS_NO_NODE)
         return err_set(err, EEXIST, "node %s has another address; use `reghactl node replace`",
                        name);
+    if (r > 0 && !change->call->is_forced &&
+        admin_local_storage_check_growth(change->settings, err) < 0)
+        return -EPERM;
     if (r == 0 && change->confirmation_result == 0)
         fprintf(change->call->out, "%s is already in the node list\n", name);
     if (r > 0)

@@ -11,10 +11,11 @@
 #include <limits.h>
 
 #include "supervisord/tools/admin/change/change.h"
+#include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/setup/machine.h"
 
 #define SETUP_ADOPT_FILES_DIR    "/var/lib/regha-adopted" /* Has the copies under their full paths. */
-#define SETUP_ADOPT_FILES_MARKER ADMIN_REGHA_DIR "/adoption"
+#define SETUP_ADOPT_FILES_MARKER ADMIN_LOCAL_STORAGE_ADOPTION_MARKER
 
 /* Copies config.yml and the files that it names. Earlier copies get a number. */
 int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err);
