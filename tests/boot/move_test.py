@@ -62,7 +62,8 @@ def test_one_machine_grows_to_three(cluster):
             cluster.paste_join_line(first.shell(f"reghactl node add {name} {ADDRESSES[name]}"), name)
         status, output = cluster.nodes["n2"].try_shell(MOVE)
         assert status == 1 and "has no images on this node" in output
-        say(first.shell(MOVE))
+        say(output := first.shell(MOVE))
+        assert "same drop-ins" not in output and "regha-launcher has restarted" not in health(first)
         first.shell("rm -r /var/lib/docker-registry/docker; reghactl verify --deep")
         cluster.wait_healthy(90)
         figure = load.check()

@@ -16,6 +16,7 @@
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
+#include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/setup/adopt/report.h"
@@ -227,6 +228,10 @@ static void warn_about_directory(const struct setup_plan *plan)
             stderr,
             "\nWarning: %s is on this node's root file system. All nodes must mount the same directory.\n",
             plan->directory.path);
+    /* The other nodes never had drop-ins for a directory on this node's disk. */
+    if (!plan->directory.path &&
+        admin_local_storage_is_on_own_disk(plan->machine->configured_values.directory))
+        return;
     if (plan->updates_drop_ins && plan->changes_files && plan->machine->is_reghad_running)
         fprintf(
             stderr,
@@ -344,8 +349,10 @@ void setup_summary_print_next_step(const struct setup_plan *plan)
     if (setup_adopt_report_next_step(plan))
         return;
     if (plan->machine->join) {
-        puts(plan->is_layout_postponed ? "\nNext: join the remaining nodes."
-                                       : "\nNext: check the nodes with `reghactl show cluster`.");
+        if (plan->is_layout_postponed)
+            puts("\nNext: join the remaining nodes.");
+        else
+            printf("\nNext: check the nodes with `%sreghactl show cluster`.\n", get_sudo_prefix());
         return;
     }
     if (!plan->is_new_node && !is_draft)

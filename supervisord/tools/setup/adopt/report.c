@@ -61,7 +61,8 @@ void setup_adopt_report_end(const struct setup_machine *machine)
          "For failover, clients must use the VIP: point the registry's DNS name at it.");
     if (!machine->has_login || strcmp(machine->registry.auth_backend, "htpasswd") != 0)
         return;
-    puts("Clients log in as before. To turn on roles with these users as admins, run\n"
+    puts("Change users with `reghactl user`. An edit of the htpasswd file needs `reghactl apply`.\n"
+         "Clients log in as before. To turn on roles with these users as admins, run\n"
          "`reghactl setup --recommended`:");
     setup_admins_print(machine->registry.htpasswd_path, stdout);
 }

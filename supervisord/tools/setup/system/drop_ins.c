@@ -84,5 +84,8 @@ int setup_drop_ins_update(const char *registry, const struct setup_directory *di
             return err_set(err, -r, "cannot update %s: %s", drop_in.path, strerror(-r));
     }
     const int r = setup_command_run(err, "systemctl daemon-reload");
-    return r < 0 ? r : setup_command_run(err, "systemctl --quiet try-restart " LAUNCHER_UNIT);
+    /* Only access to a new directory needs a restart, which `show health` then reports. */
+    if (r < 0 || !directory)
+        return r;
+    return setup_command_run(err, "systemctl --quiet try-restart " LAUNCHER_UNIT);
 }
