@@ -11,8 +11,9 @@ string(REGEX REPLACE "^<!--[^\n]*\n# [^\n]*\n" "" text "${text}")
 string(REGEX REPLACE "\\[([^]\n]+)\\]\\(([.a-z0-9/_-]+\\.md|[.a-z0-9/_-]*#[a-z0-9_-]+)\\)" "\\1" text "${text}")
 file(WRITE ${PAGE}.in "${text}")
 
+# lowdown 0.10 lacks -t, and later versions still accept -T.
 execute_process(
-  COMMAND ${LOWDOWN} -s -tman --out-no-smarty --parse-no-intraemph --parse-no-super --parse-no-autolink
+  COMMAND ${LOWDOWN} -s -Tman --out-no-smarty --parse-no-intraemph --parse-no-super --parse-no-autolink
     --parse-no-metadata --parse-no-deflists -M title=${title} -M section=${section} -M date=${DATE}
     "-Msource=regha ${VERSION}" -M shiftheadinglevelby=-1 ${PAGE}.in
   OUTPUT_VARIABLE text RESULT_VARIABLE status)
