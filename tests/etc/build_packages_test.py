@@ -16,7 +16,8 @@ STAND_INS = {
     "apt-get": "exit 100",
     "dpkg-checkbuilddeps": "",
     "dpkg-buildpackage": "version=$(cat version) && touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
-    "garage-package": '[ "$1" = --build-depends ] || touch "garage_${1:-default}.deb"',
+    "garage-package": """case $1 in --choose) echo default ;; --build-depends) ;;
+        *) touch "garage_${1#--}.deb" ;; esac""",
 }
 
 
@@ -47,7 +48,7 @@ class BuildPackages(unittest.TestCase):
 
     def test_named_source_replaces_garage(self):
         (self.tree / "garage_own.deb").touch()
-        expected = {"regha_1.deb", "garage_--crate.deb", "old-packages/garage_own.deb"}
+        expected = {"regha_1.deb", "garage_crate.deb", "old-packages/garage_own.deb"}
         self.assertEqual(self.build("--garage", "crate"), expected)
 
     def test_failed_build_keeps_the_previous_package(self):

@@ -8,6 +8,7 @@ import functools
 import hashlib
 import http.server
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -81,14 +82,16 @@ class GaragePackage(unittest.TestCase):
             (self.inputs / name).chmod(0o755)
         self.machine = {"ARCHITECTURE": "amd64", "RUST": "1.100.0", "HOME": self.inputs}
 
-    def run_script(self, *arguments):
+    def run_script(self, *arguments, terminal=None):
         environment = {"PATH": f"{self.inputs}:/usr/bin:/bin", "HAS_RUN": self.has_run, **self.machine}
         return subprocess.run(
             [self.script, *arguments],
             cwd=self.output,
             env=environment,
             umask=0o077,
-            capture_output=True,
+            stdin=terminal,
+            stdout=subprocess.PIPE,
+            stderr=terminal or subprocess.PIPE,
             text=True,
             check=False,
         )
@@ -165,6 +168,20 @@ class GaragePackage(unittest.TestCase):
         self.machine["https_proxy"] = url
         done = self.run_script("--crate")
         self.assertEqual(done.stdout, "garage_2.5.0_amd64.deb\n", done.stderr)
+
+    def test_unattended_build_warns_unless_it_names_the_source(self):
+        self.assert_refused([], "(?s)full disk.*warning: using prebuilt.*/conda/bin/garage")
+        for option in ("--prebuilt", "--build-depends"):
+            self.assertNotIn("warning", self.run_script(option).stderr)
+
+    def test_terminal_gets_a_question(self):
+        for typed, expected in ((b"\n", (0, "crate\n")), (b"y\n prebuilt\n", (0, "prebuilt\n")), (b"\x04", (1, ""))):
+            keyboard, terminal = os.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, typed)
+            done = self.run_script("--choose", terminal=terminal)
+            self.assertEqual((done.returncode, done.stdout), expected)
 
     def test_arm64_gets_the_crate(self):
         self.machine["ARCHITECTURE"] = "arm64"
