@@ -57,8 +57,8 @@ int gc_lease_check_replicas(struct gc_run *gc_run)
     if (r != -EAGAIN)
         return r < 0 ? err_set(gc_run->err, -r, "%s", cause.text) : 0;
     (void)err_set(gc_run->is_sweeping ? &gc_run->stop_cause : gc_run->err, EAGAIN,
-                  "nothing is deleted while a node of %s is down: %s", gc_run->store->kind->product,
-                  cause.text);
+                  "nothing is deleted while a node of %s is down or behind: %s",
+                  gc_run->store->kind->product, cause.text);
     gc_run->may_have_stale_replica |= gc_run->is_sweeping;
     return gc_run->is_sweeping ? 0 : r;
 }

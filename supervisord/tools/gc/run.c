@@ -271,12 +271,13 @@ static int run_task(struct gc_run *gc_run)
         r = gc_redis_evict_blobs(gc_run, NULL, 0);
     if (r == 0)
         r = gc_run->store->driver->detect_properties(gc_run->store);
+    /* Before the lock, because a stale replica also lists the claims of finished runs. */
+    if (r == 0 && !job->dry_run && (job->task == GC_TASK_COLLECT || job->task == GC_TASK_VERIFY))
+        r = gc_lease_check_replicas(gc_run);
     if (r == 0 && !job->dry_run)
         r = gc_lease_acquire_lock(gc_run);
     if (r == 0 && job->task == GC_TASK_RECOVER)
         return gc_recovery_run(gc_run);
-    if (r == 0 && !job->dry_run && (job->task == GC_TASK_COLLECT || job->task == GC_TASK_VERIFY))
-        r = gc_lease_check_replicas(gc_run);
     if (r == 0 && !job->dry_run)
         r = prepare_writing(gc_run);
     if (r == 0 && job->task == GC_TASK_RESUME)

@@ -161,13 +161,20 @@ class WithClock(WithGarbage):
         self.assertNotIn("end", reghad.orders)
 
     def test_nothing_is_deleted_while_a_replica_is_down(self):
-        self.refuses("while a node of Garage is down: n3", single_copy=False, on={"replicas": lambda: "n3"})
+        self.refuses("while a node of Garage is down or behind: n3", single_copy=False, on={"replicas": lambda: "n3"})
         self.assertEqual(self.collect(on={"replicas": lambda: "n3"}).deleted, 1)
 
     def test_a_deletion_that_a_replica_may_have_missed_is_undone(self):
         self.refuses("while a node of Garage is down", single_copy=False,
                      on={"replicas": lambda: data(self.garbage) not in self.store.objects and "n3"})
         self.assertIn(("DELETE", data(self.garbage)), self.store.asked)
+
+    def test_a_deleted_key_that_a_stale_replica_lists_is_written_again(self):
+        key = data(self.garbage)
+        self.store.fault = lambda *request: request == ("DELETE", key) and (204, "")
+        self.refuses("while a node of Garage is down", single_copy=False,
+                     on={"replicas": lambda: ("DELETE", key) in self.store.asked and "n3"})
+        self.assertIn(("COPY", key), self.store.asked[self.store.asked.index(("DELETE", key)):])
 
     def test_a_run_that_is_resumed_while_a_replica_is_down_is_undone(self):
         dead = self.start()

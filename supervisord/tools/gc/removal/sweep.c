@@ -113,6 +113,15 @@ static int restore_all(const struct sweep *sweep)
     return restore_revived_keys(sweep->gc_run, sweep->journal->entries);
 }
 
+/* A replica that has missed a deletion still lists the key, so no listing shows that a key is back. */
+static int rewrite_all_deleted_keys(const struct sweep *sweep)
+{
+    for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
+        if (entry->state == GC_ENTRY_DELETED)
+            entry->state = GC_ENTRY_IN_DOUBT;
+    return restore_all(sweep);
+}
+
 /* Undoes the sweep, and ends the run with the current error. */
 static int abort_sweep(struct sweep *sweep)
 {
@@ -154,7 +163,7 @@ static int repair(struct sweep *sweep, enum gc_rescan_depth depth)
     if (r == 0)
         r = gc_lease_check_replicas(gc_run);
     if (r == 0 && gc_run->may_have_stale_replica)
-        r = restore_all(sweep);
+        r = rewrite_all_deleted_keys(sweep);
     if (r == 0)
         r = restore_revived_keys(gc_run, sweep->journal->entries);
     sweep->next_rescan_at = monotime_add(monotime_now(), RESCAN_INTERVAL_NS);
