@@ -96,7 +96,11 @@ static int fetch_text(const struct admin_api *api, const char *call, const char 
     if (!stream)
         return err_set(err, ENOMEM, "out of memory");
     const CURLcode code = perform(api, call, body, stream, &status);
-    if (fclose(stream) != 0 || code != CURLE_OK)
+    const bool is_stored = fclose(stream) == 0;
+    if (code == CURLE_WRITE_ERROR)
+        return err_set(err, EMSGSIZE, "Garage's answer to %.*s is too long",
+                       (int)strcspn(call, "?"), call);
+    if (!is_stored || code != CURLE_OK)
         return err_set(err, ECONNREFUSED,
                        "this node's storage server does not answer (%s); see journalctl -u garage",
                        curl_easy_strerror(code));

@@ -9,12 +9,15 @@
 
 #include "base/cleanup.h"
 #include "base/digest.h"
+#include "base/macro.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
 #include "supervisord/tools/admin/garage/reader.h"
 
 /* After this many confirmed blocks, the other referenced ones are counted without more requests. */
 #define CONFIRMED_BLOCKS_MAX 20
+/* Garage flushes its database for each retried block, and a call must end within its timeout. */
+#define RETRIES_PER_CALL 200U
 
 static int check_reference(const struct admin_api *api, struct json_object *reference,
                            bool *ret_is_needed, struct err *err)
@@ -58,13 +61,66 @@ static int check_block(const struct admin_api *api, const char *server_id, const
     return r;
 }
 
-int admin_block_errors_count(const struct admin_api *api, const char *server_id,
-                             uint32_t *ret_count, struct err *err)
+static int list_errors(const struct admin_api *api, const char *server_id,
+                       struct json_object **ret_errors, struct err *err)
+{
+    return admin_api_call_server(
+        api, (struct admin_api_server_call){"ListBlockErrors", server_id, NULL}, ret_errors, err);
+}
+
+static int request_retry(const struct admin_api *api, const char *server_id, const char *body,
+                         struct err *err)
+{
+    return admin_api_call_server(
+        api, (struct admin_api_server_call){"RetryBlockResync", server_id, body}, NULL, err);
+}
+
+static int retry_batch(const struct admin_api *api, const char *server_id,
+                       struct json_object *errors, size_t first, struct err *err)
+{
+    const size_t end = MIN(first + RETRIES_PER_CALL, admin_reader_count(errors));
+    char text[RETRIES_PER_CALL * (DIGEST_TEXT_BYTES + 3) + 32];
+    struct strbuf body = strbuf_from_buffer(text, sizeof(text));
+
+    strbuf_add(&body, "{\"blockHashes\":[");
+    for (size_t i = first; i < end; i++) {
+        const char *hash = admin_reader_get_text(json_object_array_get_idx(errors, i), "blockHash");
+
+        if (!digest_is_valid(hash))
+            return err_set(err, EPROTO, "Garage lists a block error without a valid hash");
+        strbuf_format(&body, "%s\"%s\"", i > first ? "," : "", hash);
+    }
+    strbuf_add(&body, "]}");
+    const int r = request_retry(api, server_id, text, err);
+    /* Garage ends the batch at a block that it has fetched meanwhile, and retries the rest later. */
+    return r == -EIO ? 0 : r;
+}
+
+int admin_block_errors_retry(const struct admin_api *api, const char *server_id,
+                             uint64_t error_count, struct err *err)
 {
     CLEANUP(admin_api_free_answer) struct json_object *errors = NULL;
-    int r = admin_api_call_server(
-        api, (struct admin_api_server_call){"ListBlockErrors", server_id, NULL}, &errors, err);
 
+    if (error_count == 0 || error_count > ADMIN_BLOCK_ERRORS_LISTED_MAX)
+        return 0;
+    if (error_count <= RETRIES_PER_CALL)
+        return request_retry(api, server_id, "{\"all\":true}", err);
+    int r = list_errors(api, server_id, &errors, err);
+    for (size_t i = 0; r == 0 && i < admin_reader_count(errors); i += RETRIES_PER_CALL)
+        r = retry_batch(api, server_id, errors, i, err);
+    return r;
+}
+
+int admin_block_errors_count(const struct admin_api *api, const char *server_id,
+                             uint64_t error_count, uint32_t *ret_count, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *errors = NULL;
+
+    if (error_count == 0 || error_count > ADMIN_BLOCK_ERRORS_LISTED_MAX) {
+        *ret_count = (uint32_t)MIN(error_count, UINT32_MAX);
+        return 0;
+    }
+    int r = list_errors(api, server_id, &errors, err);
     *ret_count = 0;
     for (size_t i = 0; r == 0 && i < admin_reader_count(errors); i++) {
         struct json_object *error = json_object_array_get_idx(errors, i);

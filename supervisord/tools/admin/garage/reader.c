@@ -170,6 +170,7 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
         const char *state = admin_reader_get_text(worker, "state");
         const uint64_t id = admin_reader_get_number(worker, "id");
         const uint64_t queue_length = admin_reader_get_number(worker, "queueLength");
+        const uint64_t error_count = admin_reader_get_number(worker, "persistentErrors");
 
         if (is_table_worker(name, "Merkle")) {
             ret_workers->is_hashing |= queue_length > 0;
@@ -183,6 +184,7 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
             has_resync_worker = true;
             ret_workers->is_fetching |= strcmp(state, "idle") != 0;
             ret_workers->queue_length = MAX(ret_workers->queue_length, queue_length);
+            ret_workers->error_count = MAX(ret_workers->error_count, error_count);
         } else if (string_has_prefix(name, "Block resync queue")) {
             ret_workers->keeps_delays = true;
             /* It is busy while it writes a batch, which can take long on a slow disk. */

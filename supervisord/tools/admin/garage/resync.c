@@ -42,12 +42,6 @@ static int call_server(const struct admin_resync *resync, const struct admin_lay
                                  NULL, err);
 }
 
-static int retry_failed_blocks(const struct admin_resync *resync,
-                               const struct admin_layout_role *role, struct err *err)
-{
-    return call_server(resync, role, "RetryBlockResync", "{\"all\":true}", err);
-}
-
 /*
  * By default the worker sleeps twice as long as each block took, so a busy server hardly catches
  * up. Garage stores the new value. An operator's other choice stays.
@@ -77,6 +71,27 @@ static int list_workers(const struct admin_resync *resync, const struct admin_la
         return err_set(err, EPROTO, "Garage on %s does not list its sync and resync workers",
                        role->node);
     return r;
+}
+
+static int retry_failed_blocks(const struct admin_resync *resync,
+                               const struct admin_layout_role *role, struct err *err)
+{
+    struct admin_workers workers = {.error_count = 0};
+    const int r = list_workers(resync, role, &workers, err);
+
+    return r < 0 ? r : admin_block_errors_retry(resync->api, role->id, workers.error_count, err);
+}
+
+static int count_failed_blocks(const struct admin_resync *resync,
+                               const struct admin_layout_role *role, uint32_t *ret_count,
+                               struct err *err)
+{
+    struct admin_workers workers = {.error_count = 0};
+    const int r = list_workers(resync, role, &workers, err);
+
+    if (r < 0)
+        return r;
+    return admin_block_errors_count(resync->api, role->id, workers.error_count, ret_count, err);
 }
 
 static int wait_for_workers(const struct admin_resync *resync, const struct admin_layout_role *role,
@@ -188,7 +203,8 @@ static int start_scan(const struct admin_resync *resync, const struct admin_layo
     if (r < 0)
         return r;
     /* During an upgrade, the servers differ. */
-    wait->is_queue_cleared = method == ADMIN_WORKERS_CLEAR_AND_SCAN && workers.keeps_delays;
+    wait->is_queue_cleared = method == ADMIN_WORKERS_CLEAR_AND_SCAN && workers.keeps_delays &&
+                             workers.error_count <= ADMIN_BLOCK_ERRORS_LISTED_MAX;
     if (wait->is_queue_cleared) {
         r = clear_queue(resync, role, err);
         /* Another process may have started a scan meanwhile. */
@@ -227,7 +243,7 @@ int admin_resync_count_missing(const struct admin_resync *resync,
                                const struct admin_layout_role *role, uint32_t known_count,
                                uint32_t *ret_count, struct err *err)
 {
-    int r = admin_block_errors_count(resync->api, role->id, ret_count, err);
+    int r = count_failed_blocks(resync, role, ret_count, err);
 
     if (r < 0 || *ret_count <= known_count)
         return r;
@@ -235,7 +251,7 @@ int admin_resync_count_missing(const struct admin_resync *resync,
     r = retry_failed_blocks(resync, role, err);
     if (r == 0)
         r = wait_for_workers(resync, role, begin_wait(ADMIN_WORKERS_DUE_BLOCKS), err);
-    return r < 0 ? r : admin_block_errors_count(resync->api, role->id, ret_count, err);
+    return r < 0 ? r : count_failed_blocks(resync, role, ret_count, err);
 }
 
 /* Blocks are spread by capacity. Returns UINT32_MAX if this node's server has no role. */

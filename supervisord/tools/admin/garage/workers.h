@@ -20,6 +20,7 @@ struct admin_workers {
     uint64_t last_scan_id; /* 0 if there was none. A repair is listed only after its first step. */
     bool is_fetching;      /* A queued block is due. Blocks are also queued for later checks. */
     uint64_t queue_length;
+    uint64_t error_count; /* The blocks whose last check has failed. */
     /* Since Garage 2.5, blocks are queued in batches, and a scan does not advance a queued check. */
     bool keeps_delays;
 };
