@@ -209,7 +209,8 @@ enum tag {
     TLV_STORAGE_MOUNT = 28,
     /*
      * enum replica_disk, enum replica_copies, is_disrupted, is_test_overdue (1 byte each),
-     * catch_up_age_ms, wait_age_ms (4 each).
+     * catch_up_age_ms, wait_age_ms (4 each), is_disk_exhausted, is_stale, is_scanning,
+     * scan_percent (1 each), scan_age_ms, sequence (4 each).
      */
     TLV_REPLICA = 30,
     /*
@@ -406,6 +407,12 @@ static void encode_replica(struct writer *writer, const struct peer_status_repli
     tlv_put_number(writer, replica->is_test_overdue, 1);
     tlv_put_number(writer, replica->catch_up_age_ms, 4);
     tlv_put_number(writer, replica->wait_age_ms, 4);
+    tlv_put_number(writer, replica->is_disk_exhausted, 1);
+    tlv_put_number(writer, replica->is_stale, 1);
+    tlv_put_number(writer, replica->is_scanning, 1);
+    tlv_put_number(writer, replica->scan_percent, 1);
+    tlv_put_number(writer, replica->scan_age_ms, 4);
+    tlv_put_number(writer, replica->sequence, 4);
     append_tlv_if(writer, TLV_REPLICA, memcmp(replica, &none, sizeof(none)) != 0);
 }
 
@@ -681,6 +688,12 @@ static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
     replica->is_test_overdue = tlv_get_number(tlv, 1) != 0;
     replica->catch_up_age_ms = tlv_get_number(tlv, 4);
     replica->wait_age_ms = tlv_get_number(tlv, 4);
+    replica->is_disk_exhausted = tlv_get_number(tlv, 1) != 0;
+    replica->is_stale = tlv_get_number(tlv, 1) != 0;
+    replica->is_scanning = tlv_get_number(tlv, 1) != 0;
+    replica->scan_percent = (uint8_t)tlv_get_number(tlv, 1);
+    replica->scan_age_ms = tlv_get_number(tlv, 4);
+    replica->sequence = tlv_get_number(tlv, 4);
 }
 
 static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)

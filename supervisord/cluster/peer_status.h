@@ -233,6 +233,10 @@ struct peer_status_replica {
     bool is_disrupted, is_test_overdue; /* See struct world_replica. */
     /* Since the start of the last finished catch-up, and of the last `wait redundant`; 0 if none. */
     uint32_t catch_up_age_ms, wait_age_ms;
+    bool is_disk_exhausted, is_stale, is_scanning; /* See policy/replica.h. */
+    uint8_t scan_percent;
+    uint32_t scan_age_ms; /* Since the end of the last check of all blocks; 0 if none. */
+    uint32_t sequence;    /* See struct garage_monitor_report. */
 };
 
 struct peer_status {

@@ -14,8 +14,9 @@
  * vanished client stays open.
  */
 #define WAIT_MINUTES_MAX            10
-#define REDUNDANCY_WAIT_MINUTES_MAX 60 /* Garage alone can take more than ten minutes. */
-#define CATCH_UP_MINUTES            5  /* With the RPC timeout that setup writes. */
+#define REDUNDANCY_WAIT_MINUTES_MAX (7 * 24 * 60) /* A scan takes hours per TB. */
+#define CATCH_UP_MINUTES            5             /* With the RPC timeout that setup writes. */
+#define OVERTIME_MINUTES            5
 
 /* A shorter wait could end before the check that it has started, and so would never succeed. */
 static bool allows_new_catch_ups(const struct world *world, int64_t timeout_ns)
@@ -160,6 +161,36 @@ static void write_unchecked_storage(const struct world *world, FILE *out)
     }
 }
 
+static void write_checked_copies(const struct command_call *call, const struct world *world)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const int64_t age_ns = node->status.replica.scan_age_ms * NS_PER_MS;
+        const bool has_scanned =
+            age_ns > 0 && age_ns <= monotime_since(call->started_at, node->status_received_at);
+
+        if (node->status.replica.copies != REPLICA_COPIES_UNKNOWN)
+            fprintf(call->out, "checked on %s: the metadata and %s\n", node->settings.name,
+                    has_scanned ? "all blocks" : "the new blocks, but not each older block");
+    }
+}
+
+/* Whether the servers have their metadata, and some still wait for Garage's check of new blocks. */
+static bool awaits_only_new_blocks(const struct world *world)
+{
+    bool is_fetching = false;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct peer_status_replica *replica = &world->nodes[i]->status.replica;
+
+        if (replica->copies == REPLICA_COPIES_FETCHING_BLOCKS && !replica->is_scanning)
+            is_fetching = true;
+        else if (replica->copies > REPLICA_COPIES_COMPLETE)
+            return false;
+    }
+    return is_fetching;
+}
+
 /* Progress is shown only on a terminal, so each new reason is also added to the output. */
 static void record_wait_reason(struct command_call *call, const char *reason)
 {
@@ -171,13 +202,11 @@ static void record_wait_reason(struct command_call *call, const char *reason)
     (void)command_call_set_progress(call, "%s", text);
 }
 
-static int poll_redundancy(struct command_call *call)
+static int check_redundancy(struct command_call *call, bool needs_catch_ups)
 {
     struct core *core = call->context->core;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     struct err err;
-    const bool needs_catch_ups = allows_new_catch_ups(
-        &core->world, monotime_since(call->started_at, call->pending_state.deadline));
 
     if (needs_catch_ups)
         core->world.replica.wait_started_at =
@@ -190,12 +219,39 @@ static int poll_redundancy(struct command_call *call)
         return COMMAND_RESULT_PENDING;
     }
     write_unchecked_storage(&core->world, call->out);
-    if (!needs_catch_ups && core->world.replica.request.is_managed)
+    if (needs_catch_ups)
+        write_checked_copies(call, &core->world);
+    else if (core->world.replica.request.is_managed)
         fputs("note: the copies were not checked again; reghactl wait 1h redundant does that\n",
               call->out);
     return command_call_finish(call, WORLD_COMMAND_DONE,
                                "the cluster can tolerate the loss of one node (waited %s)",
                                command_call_format_elapsed(call, duration));
+}
+
+static int poll_redundancy_in_overtime(struct command_call *call)
+{
+    return check_redundancy(call, false);
+}
+
+/*
+ * Scripts for 0.2.0 wait 10 minutes after a reboot, which was the limit. Garage can delay its check of
+ * new blocks by just as long, so that wait gets overtime.
+ */
+static int poll_redundancy(struct command_call *call)
+{
+    const struct world *world = &call->context->core->world;
+    const struct monotime deadline = call->pending_state.deadline;
+    const int64_t timeout_ns = monotime_since(call->started_at, deadline);
+    const int result = check_redundancy(call, allows_new_catch_ups(world, timeout_ns));
+
+    if (result != COMMAND_RESULT_PENDING || timeout_ns != WAIT_MINUTES_MAX * NS_PER_MINUTE ||
+        !monotime_is_deadline_reached(deadline, call->now) || !awaits_only_new_blocks(world))
+        return result;
+    fprintf(call->out, "note: waiting up to %d more minutes for Garage's check of new blocks\n",
+            OVERTIME_MINUTES);
+    return command_call_set_pending(call, poll_redundancy_in_overtime,
+                                    OVERTIME_MINUTES * NS_PER_MINUTE, "%s", "");
 }
 
 /* Returns false after an error message. */

@@ -367,6 +367,7 @@ static bool is_status_resend_needed(const struct peer_status *status,
     }
     current_without_ages.replica.catch_up_age_ms = previous_without_ages.replica.catch_up_age_ms;
     current_without_ages.replica.wait_age_ms = previous_without_ages.replica.wait_age_ms;
+    current_without_ages.replica.scan_age_ms = previous_without_ages.replica.scan_age_ms;
     current_without_ages.sequence_number = previous_without_ages.sequence_number;
     current_without_ages.wall_clock_s = previous_without_ages.wall_clock_s;
     current_without_ages.disk = previous_without_ages.disk; /* Changes with every write. */

@@ -346,7 +346,8 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
         return; /* The restart has already been requested. */
     policy_inputs_describe(failover_inputs, now, inputs_text, sizeof(inputs_text));
     if (registry->space.decision.refuses_pushes)
-        snprintf(inputs_text, sizeof(inputs_text), "the storage is full or loses writes");
+        snprintf(inputs_text, sizeof(inputs_text),
+                 "the storage is full or loses writes, or a server is stale");
     journal_add(&core->world, now, &entry, "restarted: %s",
                 is_readonly_for_gc ? "read-only mode for garbage collection" : inputs_text);
     registry->readonly_switch_pid = registry->status.pid;

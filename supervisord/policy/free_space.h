@@ -24,7 +24,7 @@ enum free_space_level {
     FREE_SPACE_UNKNOWN,
     FREE_SPACE_OK,
     FREE_SPACE_LOW,
-    FREE_SPACE_FULL,
+    FREE_SPACE_FULL, /* Also while the node's server is stale; see replica.h. */
     FREE_SPACE_CRITICAL,
     /* The write probe cannot read back a write, or a server with a failed disk must keep running. */
     FREE_SPACE_LOSING_WRITES,

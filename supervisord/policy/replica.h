@@ -5,6 +5,10 @@
  *
  * Pure: no I/O, clock or global state. Garage counts every connected server as healthy. A server
  * that has missed a deletion still lists the layer, so a registry discards a new upload of it.
+ *
+ * One rule therefore covers every reason for missed writes. While a server may miss any, gc deletes
+ * nothing, and writes back what it has just deleted. If a server may lack deletions nevertheless, it
+ * is *stale*, and pushes are refused until it has the others' metadata.
  */
 #ifndef SUPERVISORD_POLICY_REPLICA_H
 #define SUPERVISORD_POLICY_REPLICA_H
@@ -38,6 +42,7 @@ enum replica_copies {
 enum replica_test {
     REPLICA_TEST_PASSED,
     REPLICA_TEST_FAILED,
+    REPLICA_TEST_NO_SPACE,   /* The database cannot grow, for lack of bytes, inodes or quota. */
     REPLICA_TEST_IMPOSSIBLE, /* For example, the directory does not exist. */
     REPLICA_TEST_RUNNING,    /* Recorded once per second, so that a stalled machine adds no time. */
 };
@@ -48,18 +53,33 @@ struct replica_disk_history {
     unsigned error_count; /* Since the disk last counted as working. */
     unsigned pass_count;  /* Consecutive. */
     unsigned running_s;
-    bool is_failing; /* The latest test has failed or stalls. */
+    bool is_failing;   /* The latest test has failed or stalls. */
+    bool is_exhausted; /* The disk is suspect, and its latest fault was a lack of space. */
 };
 
-/* `error` is the errno of a test, or 0. A full disk passes. */
+/* `error` is the errno of a test, or 0. */
 enum replica_test replica_classify_test(int error);
 void replica_record_test(struct replica_disk_history *history, enum replica_test test);
+
+/* The check of all blocks after a disk fault. The values are stored. */
+enum replica_scan {
+    REPLICA_SCAN_NONE,
+    REPLICA_SCAN_NEEDED,
+    REPLICA_SCAN_QUEUED, /* Garage's queue survives a restart, and each catch-up waits for it. */
+    REPLICA_SCAN_COUNT,
+};
 
 /* A catch-up covers what was acknowledged before its start, so these are start times; 0 is never. */
 struct replica_progress {
     struct monotime has_metadata_of, has_blocks_of;
     uint32_t missing_block_count;
+    /* When the server could last miss a deletion for good, and lose data that it had stored. */
+    struct monotime stale_at, damaged_at;
+    uint8_t scan; /* An enum replica_scan. */
 };
+
+bool replica_is_stale(const struct replica_progress *progress);
+void replica_record_damage(struct replica_progress *progress, struct monotime now);
 
 /* The definition of "has its copies". `disrupted_at` is when the server could last miss a write. */
 enum replica_copies replica_evaluate_copies(const struct replica_progress *progress,
@@ -67,6 +87,7 @@ enum replica_copies replica_evaluate_copies(const struct replica_progress *progr
 
 enum replica_step {
     REPLICA_STEP_SYNC_METADATA,
+    REPLICA_STEP_QUEUE_SCAN,
     REPLICA_STEP_FETCH_BLOCKS,
     REPLICA_STEP_COUNT_ERRORS, /* Repeated while there is nothing else to do. */
 };
@@ -75,6 +96,10 @@ enum replica_step {
 enum replica_step replica_choose_step(const struct replica_progress *progress,
                                       struct monotime disrupted_at, struct monotime check_after,
                                       struct monotime now);
+
+/* Records a step that has succeeded. */
+void replica_record_step(struct replica_progress *progress, enum replica_step step,
+                         struct monotime started_at);
 
 /* The pause after this many consecutive failed steps. Each attempt makes work for all servers. */
 int64_t replica_get_retry_delay_ns(uint32_t failure_count);

@@ -15,6 +15,12 @@ static const struct wire_field request_fields[] = {
     WIRE_INT_FIELD(garage_monitor_request, disrupted_at.ns),
     WIRE_INT_FIELD(garage_monitor_request, check_after.ns),
     WIRE_BOOL_FIELD(garage_monitor_request, is_layout_pending),
+    WIRE_BOOL_FIELD(garage_monitor_request, peers.is_known),
+    WIRE_INT_FIELD(garage_monitor_request, peers.lowest_sequence),
+    WIRE_INT_FIELD(garage_monitor_request, peers.highest_sequence),
+    WIRE_BOOL_FIELD(garage_monitor_request, is_space_critical),
+    WIRE_INT_FIELD(garage_monitor_request, unsafe_deletion_at.ns),
+    WIRE_BOOL_FIELD(garage_monitor_request, may_start_stale_server),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -35,6 +41,13 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(garage_monitor_report, block_check_s),
     WIRE_INT_FIELD(garage_monitor_report, rescan_at.ns),
     WIRE_INT_FIELD(garage_monitor_report, object_count),
+    WIRE_BOOL_FIELD(garage_monitor_report, is_disk_exhausted),
+    WIRE_INT_FIELD(garage_monitor_report, sequence),
+    WIRE_INT_FIELD(garage_monitor_report, progress.stale_at.ns),
+    WIRE_INT_FIELD(garage_monitor_report, progress.damaged_at.ns),
+    WIRE_BOUNDED_INT_FIELD(garage_monitor_report, progress.scan, REPLICA_SCAN_COUNT - 1),
+    WIRE_BOUNDED_INT_FIELD(garage_monitor_report, scan_percent, 100),
+    WIRE_INT_FIELD(garage_monitor_report, scan_finished_at.ns),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

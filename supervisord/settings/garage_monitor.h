@@ -16,6 +16,12 @@
 #define GARAGE_MONITOR_LIFETIME_NS   (15 * NS_PER_S)
 #define GARAGE_MONITOR_VERSION_BYTES 32
 
+/* The other servers' sequence numbers; see tools/admin/monitor/record.h. */
+struct garage_monitor_peers {
+    bool is_known; /* False while a starting reghad waits for the heartbeats. */
+    uint32_t lowest_sequence, highest_sequence; /* A server without a number counts as 0. */
+};
+
 struct garage_monitor_request {
     struct monotime written_at;
     bool is_managed; /* Otherwise the monitor only tests the disks. */
@@ -24,6 +30,11 @@ struct garage_monitor_request {
     struct monotime disrupted_at; /* See replica_evaluate_copies(). */
     struct monotime check_after;  /* See replica_choose_step(). */
     bool is_layout_pending;       /* A node command has not finished. */
+    struct garage_monitor_peers peers;
+    bool is_space_critical;
+    /* When gc last deleted while the disk could be exhausted between two tests; 0 is never. */
+    struct monotime unsafe_deletion_at;
+    bool may_start_stale_server; /* No registry accepts pushes, until the server has caught up. */
 };
 
 struct garage_monitor_report {
@@ -41,6 +52,10 @@ struct garage_monitor_report {
     uint32_t block_check_s;    /* How long a check of all blocks probably takes; 0 is unknown. */
     struct monotime rescan_at; /* See ADMIN_WORKERS_CLEAR_AND_SCAN; 0 is never. */
     uint32_t object_count;     /* On this server, including those deleted within a day. */
+    bool is_disk_exhausted;    /* See struct replica_disk_history. */
+    uint32_t sequence;         /* As flushed to the disk; 0 is unknown. */
+    uint8_t scan_percent;      /* The progress while `progress.scan` is set. */
+    struct monotime scan_finished_at; /* Of the last check of all blocks; 0 is never. */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

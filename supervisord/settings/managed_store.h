@@ -17,6 +17,9 @@
 #define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
 #define MANAGED_STORE_PENDING_BYTES 160
 
+/* In the metadata directory. An operator deletes these files to give gc room on an exhausted disk. */
+#define MANAGED_STORE_BALLAST "regha-ballast"
+
 /* The tested releases, with any patch level. */
 #define MANAGED_STORE_PREBUILT_VERSION "2.2"
 #define MANAGED_STORE_CRATE_VERSION    "2.5"

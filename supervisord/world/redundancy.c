@@ -98,13 +98,26 @@ static int check_config_quorum(const struct world *world, struct err *err)
 static int check_replica(const char *node, struct peer_status_replica replica,
                          enum world_replica_need need, struct err *err)
 {
+    if (replica.is_disk_exhausted)
+        return err_set(err, EAGAIN,
+                       "the storage disk of %s is completely full; first free other space on it",
+                       node);
     if (replica.disk >= REPLICA_DISK_SUSPECT)
         return err_set(err, EAGAIN, "the storage disk of %s %s", node,
                        replica.disk == REPLICA_DISK_FAILED ? "has failed" : "may be failing");
     if (need >= WORLD_REPLICA_NEEDS_METADATA && replica.copies == REPLICA_COPIES_SYNCING_METADATA)
         return err_set(err, EAGAIN, "the storage server of %s is still healing its metadata", node);
+    if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.copies == REPLICA_COPIES_FETCHING_BLOCKS &&
+        replica.is_scanning)
+        return err_set(
+            err, EAGAIN,
+            "the storage server of %s is still healing its blocks: %u %% of all are checked", node,
+            replica.scan_percent);
     if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.copies == REPLICA_COPIES_FETCHING_BLOCKS)
         return err_set(err, EAGAIN, "the storage server of %s is still healing its blocks", node);
+    /* gc may go on, because its own deletions on a nearly full disk make a server stale. */
+    if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.is_stale)
+        return err_set(err, EAGAIN, "the storage server of %s may have missed deletions", node);
     if (need == WORLD_REPLICA_NEEDS_BLOCKS && replica.copies == REPLICA_COPIES_MISSING_BLOCKS)
         return err_set(err, EAGAIN, "the storage server of %s cannot fetch some blocks", node);
     return 0;
@@ -127,8 +140,14 @@ int world_redundancy_check_peer_replicas(const struct world *world, enum world_r
 int world_redundancy_check_replicas(const struct world *world, enum world_replica_need need,
                                     struct err *err)
 {
-    const struct peer_status_replica local = {.disk = world->replica.report.disk,
-                                              .copies = (uint8_t)world->replica.copies};
+    const struct peer_status_replica local = {
+        .disk = world->replica.report.disk,
+        .copies = (uint8_t)world->replica.copies,
+        .is_disk_exhausted = world->replica.report.is_disk_exhausted,
+        .is_stale = world->replica.is_stale,
+        .is_scanning = world->replica.report.progress.scan != REPLICA_SCAN_NONE,
+        .scan_percent = world->replica.report.scan_percent,
+    };
     int r = 0;
 
     /* A failed disk keeps all servers from catching up, so it is the better reason. */

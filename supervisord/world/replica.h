@@ -14,11 +14,13 @@ struct world_replica {
     struct garage_monitor_report report;
     enum replica_copies copies;
     enum replica_reaction reaction;
-    bool is_disrupted;    /* This node finds a server unavailable, so none can catch up yet. */
-    unsigned untested_s;  /* For how long the disks of a running server have been untested. */
-    unsigned unstopped_s; /* For how long the server has been running on a failed disk. */
-    int32_t tested_pid;   /* The server's process when the disks last passed a test. */
-    bool is_test_overdue; /* The disks are untested, although they can be tested on this node. */
+    bool is_disrupted;       /* This node finds a server unavailable, so none can catch up yet. */
+    bool is_stale;           /* The server may list deleted layers, so pushes are refused. */
+    bool was_space_critical; /* At any measurement since the last poll. */
+    unsigned untested_s;     /* For how long the disks of a running server have been untested. */
+    unsigned unstopped_s;    /* For how long the server has been running on a failed disk. */
+    int32_t tested_pid;      /* The server's process when the disks last passed a test. */
+    bool is_test_overdue;    /* The disks are untested, although they can be tested on this node. */
     struct monotime wait_started_at; /* Of the latest `wait redundant` on this node. */
     struct monotime next_trigger_at;
 };

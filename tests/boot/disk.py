@@ -2,6 +2,7 @@
 """An ext4 disk for a booted machine, which can fail as a real one does."""
 
 import contextlib
+import errno
 import fcntl
 import os
 import struct
@@ -22,7 +23,7 @@ class Disk:
     def _format(self):
         self.image.unlink(missing_ok=True)
         run("truncate", f"--size={self.size_mib}M", self.image)
-        run("mkfs.ext4", "-qF", "-b", "4096", "-N", "100000", "-E", "assume_storage_prezeroed=1", self.image)
+        run("mkfs.ext4", "-qF", "-b", "4096", "-N", "200000", "-E", "assume_storage_prezeroed=1", self.image)
 
     def _mount(self):
         """Takes a new loop device, because another mount namespace can still hold the stopped file system."""
@@ -49,6 +50,15 @@ class Disk:
 
     def flush(self):
         run("sync", "--file-system", self.path)
+
+    def fill(self, file):
+        """Extends an open file over the free space. Nothing is written, so the image takes no memory."""
+        for exponent in range((self.size_mib << 20).bit_length(), 11, -1):
+            try:
+                os.posix_fallocate(file.fileno(), os.fstat(file.fileno()).st_size, 1 << exponent)
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
 
     def turn_read_only(self):
         """The journal aborts, as after an I/O error. Reads go on working."""

@@ -2,7 +2,10 @@
 """Faults of one node of the recommended cluster. Each is a context manager that repairs the fault at its end."""
 
 import contextlib
+import itertools
+import os
 import pathlib
+import tempfile
 import threading
 
 from machine import own_cgroups, run, wait_for
@@ -131,22 +134,49 @@ def firewall(node):
 
 
 @contextlib.contextmanager
-def slow_disk(node, delay_s=0.5):
-    """Each write waits for up to `delay_s`."""
+def repeated(action, pause_s):
+    """`action` receives the event that ends the repetition."""
     has_ended = threading.Event()
 
-    def delay_writes():
-        while not has_ended.wait(delay_s / 10):
-            with node.disk.frozen():
-                has_ended.wait(delay_s)
+    def repeat():
+        while not has_ended.wait(pause_s):
+            action(has_ended)
 
-    thread = threading.Thread(target=delay_writes)
+    thread = threading.Thread(target=repeat)
     thread.start()
     try:
         yield
     finally:
         has_ended.set()
         thread.join()
+
+
+def slow_disk(node, delay_s=0.5):
+    """Each write waits for up to `delay_s`."""
+
+    def delay_writes(has_ended):
+        with node.disk.frozen():
+            has_ended.wait(delay_s)
+
+    return repeated(delay_writes, delay_s / 10)
+
+
+@contextlib.contextmanager
+def full_disk(node):
+    """Another program takes all free space at once, and then whatever becomes free."""
+    with tempfile.TemporaryFile(dir=node.disk.path) as file:
+        node.disk.fill(file)
+        with repeated(lambda _: node.disk.fill(file), 0.3):
+            yield
+
+
+@contextlib.contextmanager
+def no_inodes(node):
+    with tempfile.TemporaryDirectory(dir=node.disk.path) as directory:
+        with contextlib.suppress(OSError):
+            for number in itertools.count():
+                os.mknod(f"{directory}/{number}")
+        yield
 
 
 def hung_disk(node):

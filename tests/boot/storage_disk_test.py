@@ -15,60 +15,26 @@ import pytest
 
 import faults
 from machine import wait_for
-from registry_client import REQUEST_ERRORS, make_image
+from storage_steps import (
+    COLLECT,
+    DELETE_REPOSITORY,
+    eventually,
+    health,
+    layer_blocks,
+    push_images,
+    push_until,
+    refuses,
+    succeeds,
+    wait_for_issue,
+)
 
 pytestmark = pytest.mark.long
-LAYER_BYTES = 150_000  # More than the blocks of the base layers and the write probe.
-COLLECT = "reghactl gc --grace 1s --keep-deleted 0 --confirm"
-DELETE_REPOSITORY = f"{COLLECT} --delete-repository"
 
 
 @pytest.fixture
 def cluster(recommended):
     recommended.wait_healthy()
     return recommended
-
-
-def succeeds(action, *arguments):
-    with contextlib.suppress(*REQUEST_ERRORS):
-        action(*arguments)
-        return True
-    return False
-
-
-def eventually(action, *arguments):
-    wait_for(f"{action.__name__} of {arguments[:2]}", lambda: succeeds(action, *arguments), 120, 0.5)
-
-
-def push_images(cluster, repository, count=3):
-    images = {f"v{number}": make_image(f"{repository} {number}", LAYER_BYTES) for number in range(count)}
-    for tag, image in images.items():
-        eventually(cluster.client.using(timeout_s=15).push, repository, tag, image)
-    return images
-
-
-def health(node):
-    return node.output("reghactl", "show", "health")[1]
-
-
-def wait_for_issue(node, pattern):
-    started = time.monotonic()
-    wait_for(f"{pattern} in the health of {node.node_name}", lambda: re.search(pattern, health(node)), 120, 0.5)
-    return time.monotonic() - started
-
-
-def refuses(node, command, reason):
-    status, output = node.try_shell(command)
-    assert status != 0 and re.search(reason, output), output
-
-
-def layer_blocks(node):
-    blocks = set()
-    for file in node.disk.path.glob("data/??/??/*"):
-        with contextlib.suppress(FileNotFoundError):
-            if file.suffix in ("", ".zst") and file.stat().st_size >= LAYER_BYTES:
-                blocks.add(file.relative_to(node.disk.path))
-    return blocks
 
 
 def collect(node, repository, block):
@@ -212,17 +178,6 @@ def test_collected_block_is_freed_despite_a_catch_up(cluster):
     collect(first, "freed", block)
     first.shell("reghactl wait 10m redundant")
     wait_for("free space", lambda: not any(block in layer_blocks(node) for node in cluster.members), 900, 5)
-
-
-def push_until(has_ended, client, repository, images):
-    """Pushes the same layers to ever new repositories, and returns those of the acknowledged pushes."""
-    acknowledged = []
-    for number, image in enumerate(itertools.cycle(images)):
-        if succeeds(client.push, f"{repository}/{number}", "v0", image):
-            acknowledged.append(f"{repository}/{number}")
-        if has_ended.wait(2):
-            break
-    return acknowledged
 
 
 @pytest.mark.default_repeat(3)

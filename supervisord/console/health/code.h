@@ -277,6 +277,11 @@
          "regha-operate(7)")                                                                       \
     CODE(STORAGE_DISK_SUSPECT, "storage-disk-suspect",                                             \
          "journalctl -k, then repair the disk or reduce its load")                                 \
+    CODE(STORAGE_DISK_EXHAUSTED, "storage-disk-exhausted",                                         \
+         "df, then remove other files or enlarge the disk; if you cannot, see \"Recover from a "   \
+         "full disk\" in regha-operate(7)")                                                        \
+    CODE(STORAGE_SERVER_STALE, "storage-server-stale",                                             \
+         "reghactl wait 1h redundant; start any storage server that is down")                      \
     CODE(STORAGE_DISK_UNTESTED, "storage-disk-untested",                                           \
          "journalctl -u regha-monitor, then fix the named error")                                  \
     CODE(STORAGE_CATCHING_UP, "storage-catching-up",                                               \

@@ -27,6 +27,12 @@ static void check_disk(const struct health_report *report, const struct world_re
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_FAILED,
                                 "the storage disk has failed (%s); %s", problem,
                                 describe_reaction(replica));
+    else if (replica->report.is_disk_exhausted)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_EXHAUSTED,
+            "the storage disk is too full even for gc (%s); free other space%s", problem,
+            replica->request.is_managed ? ", or delete " MANAGED_STORE_BALLAST " if it is there"
+                                        : "");
     else if (replica->report.disk == REPLICA_DISK_SUSPECT)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DISK_SUSPECT,
                                 "the storage disk may be failing (%s)", problem);
@@ -52,6 +58,12 @@ static void check_copies(const struct health_report *report, const struct world_
     else if (problem[0] != '\0')
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
                                 "the storage server cannot catch up yet: %s", problem);
+    else if (replica->copies == REPLICA_COPIES_FETCHING_BLOCKS &&
+             replica->report.progress.scan != REPLICA_SCAN_NONE)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
+            "the storage server is checking all blocks, because it may have lost some: %u %% done",
+            replica->report.scan_percent);
     else
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
                                 "the storage server is catching up on %s that it may have missed",
@@ -66,6 +78,10 @@ void health_replica_report_disk_issues(struct health_report *report)
 
     health_report_set_current_object(report, "garage", "disk");
     check_disk(report, replica);
+    if (replica->is_stale && !replica->report.is_disk_exhausted)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_SERVER_STALE,
+            "the storage server may have missed deletions, so pushes are refused until it has caught up");
     if (found_at.ns != 0 && monotime_since(found_at, report->now) < CORRUPTION_REPORT_NS)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_BLOCKS_CORRUPT,
                                 "the storage server has found corrupt blocks on its disk (%" PRIu32

@@ -94,6 +94,25 @@ static void check_older_peers(struct health_report *report, const struct world_r
     }
 }
 
+static void report_refusal_for_peer(struct health_report *report, const struct world_space *space)
+{
+    const struct world_node *node = world_find_node(report->world, space->worst_node);
+    enum health_code code = HEALTH_CODE_STORAGE_FULL;
+    const char *state = "is full";
+
+    if (space->worst_level == FREE_SPACE_LOSING_WRITES) {
+        code = HEALTH_CODE_STORAGE_LOSES_WRITES;
+        state = "loses writes";
+    } else if (space->worst_level == FREE_SPACE_FULL && node && node->status.replica.is_stale) {
+        code = HEALTH_CODE_STORAGE_SERVER_STALE;
+        state = "must catch up";
+    }
+    report->fault = HEALTH_FAULT_PUSHES_REFUSED;
+    health_report_add_issue(report, HEALTH_DEGRADED, code,
+                            "pushes are refused, because the storage %s on %s", state,
+                            space->worst_node);
+}
+
 void health_space_report_issues(struct health_report *report, const struct world_registry *registry)
 {
     const struct world_space *space = &registry->space;
@@ -110,15 +129,7 @@ void health_space_report_issues(struct health_report *report, const struct world
         return;
     /* The peer's own issue has the details, but arrives up to a second later, if there is room. */
     health_report_set_peer_object(report, "registry", name);
-    if (space->level < FREE_SPACE_FULL && space->worst_level >= FREE_SPACE_FULL) {
-        const bool is_losing = space->worst_level == FREE_SPACE_LOSING_WRITES;
-
-        report->fault = HEALTH_FAULT_PUSHES_REFUSED;
-        health_report_add_issue(report, HEALTH_DEGRADED,
-                                is_losing ? HEALTH_CODE_STORAGE_LOSES_WRITES
-                                          : HEALTH_CODE_STORAGE_FULL,
-                                "pushes are refused, because the storage %s on %s",
-                                is_losing ? "loses writes" : "is full", space->worst_node);
-    }
+    if (space->level < FREE_SPACE_FULL && space->worst_level >= FREE_SPACE_FULL)
+        report_refusal_for_peer(report, space);
     check_older_peers(report, registry);
 }

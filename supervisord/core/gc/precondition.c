@@ -228,10 +228,7 @@ static int check_replicas_take_deletions(const struct world *world,
             return err_set(err, EAGAIN, "node %s does not report the state of its storage disk",
                            node->settings.name);
     }
-    /* A full server may be unable to catch up until gc has freed space. */
-    const bool is_full = registry->space.decision.refuses_pushes;
-    return world_redundancy_check_replicas(
-        world, is_full ? WORLD_REPLICA_NEEDS_DISK : WORLD_REPLICA_NEEDS_METADATA, err);
+    return world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_METADATA, err);
 }
 
 int gc_precondition_check_replicas(const struct world *world, const struct world_registry *registry,

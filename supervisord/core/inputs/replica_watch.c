@@ -14,6 +14,8 @@
 #define TRIGGER_INTERVAL_NS (3 * NS_PER_S)
 /* Each heartbeat gives a slightly different time for the same wait. */
 #define WAIT_JITTER_NS NS_PER_S
+/* After this time, the status of one other node is enough for a starting reghad. */
+#define PEER_DISCOVERY_NS (5 * NS_PER_S)
 
 static void read_report(struct world_replica *replica, struct monotime now)
 {
@@ -126,6 +128,58 @@ static void request_catch_up_for_waits(struct world *world)
     }
 }
 
+/* A node's last status counts even if it is old, because the node has flushed that number. */
+static struct garage_monitor_peers collect_sequences(const struct world *world, struct monotime now)
+{
+    struct garage_monitor_peers peers = {.lowest_sequence = UINT32_MAX};
+    bool has_any_status = false;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->is_local || node->settings.is_witness)
+            continue;
+        peers.lowest_sequence = MIN(peers.lowest_sequence, node->status.replica.sequence);
+        peers.highest_sequence = MAX(peers.highest_sequence, node->status.replica.sequence);
+        has_any_status |= node->status_received_at.ns != 0;
+    }
+    peers.is_known =
+        peers.lowest_sequence > 0 ||
+        (has_any_status && monotime_since(world->started_at, now) >= PEER_DISCOVERY_NS);
+    return peers;
+}
+
+static bool does_any_node_accept_pushes(const struct world *world, struct monotime now)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_registry *registry =
+            peer_status_registry(&node->status, world->settings->registries[0].params.name);
+
+        if (registry && world_node_has_recent_status(node, now) &&
+            (registry->flags & PEER_STATUS_REGISTRY_READY) &&
+            !(registry->flags & PEER_STATUS_REGISTRY_READONLY))
+            return true;
+    }
+    return false;
+}
+
+static void evaluate_staleness(struct world *world, struct monotime now)
+{
+    struct world_replica *replica = &world->replica;
+    struct garage_monitor_request *request = &replica->request;
+
+    replica->is_stale =
+        replica_is_stale(&replica->report.progress) && !replica->report.is_server_stopped;
+    request->peers = collect_sequences(world, now);
+    request->may_start_stale_server = replica->is_stale && !does_any_node_accept_pushes(world, now);
+    if (replica->was_space_critical && world->gc_removal_name_hash != 0)
+        request->unsafe_deletion_at = now;
+    request->is_space_critical =
+        world->registry_count > 0 && world->registries[0]->space.level == FREE_SPACE_CRITICAL;
+    replica->was_space_critical = false;
+}
+
 static void evaluate_managed_server(struct world *world, struct monotime now)
 {
     struct world_replica *replica = &world->replica;
@@ -137,6 +191,7 @@ static void evaluate_managed_server(struct world *world, struct monotime now)
         !garage_monitor_is_recent(replica->request.written_at, now))
         replica->request.disrupted_at = now;
     replica->copies = replica_evaluate_copies(&report->progress, replica->request.disrupted_at);
+    evaluate_staleness(world, now);
     react_to_failed_disk(world, now);
     request_catch_up_for_waits(world);
 }
@@ -171,6 +226,7 @@ void replica_watch_poll(struct world *world, struct monotime now)
     evaluate_untested_disk(replica, world->garage.server.pid);
     replica->copies = REPLICA_COPIES_UNKNOWN;
     replica->is_disrupted = false;
+    replica->is_stale = false;
     replica->reaction = REPLICA_REACTION_NONE;
     if (request->is_managed)
         evaluate_managed_server(world, now);
@@ -191,11 +247,18 @@ static uint32_t get_age_ms(struct monotime at, struct monotime now)
 struct peer_status_replica replica_watch_get_status(const struct world_replica *replica,
                                                     struct monotime now)
 {
-    return (struct peer_status_replica){.disk = replica->report.disk,
-                                        .copies = (uint8_t)replica->copies,
-                                        .is_disrupted = replica->is_disrupted,
-                                        .is_test_overdue = replica->is_test_overdue,
-                                        .catch_up_age_ms =
-                                            get_age_ms(replica->report.progress.has_blocks_of, now),
-                                        .wait_age_ms = get_age_ms(replica->wait_started_at, now)};
+    return (struct peer_status_replica){
+        .disk = replica->report.disk,
+        .copies = (uint8_t)replica->copies,
+        .is_disrupted = replica->is_disrupted,
+        .is_test_overdue = replica->is_test_overdue,
+        .catch_up_age_ms = get_age_ms(replica->report.progress.has_blocks_of, now),
+        .wait_age_ms = get_age_ms(replica->wait_started_at, now),
+        .is_disk_exhausted = replica->report.is_disk_exhausted,
+        .is_stale = replica->is_stale,
+        .is_scanning = replica->report.progress.scan != REPLICA_SCAN_NONE,
+        .scan_percent = replica->report.scan_percent,
+        .scan_age_ms = get_age_ms(replica->report.scan_finished_at, now),
+        .sequence = replica->report.sequence,
+    };
 }

@@ -62,6 +62,7 @@ static void handle_probe_result(void *owner, const struct probe_state *probe, bo
             if (record_measurement(&registry->settings.store, probe, disk))
                 probe_set_run_probe_now(core->space_probes, probe->params.name, now);
             core->needs_reconcile |= disk->verdict.level != previous_level;
+            core->world.replica.was_space_critical |= disk->verdict.level >= FREE_SPACE_CRITICAL;
         }
     }
 }
@@ -181,9 +182,19 @@ static enum free_space_level get_local_level(const struct world *world,
             probe->lost_write_count >= FREE_SPACE_LOST_WRITES_LIMIT)
             return FREE_SPACE_LOSING_WRITES;
     }
+    /* Running uploads may finish, because no registry accepts their manifests. */
+    if (world->replica.is_stale && registry->settings.store.kind == STORE_KIND_GARAGE)
+        level = FREE_SPACE_FULL;
     for (size_t i = 0; i < space->disk_count; i++)
         level = MAX(level, space->disks[i].verdict.level);
     return level;
+}
+
+/* A stale server keeps answering while its node's reghad is stopped. */
+static bool is_peer_level_valid(const struct world_node *node, struct monotime now)
+{
+    return world_node_has_recent_status(node, now) ||
+           (node->is_reachable && node->status.replica.is_stale);
 }
 
 static void find_worst_level(const struct world *world, struct world_registry *registry,
@@ -200,7 +211,7 @@ static void find_worst_level(const struct world *world, struct world_registry *r
         const struct peer_status_registry *report =
             peer_status_registry(&node->status, registry->settings.params.name);
 
-        if (node->is_local || !report || !world_node_has_recent_status(node, now) ||
+        if (node->is_local || !report || !is_peer_level_valid(node, now) ||
             report->space_level <= space->worst_level)
             continue;
         space->worst_level = report->space_level;

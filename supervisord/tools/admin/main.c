@@ -22,7 +22,9 @@
 #include "supervisord/tools/admin/change/apply.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/session.h"
+#include "supervisord/tools/admin/garage/lmdb_snapshot.h"
 #include "supervisord/tools/admin/keys/key.h"
+#include "supervisord/tools/admin/monitor/hook.h"
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -78,8 +80,8 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
     return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
-/* reghactl does not offer the last commands: setup, systemd and regha-init run them. */
-#define INTERNAL_COMMAND_COUNT 5
+/* reghactl does not offer the last commands: setup, systemd, regha-init and a recipe run them. */
+#define INTERNAL_COMMAND_COUNT 6
 static const struct command {
     const char *name;
     admin_call_handler *run;
@@ -97,6 +99,7 @@ static const struct command {
     {"store", run_store},
     {"prepare", run_prepare},
     {"monitor", admin_monitor_run},
+    {"find-snapshot", admin_lmdb_snapshot_find},
 };
 
 static void print_usage(const struct command *only, FILE *out)
@@ -110,7 +113,7 @@ static void print_usage(const struct command *only, FILE *out)
     }
     if (!only || only >= commands + ARRAY_SIZE(commands) - INTERNAL_COMMAND_COUNT)
         fputs(
-            "usage: regha-admin init | sync [--offline] | store | prepare | monitor (internal; see reghactl help)\n",
+            "usage: regha-admin init | sync [--offline] | store | prepare | monitor | find-snapshot DIRECTORY (internal; see reghactl help)\n",
             out);
     fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
 }
@@ -196,6 +199,8 @@ int main(int argc, char **argv)
 
     if (argc == 2 && strcmp(argv[1], BACKUP_PARSER_COMMAND) == 0)
         _exit(backup_parser_serve()); /* LeakSanitizer cannot run without privileges. */
+    if (argc == 4 && strcmp(argv[1], ADMIN_HOOK_COMMAND) == 0)
+        return admin_hook_run(argv[2], argv[3]);
     if (argc == 2 && is_option(argv[1], "-V", "--version")) {
         printf("regha-admin %s\n", version_get());
         return EXIT_SUCCESS;

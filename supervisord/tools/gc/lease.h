@@ -34,7 +34,7 @@ int gc_lease_request(struct gc_run *gc_run);
 int gc_lease_acquire_lock(struct gc_run *gc_run);
 
 /*
- * Fails if a node of a replicated Garage is down, or sets `may_have_stale_replica` and `stop_cause`
+ * Fails if a node of a replicated Garage is down or behind, or sets `may_have_stale_replica` and `stop_cause`
  * during a sweep. A node that misses a DELETE adds the object to listings until it has synchronized.
  * The registry looks for data with a listing, so it would discard an upload and accept the push.
  */

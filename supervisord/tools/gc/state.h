@@ -30,7 +30,7 @@ struct gc_run {
     bool is_storage_settled; /* The storage is known to have no unfinished removal. */
     bool is_sweeping;        /* An abort could leave a push incomplete; see `stop_cause`. */
     bool is_deleting;
-    bool may_have_stale_replica; /* A storage node was down during a sweep; see lease.h. */
+    bool may_have_stale_replica; /* A storage node missed writes in a sweep; see lease.h. */
     struct err stop_cause; /* Why the run must end as soon as it has repaired; usually empty. */
 };
 

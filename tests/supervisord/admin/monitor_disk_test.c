@@ -35,7 +35,8 @@ static int act_as_server(void)
 static int run_disk_test_beside_server(void)
 {
     int sockets[2], status;
-    struct err err;
+    const struct admin_monitor_disk_task task = {.allocates = true};
+    struct admin_monitor_disk_result result;
     char byte;
 
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets), 0);
@@ -48,7 +49,7 @@ static int run_disk_test_beside_server(void)
     assert_int_equal(read(sockets[0], &byte, 1), 1);
     const pid_t tester = fork();
     if (tester == 0)
-        _exit((int)admin_monitor_disk_test(false, &err));
+        _exit((int)admin_monitor_disk_test(&task, &result));
     assert_int_equal(waitpid(tester, &status, 0), tester);
     close(sockets[0]);
     assert_int_equal(waitpid(server, NULL, 0), server);

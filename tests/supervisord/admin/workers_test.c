@@ -173,9 +173,34 @@ static void test_a_block_can_be_queued_for_the_time_of_its_deletion(void **unuse
     assert_in_range(time_wait_on_garage_2_5(wait), 2, 3);
 }
 
+static void test_queueing_ends_before_the_checks(void **unused)
+{
+    const char *const checking =
+        "[" IDLE_WORKERS NEW_SCAN ", {'name': 'Block resync worker #2', 'state': 'busy'}]";
+    const char *const queueing =
+        "[" IDLE_WORKERS NEW_SCAN ", {'name': 'Block resync queue', 'state': 'busy'}]";
+
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_QUEUED_BLOCKS, "[" IDLE_WORKERS "]"), NEVER_S);
+    assert_int_equal(time_wait(ADMIN_WORKERS_QUEUED_BLOCKS, queueing), NEVER_S);
+    assert_int_equal(time_wait(ADMIN_WORKERS_QUEUED_BLOCKS, checking), 0);
+    assert_int_equal(time_wait(ADMIN_WORKERS_DELAYED_BLOCKS, checking), NEVER_S);
+}
+
+static void test_a_sync_waits_for_hashing_that_has_failed(void **unused)
+{
+    const char *const text =
+        "[" IDLE_WORKERS ", {'name': 'object Merkle', 'queueLength': 1, 'consecutiveErrors': 9}]";
+
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_HASHED_TABLES, text), NEVER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_queueing_ends_before_the_checks),
+        cmocka_unit_test(test_a_sync_waits_for_hashing_that_has_failed),
         cmocka_unit_test(test_a_large_store_waits_for_two_rpc_timeouts),
         cmocka_unit_test(test_the_faster_method_is_chosen),
         cmocka_unit_test(test_a_block_can_be_queued_for_the_time_of_its_deletion),

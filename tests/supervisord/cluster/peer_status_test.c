@@ -96,7 +96,13 @@ static void all_fields_round_trip(void **unused)
                                                   .is_disrupted = true,
                                                   .is_test_overdue = true,
                                                   .catch_up_age_ms = UINT32_MAX,
-                                                  .wait_age_ms = 70000};
+                                                  .wait_age_ms = 70000,
+                                                  .is_disk_exhausted = true,
+                                                  .is_stale = true,
+                                                  .is_scanning = true,
+                                                  .scan_percent = 42,
+                                                  .scan_age_ms = 80000,
+                                                  .sequence = 90000};
     status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));

@@ -1003,6 +1003,44 @@ static void test_wait_redundant_names_what_is_missing(void **state)
            "loss of one node (waited 0 s)\n");
 }
 
+static void test_wait_of_ten_minutes_outlasts_garages_delay(void **state)
+{
+    struct peer_status_replica *replica = &fixture->peers[3].status.replica;
+
+    (void)state;
+    make_cluster_redundant();
+    replica->copies = REPLICA_COPIES_FETCHING_BLOCKS;
+    assert_int_equal(run_command("wait 10m redundant"), COMMAND_RESULT_PENDING);
+    const struct monotime deadline = call.pending_state.deadline;
+    assert_int_equal(command_poll(&call, deadline), COMMAND_RESULT_PENDING);
+    assert_int_equal(command_poll(&call, monotime_add(deadline, 5 * NS_PER_MINUTE)),
+                     WORLD_COMMAND_TIMEOUT);
+
+    assert_int_equal(run_command("wait 9m redundant"), COMMAND_RESULT_PENDING);
+    assert_int_equal(command_poll(&call, deadline), WORLD_COMMAND_TIMEOUT);
+
+    assert_int_equal(run_command("wait 10m redundant"), COMMAND_RESULT_PENDING);
+    assert_int_equal(command_poll(&call, deadline), COMMAND_RESULT_PENDING);
+    replica->copies = REPLICA_COPIES_COMPLETE;
+    for (size_t i = 0; i < world->node_count; i++)
+        world->nodes[i]->status_received_at = deadline;
+    assert_int_equal(command_poll(&call, deadline), WORLD_COMMAND_DONE);
+}
+
+static void test_wait_redundant_names_what_was_checked(void **state)
+{
+    struct peer_status_replica *replica = &fixture->peers[3].status.replica;
+
+    (void)state;
+    make_cluster_redundant();
+    *replica = (struct peer_status_replica){
+        .copies = REPLICA_COPIES_FETCHING_BLOCKS, .is_scanning = true, .scan_percent = 42};
+    expect_not_redundant("42 % of all are checked");
+    *replica = (struct peer_status_replica){.copies = REPLICA_COPIES_COMPLETE, .scan_age_ms = 5000};
+    assert_int_equal(run_command("wait 48h redundant"), WORLD_COMMAND_DONE);
+    assert_non_null(strstr(call.output_text, "n4: the metadata and the new blocks"));
+}
+
 static void test_peer_text_is_not_nagios_performance_data(void **state)
 {
     (void)state;
@@ -1064,6 +1102,8 @@ int main(void)
         TEST(test_registry_is_ready_if_probe_disabled),
         cmocka_unit_test(test_manual_matches_command_table),
         TEST(test_wait_redundant_names_what_is_missing),
+        TEST(test_wait_of_ten_minutes_outlasts_garages_delay),
+        TEST(test_wait_redundant_names_what_was_checked),
         TEST(test_peer_text_is_not_nagios_performance_data),
         TEST(test_only_root_sees_secrets_in_the_configuration),
     };

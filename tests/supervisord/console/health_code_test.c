@@ -604,6 +604,12 @@ static bool inject_replica_fault(int code)
     case HEALTH_CODE_STORAGE_DISK_SUSPECT:
         replica->report.disk = REPLICA_DISK_SUSPECT;
         return true;
+    case HEALTH_CODE_STORAGE_DISK_EXHAUSTED:
+        replica->report.is_disk_exhausted = true;
+        return true;
+    case HEALTH_CODE_STORAGE_SERVER_STALE:
+        replica->is_stale = true;
+        return true;
     case HEALTH_CODE_STORAGE_DISK_UNTESTED:
         replica->untested_s = 60;
         return true;

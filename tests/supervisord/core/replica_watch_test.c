@@ -222,9 +222,57 @@ static void test_a_wait_on_any_node_gets_one_new_catch_up(void **unused)
     assert_int_equal(check_catch_up_at_waiting_peer(started_at), 0);
 }
 
+static void test_a_full_store_is_no_reason_to_delete_beside_a_lagging_server(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.registries[0].space.decision.refuses_pushes = true;
+    assert_int_equal(check_gc(), 0);
+    fixture.peers[0].status.replica.copies = REPLICA_COPIES_SYNCING_METADATA;
+    assert_int_equal(check_gc(), -EAGAIN);
+    fixture.peers[0].status.replica.is_disk_exhausted = true;
+    assert_int_equal(check_gc(), -EAGAIN);
+    assert_non_null(strstr(err.text, "n1 is completely full"));
+}
+
+static void test_a_stale_server_starts_only_when_all_registries_are_read_only(void **unused)
+{
+    (void)unused;
+    begin();
+    report.progress.stale_at = fixture.now;
+    for (size_t i = 0; i < world->node_count; i++) {
+        poll_after(1);
+        assert_true(world->replica.is_stale);
+        assert_false(request.may_start_stale_server);
+        world->nodes[i]->status.registries[0].flags |= PEER_STATUS_REGISTRY_READONLY;
+    }
+    poll_after(1);
+    assert_true(request.may_start_stale_server);
+    report.progress.has_metadata_of = fixture.now;
+    poll_after(1);
+    assert_false(world->replica.is_stale);
+}
+
+static void test_a_briefly_critical_disk_matters_only_during_deletions(void **unused)
+{
+    (void)unused;
+    begin();
+    world->replica.was_space_critical = true;
+    poll_after(1);
+    assert_int_equal(request.unsafe_deletion_at.ns, 0);
+    world->gc_removal_name_hash = 1;
+    world->replica.was_space_critical = true;
+    poll_after(1);
+    poll_after(1);
+    assert_int_equal(monotime_since(request.unsafe_deletion_at, fixture.now), NS_PER_S);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_full_store_is_no_reason_to_delete_beside_a_lagging_server),
+        cmocka_unit_test(test_a_stale_server_starts_only_when_all_registries_are_read_only),
+        cmocka_unit_test(test_a_briefly_critical_disk_matters_only_during_deletions),
         cmocka_unit_test(test_pushes_are_refused_while_the_stop_fails),
         cmocka_unit_test(test_an_untested_disk_of_any_node_blocks_gc),
         cmocka_unit_test(test_an_existing_garage_needs_tests_only_after_one_has_passed),

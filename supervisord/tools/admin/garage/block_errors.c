@@ -91,9 +91,7 @@ static int retry_batch(const struct admin_api *api, const char *server_id,
         strbuf_format(&body, "%s\"%s\"", i > first ? "," : "", hash);
     }
     strbuf_add(&body, "]}");
-    const int r = request_retry(api, server_id, text, err);
-    /* Garage ends the batch at a block that it has fetched meanwhile, and retries the rest later. */
-    return r == -EIO ? 0 : r;
+    return request_retry(api, server_id, text, err);
 }
 
 int admin_block_errors_retry(const struct admin_api *api, const char *server_id,

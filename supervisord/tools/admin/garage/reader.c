@@ -174,6 +174,8 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
 
         if (is_table_worker(name, "Merkle")) {
             ret_workers->is_hashing |= queue_length > 0;
+            ret_workers->has_hashing_failed |=
+                admin_reader_get_number(worker, "consecutiveErrors") > 0;
         } else if (is_table_worker(name, "sync")) {
             has_sync_worker = true;
             ret_workers->is_syncing |= strcmp(state, "idle") != 0;
@@ -188,7 +190,7 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
         } else if (string_has_prefix(name, "Block resync queue")) {
             ret_workers->keeps_delays = true;
             /* It is busy while it writes a batch, which can take long on a slow disk. */
-            ret_workers->is_fetching |= strcmp(state, "idle") != 0;
+            ret_workers->is_queueing |= strcmp(state, "idle") != 0;
         }
     }
     return has_sync_worker && has_resync_worker;

@@ -106,6 +106,8 @@ static int wait_for_workers(const struct admin_resync *resync, const struct admi
 
         if (r < 0)
             return r;
+        if (resync->queue_length && wait.goal >= ADMIN_WORKERS_DUE_BLOCKS)
+            *resync->queue_length = workers.queue_length;
         const struct monotime now = monotime_now();
         const enum admin_workers_verdict verdict = admin_workers_evaluate(&wait, &workers, now);
         if (verdict == ADMIN_WORKERS_DONE)
@@ -167,6 +169,7 @@ int admin_resync_describe_server(const struct admin_resync *resync,
     if (r == 0)
         r = list_workers(resync, &self, &workers, err);
     *ret_server = (struct admin_workers_server){.block_count = counts.block_count,
+                                                .queue_length = workers.queue_length,
                                                 .rpc_timeout_ms = resync->rpc_timeout_ms,
                                                 .keeps_delays = workers.keeps_delays};
     return r;
@@ -214,6 +217,15 @@ static int start_scan(const struct admin_resync *resync, const struct admin_layo
     wait->previous_scan_id = workers.last_scan_id;
     wait->started_at = monotime_now();
     return r < 0 ? r : admin_resync_launch_scan(resync, role, err);
+}
+
+int admin_resync_queue_scan(const struct admin_resync *resync, const struct admin_layout_role *role,
+                            struct err *err)
+{
+    struct admin_workers_wait wait = begin_wait(ADMIN_WORKERS_QUEUED_BLOCKS);
+    const int r = start_scan(resync, role, ADMIN_WORKERS_SCAN, &wait, err);
+
+    return r < 0 ? r : wait_for_workers(resync, role, wait, err);
 }
 
 int admin_resync_fetch_blocks(const struct admin_resync *resync,

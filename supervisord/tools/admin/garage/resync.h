@@ -21,6 +21,7 @@ struct admin_resync {
     const struct admin_layout_status *status;
     FILE *out;               /* For the progress; may be NULL. */
     uint32_t rpc_timeout_ms; /* Of the servers that fetch blocks; 0 is Garage's default. */
+    uint64_t *queue_length;  /* Receives the progress while blocks are fetched; may be NULL. */
 };
 
 /* Involves all servers, because a server only sends metadata and never requests any. */
@@ -33,6 +34,10 @@ int admin_resync_describe_server(const struct admin_resync *resync,
 /* Does not wait for the scan. */
 int admin_resync_launch_scan(const struct admin_resync *resync,
                              const struct admin_layout_role *role, struct err *err);
+
+/* Waits only until all blocks are queued. admin_resync_fetch_blocks() then waits for their checks. */
+int admin_resync_queue_scan(const struct admin_resync *resync, const struct admin_layout_role *role,
+                            struct err *err);
 
 /* A `role` of NULL selects all servers. */
 int admin_resync_fetch_blocks(const struct admin_resync *resync,

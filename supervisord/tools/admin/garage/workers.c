@@ -66,6 +66,11 @@ bool admin_workers_is_clearable(struct admin_workers_server server)
     return admin_workers_choose_method(server) == ADMIN_WORKERS_CLEAR_AND_SCAN;
 }
 
+uint64_t admin_workers_count_required_files(struct admin_workers_server server)
+{
+    return server.block_count - MIN(server.queue_length, (uint64_t)server.block_count);
+}
+
 int64_t admin_workers_estimate_ns(struct admin_workers_server server)
 {
     if (admin_workers_choose_method(server) == ADMIN_WORKERS_AWAIT_CHECKS)
@@ -82,11 +87,14 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
 
     switch (wait->goal) {
     case ADMIN_WORKERS_HASHED_TABLES:
-        return workers->is_hashing && elapsed_ns < HASHING_WAIT_MAX_NS;
+        return workers->is_hashing &&
+               (workers->has_hashing_failed || elapsed_ns < HASHING_WAIT_MAX_NS);
     case ADMIN_WORKERS_SYNCED_TABLES:
         return workers->is_syncing;
     case ADMIN_WORKERS_DELAYED_BLOCKS:
         return has_delayed_checks;
+    case ADMIN_WORKERS_QUEUED_BLOCKS:
+        return workers->is_scanning;
     case ADMIN_WORKERS_SCANNED_BLOCKS:
         return workers->is_scanning || (scan_skips_delayed_checks && has_delayed_checks);
     case ADMIN_WORKERS_DUE_BLOCKS:
@@ -102,7 +110,7 @@ enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wai
     const int64_t elapsed_ns = monotime_since(wait->started_at, now);
     const bool is_about_blocks = wait->goal >= ADMIN_WORKERS_DUE_BLOCKS;
 
-    if (wait->goal == ADMIN_WORKERS_SCANNED_BLOCKS &&
+    if (wait->goal >= ADMIN_WORKERS_QUEUED_BLOCKS &&
         workers->last_scan_id <= wait->previous_scan_id)
         return elapsed_ns < SCAN_START_TIMEOUT_NS ? ADMIN_WORKERS_BUSY : ADMIN_WORKERS_SCAN_LOST;
     if (has_work_ahead(wait, workers, elapsed_ns)) {
@@ -112,7 +120,9 @@ enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wai
     if (wait->goal == ADMIN_WORKERS_HASHED_TABLES)
         return ADMIN_WORKERS_DONE;
     /* The idle polls need not be consecutive, because newer pushes keep adding blocks. */
-    if (is_about_blocks && workers->is_fetching)
+    if (is_about_blocks && workers->is_queueing)
+        return ADMIN_WORKERS_BUSY;
+    if (is_about_blocks && workers->is_fetching && wait->goal != ADMIN_WORKERS_QUEUED_BLOCKS)
         return ADMIN_WORKERS_BUSY;
     const unsigned needed_count =
         is_about_blocks && workers->keeps_delays ? BATCHED_IDLE_POLL_COUNT : IDLE_POLL_COUNT;

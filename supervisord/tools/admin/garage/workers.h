@@ -14,10 +14,12 @@
 #define ADMIN_WORKERS_DELETION_DELAY_NS (610 * NS_PER_S)
 
 struct admin_workers {
-    bool is_hashing; /* A sync would overlook entries that are not in a Merkle tree yet. */
+    bool is_hashing;         /* A sync would overlook entries that are not in a Merkle tree yet. */
+    bool has_hashing_failed; /* As on a full disk. The worker then pauses for up to a minute. */
     bool is_syncing;
     bool is_scanning;      /* A block repair has not yet queued all blocks. */
     uint64_t last_scan_id; /* 0 if there was none. A repair is listed only after its first step. */
+    bool is_queueing;      /* A batch of blocks is being written to the queue. */
     bool is_fetching;      /* A queued block is due. Blocks are also queued for later checks. */
     uint64_t queue_length;
     uint64_t error_count; /* The blocks whose last check has failed. */
@@ -30,6 +32,7 @@ enum admin_workers_goal {
     ADMIN_WORKERS_SYNCED_TABLES,
     ADMIN_WORKERS_DUE_BLOCKS,
     ADMIN_WORKERS_DELAYED_BLOCKS, /* All checks that were queued at the start. */
+    ADMIN_WORKERS_QUEUED_BLOCKS,  /* A scan has put all blocks into the queue. */
     ADMIN_WORKERS_SCANNED_BLOCKS,
 };
 
@@ -58,6 +61,7 @@ enum admin_workers_method {
 
 struct admin_workers_server {
     uint32_t block_count;
+    uint64_t queue_length;
     uint32_t rpc_timeout_ms; /* 0 is Garage's default. */
     bool keeps_delays;
 };
@@ -75,6 +79,9 @@ enum admin_workers_method admin_workers_restrict_method(enum admin_workers_metho
 
 /* False if the server is too large for any node to have chosen ADMIN_WORKERS_CLEAR_AND_SCAN. */
 bool admin_workers_is_clearable(struct admin_workers_server server);
+
+/* The fewest block files that an intact server has. A queued block need not have a file. */
+uint64_t admin_workers_count_required_files(struct admin_workers_server server);
 
 /* The duration of the fastest method, without the time to transfer blocks. */
 int64_t admin_workers_estimate_ns(struct admin_workers_server server);

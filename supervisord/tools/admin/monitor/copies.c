@@ -14,15 +14,16 @@
 #include "supervisord/tools/admin/garage/resync.h"
 #include "supervisord/tools/admin/garage/version.h"
 #include "supervisord/tools/admin/garage/workers.h"
+#include "supervisord/tools/admin/monitor/block_files.h"
 
-/* Returns 0 if the running server's setting is unknown. */
-static uint32_t read_rpc_timeout_ms(void)
+/* The result is all zero if the running server's settings are unknown. */
+static struct garage_toml read_settings(void)
 {
     struct garage_server server;
 
     if (garage_server_inspect(NULL, &server) < 0 || server.pid == 0 || server.needs_restart)
-        return 0;
-    return server.toml.rpc_timeout_ms;
+        return (struct garage_toml){.rpc_timeout_ms = 0};
+    return server.toml;
 }
 
 static int read_token(struct admin_api *api, struct err *err)
@@ -89,7 +90,33 @@ static int fetch_blocks(const struct admin_resync *resync, const struct admin_la
     find_untested_version(counts->untested_version);
     counts->block_check_s = (uint32_t)(admin_workers_estimate_ns(server) / NS_PER_S);
     counts->missing_block_count = 0;
+    counts->block_count = server.block_count;
+    counts->has_scanned = task.is_scan_queued || method != ADMIN_WORKERS_AWAIT_CHECKS;
     return admin_resync_fetch_blocks(resync, role, method, err);
+}
+
+/* Finds a loss that no fault has announced. Blocks come and go meanwhile, hence the two samples. */
+static int look_for_lost_files(const struct admin_resync *resync, const struct garage_toml *toml,
+                               struct admin_monitor_copies *counts, struct err *err)
+{
+    struct admin_workers_server before, after;
+    int r = admin_resync_describe_server(resync, &before, err);
+
+    if (r < 0 || toml->data_dir_count == 0)
+        return r;
+    const uint64_t file_count = admin_block_files_count(toml);
+    r = admin_resync_describe_server(resync, &after, err);
+    counts->has_lost_files = r == 0 && file_count < admin_workers_count_required_files(before) &&
+                             file_count < admin_workers_count_required_files(after);
+    return r;
+}
+
+/* Garage only logs a partition that one server has not received, so a stale server gets two passes. */
+static int sync_metadata(const struct admin_resync *resync, bool is_stale, struct err *err)
+{
+    const int r = admin_resync_sync_metadata(resync, err);
+
+    return r < 0 || !is_stale ? r : admin_resync_sync_metadata(resync, err);
 }
 
 /* Frees the unused blocks whose deletion a cleared queue has dropped. */
@@ -123,10 +150,13 @@ int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
 {
     struct admin_api api;
     struct admin_layout_status status;
-    const struct admin_resync resync = {
-        .api = &api,
-        .status = &status,
-        .rpc_timeout_ms = task.step == REPLICA_STEP_FETCH_BLOCKS ? read_rpc_timeout_ms() : 0};
+    const struct garage_toml toml = task.step == REPLICA_STEP_FETCH_BLOCKS
+                                        ? read_settings()
+                                        : (struct garage_toml){.rpc_timeout_ms = 0};
+    const struct admin_resync resync = {.api = &api,
+                                        .status = &status,
+                                        .rpc_timeout_ms = toml.rpc_timeout_ms,
+                                        .queue_length = &counts->queue_length};
     int r = read_token(&api, err);
 
     if (r == 0)
@@ -141,10 +171,15 @@ int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
     if (status.is_moving)
         return err_set(err, EAGAIN, "Garage is changing its layout");
     if (task.step == REPLICA_STEP_SYNC_METADATA)
-        return admin_resync_sync_metadata(&resync, err);
-    if (task.step == REPLICA_STEP_FETCH_BLOCKS)
+        return sync_metadata(&resync, task.is_stale, err);
+    if (task.step == REPLICA_STEP_QUEUE_SCAN)
+        return admin_resync_queue_scan(&resync, role, err);
+    if (task.step == REPLICA_STEP_FETCH_BLOCKS) {
         r = fetch_blocks(&resync, role, task, counts, err);
-    else if (task.must_rescan)
+        if (r == 0 && !counts->has_scanned)
+            r = look_for_lost_files(&resync, &toml, counts, err);
+    } else if (task.must_rescan) {
         r = rescan(&resync, role, err);
+    }
     return r < 0 ? r : count_errors(&resync, role, counts, err);
 }

@@ -9,6 +9,7 @@
 struct admin_monitor_copies_task {
     enum replica_step step;
     bool is_layout_pending;
+    bool is_stale, is_scan_queued;
     /* See ADMIN_WORKERS_CLEAR_AND_SCAN: */
     bool may_be_cleared, must_rescan;
 };
@@ -18,6 +19,8 @@ struct admin_monitor_copies {
     /* Set by REPLICA_STEP_FETCH_BLOCKS: */
     uint8_t fastest_method; /* An enum admin_workers_method. Set before the method is used. */
     uint32_t block_check_s;
+    bool has_scanned, has_lost_files;
+    uint64_t block_count, queue_length; /* Updated while the step runs. */
     char untested_version[GARAGE_MONITOR_VERSION_BYTES];
 };
 

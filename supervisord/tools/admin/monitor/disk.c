@@ -4,68 +4,92 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/os/privileges.h"
-#include "base/strbuf.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/server_process.h"
+#include "supervisord/tools/admin/monitor/space.h"
+#include "supervisord/tools/admin/monitor/test_file.h"
 
-#define FILE_NAME   ".regha-disk-test"
-#define BLOCK_BYTES 4096
-#define NO_GROUP    65534
+#define NO_GROUP 65534
 
 struct target {
+    const struct admin_monitor_disk_task *task;
+    struct admin_monitor_disk_result *result;
     struct garage_server server;
     uid_t uid;
     gid_t gid;
     dev_t last_written_device;
 };
 
-static int write_and_read_back(int fd)
+static int update_record(const struct target *target, int directory_fd, int fd)
 {
-    char block[BLOCK_BYTES] = "regha rewrites this file to test the disk.\n";
-    const int r = file_write_all(fd, block, sizeof(block));
+    const struct admin_monitor_disk_task *task = target->task;
+    struct admin_monitor_disk_result *result = target->result;
+    struct admin_record record;
+    int r = admin_test_file_read(directory_fd, fd, task->peers, &record);
 
     if (r < 0)
         return r;
-    if (fdatasync(fd) < 0)
-        return -errno;
-    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-    return pread(fd, block, sizeof(block), 0) < 0 ? -errno : 0;
+    result->is_new_server = record.is_new_server;
+    result->added_work = admin_record_exchange_work(&record, task->known_work, task->is_first);
+    r = admin_test_file_write(fd, &record);
+    result->is_record_saved = r == 0;
+    result->sequence = record.sequence;
+    return r;
 }
 
-static int test_file(struct target *target, const char *directory)
+static int test_file(struct target *target, int directory_fd, bool has_record)
 {
-    char path[PATH_MAX];
+    CLEANUP(cleanup_close) const int fd = admin_test_file_open(directory_fd);
     struct stat status;
-    const int r = strbuf_format_exact(path, sizeof(path), "%s/" FILE_NAME, directory);
 
-    if (r < 0)
-        return r;
-    CLEANUP(cleanup_close)
-    const int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0 || fstat(fd, &status) < 0)
+    if (fd < 0)
+        return fd;
+    if (fstat(fd, &status) < 0)
         return -errno;
-    if (!S_ISREG(status.st_mode) || status.st_nlink > 1)
-        return -EEXIST;
     if (status.st_dev == target->last_written_device)
         return 0;
     target->last_written_device = status.st_dev;
-    return write_and_read_back(fd);
+    if (has_record)
+        return update_record(target, directory_fd, fd);
+    return admin_test_file_write(fd, &(struct admin_record){.sequence = 0});
+}
+
+static int test_metadata(struct target *target, int directory_fd)
+{
+    const struct admin_monitor_disk_task *task = target->task;
+    int r = test_file(target, directory_fd, task->is_managed);
+
+    if (r == 0)
+        r = admin_space_check(directory_fd, task->allocates);
+    if (r == 0 && task->is_managed && task->keeps_ballast)
+        admin_space_keep_ballast(directory_fd);
+    return r;
+}
+
+/* A server whose data disk is full still records deletions, so gc may free that disk. */
+static int test_data(struct target *target, int directory_fd)
+{
+    const int r = test_file(target, directory_fd, false);
+
+    return replica_classify_test(-r) == REPLICA_TEST_NO_SPACE ? 0 : r;
 }
 
 static enum replica_test test_directory(struct target *target, const char *directory,
-                                        struct err *err)
+                                        int (*test)(struct target *, int directory_fd))
 {
+    struct err *err = &target->result->problem;
+
     (void)err_set(err, ETIME, "%s: a write does not finish", directory);
-    const int r = test_file(target, directory);
+    CLEANUP(cleanup_close)
+    const int directory_fd = open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC);
+    const int r = directory_fd < 0 ? -errno : test(target, directory_fd);
     if (r < 0)
         (void)err_set(err, -r, "%s: %s", directory, strerror(-r));
     return replica_classify_test(-r);
@@ -133,17 +157,18 @@ static int enter_server_context(bool is_managed, struct target *target, struct e
     return r;
 }
 
-enum replica_test admin_monitor_disk_test(bool is_managed, struct err *err)
+enum replica_test admin_monitor_disk_test(const struct admin_monitor_disk_task *task,
+                                          struct admin_monitor_disk_result *result)
 {
-    struct target target = {.last_written_device = 0};
+    struct target target = {.task = task, .result = result};
     const struct garage_toml *toml = &target.server.toml;
 
-    (void)err_set(err, ETIME, "reading Garage's configuration does not finish");
-    if (enter_server_context(is_managed, &target, err) < 0)
+    (void)err_set(&result->problem, ETIME, "reading Garage's configuration does not finish");
+    if (enter_server_context(task->is_managed, &target, &result->problem) < 0)
         return REPLICA_TEST_IMPOSSIBLE;
-    enum replica_test result = test_directory(&target, toml->metadata_dir, err);
-    for (size_t i = 0; i < toml->data_dir_count && result == REPLICA_TEST_PASSED; i++)
+    enum replica_test verdict = test_directory(&target, toml->metadata_dir, test_metadata);
+    for (size_t i = 0; i < toml->data_dir_count && verdict == REPLICA_TEST_PASSED; i++)
         if (!toml->data_dirs[i].is_read_only)
-            result = test_directory(&target, toml->data_dirs[i].path, err);
-    return result;
+            verdict = test_directory(&target, toml->data_dirs[i].path, test_data);
+    return verdict;
 }

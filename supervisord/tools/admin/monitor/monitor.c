@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -21,12 +22,14 @@
 #define LOCK_PATH PROCESS_RUNTIME_DIR "/monitor.lock"
 /* During deletions and after a fault the disks are tested every second. */
 #define DISK_TEST_INTERVAL_NS   (8 * NS_PER_S)
+#define ALLOCATION_INTERVAL_NS  NS_PER_MINUTE
 #define BLOCK_CHECK_INTERVAL_NS (30 * NS_PER_S)
 #define JOB_TIMEOUT_NS          (24 * 60 * NS_PER_MINUTE)
 
 /* Shared with the child processes, which have fewer privileges. */
 struct job_output {
-    struct err disk_problem, copies_problem;
+    struct admin_monitor_disk_result disk;
+    struct err copies_problem;
     struct admin_monitor_copies counts;
 };
 
@@ -41,7 +44,10 @@ struct monitor {
 
     struct child_job disk_job, unit_job, copies_job;
     struct replica_disk_history disk;
-    struct monotime next_disk_test_at;
+    struct admin_monitor_disk_task disk_task; /* Of the running or the last `disk_job`. */
+    struct monotime disk_started_at, next_allocation_at;
+    struct monotime disk_tested_at;        /* The start of the last finished test. */
+    bool has_stored_work;                  /* The work in the disk's record was received. */
     struct admin_monitor_copies_task task; /* Of the running or the last `copies_job`. */
     struct monotime copies_started_at, retry_at;
 };
@@ -75,18 +81,22 @@ static void record_disk_test(struct monitor *monitor, enum replica_test test)
 {
     struct garage_monitor_report *report = &monitor->report;
     const enum replica_disk previous_state = monitor->disk.state;
+    const bool was_exhausted = monitor->disk.is_exhausted;
     char quoted[sizeof(report->disk_problem.text)];
 
     replica_record_test(&monitor->disk, test);
     report->disk = (uint8_t)monitor->disk.state;
+    report->is_disk_exhausted = monitor->disk.is_exhausted;
     if (monitor->disk.is_failing || test == REPLICA_TEST_IMPOSSIBLE)
-        report->disk_problem = read_child_message(&monitor->output->disk_problem);
-    if (monitor->disk.state == previous_state)
+        report->disk_problem = read_child_message(&monitor->output->disk.problem);
+    if (monitor->disk.state == previous_state && monitor->disk.is_exhausted == was_exhausted)
         return;
     report->is_server_stopped = false;
     log_quote(report->disk_problem.text, quoted, sizeof(quoted));
     if (report->disk == REPLICA_DISK_FAILED)
         log_err("storage disk failed", "error=\"%s\"", quoted);
+    else if (report->is_disk_exhausted)
+        log_warning("storage disk is completely full", "error=\"%s\"", quoted);
     else if (report->disk == REPLICA_DISK_SUSPECT)
         log_warning("storage disk may be failing", "error=\"%s\"", quoted);
     else if (previous_state >= REPLICA_DISK_SUSPECT)
@@ -97,27 +107,111 @@ static int run_disk_job(void *argument)
 {
     struct monitor *monitor = argument;
 
-    return (int)admin_monitor_disk_test(monitor->request.is_managed,
-                                        &monitor->output->disk_problem);
+    return (int)admin_monitor_disk_test(&monitor->disk_task, &monitor->output->disk);
+}
+
+static void add_work(struct monitor *monitor, enum replica_test test, struct monotime now)
+{
+    const struct admin_monitor_disk_result result = monitor->output->disk;
+    struct garage_monitor_report *report = &monitor->report;
+
+    if (result.is_new_server)
+        report->progress.stale_at = (struct monotime){0};
+    if (result.added_work.is_stale || test == REPLICA_TEST_NO_SPACE)
+        report->progress.stale_at = now;
+    if (result.added_work.scan == REPLICA_SCAN_NEEDED || test == REPLICA_TEST_NO_SPACE ||
+        test == REPLICA_TEST_FAILED)
+        replica_record_damage(&report->progress, now);
+    else if (result.added_work.scan == REPLICA_SCAN_QUEUED)
+        report->progress.scan = REPLICA_SCAN_QUEUED;
+    if (result.added_work.needs_rescan)
+        report->rescan_at = monotime_add(now, ADMIN_WORKERS_DELETION_DELAY_NS);
+    if (result.is_record_saved) {
+        monitor->has_stored_work = true;
+        report->sequence = result.sequence;
+    }
 }
 
 static void finish_disk_job(void *argument, int status, struct monotime now)
 {
-    const bool has_verdict = status == REPLICA_TEST_PASSED || status == REPLICA_TEST_FAILED;
+    struct monitor *monitor = argument;
+    const bool has_verdict = status >= REPLICA_TEST_PASSED && status < REPLICA_TEST_IMPOSSIBLE;
+    const enum replica_test test =
+        has_verdict ? (enum replica_test)status : REPLICA_TEST_IMPOSSIBLE;
 
-    record_disk_test(argument, has_verdict ? (enum replica_test)status : REPLICA_TEST_IMPOSSIBLE);
-    publish_report(argument, now);
+    monitor->disk_tested_at = monitor->disk_started_at;
+    record_disk_test(monitor, test);
+    if (monitor->disk_task.is_managed)
+        add_work(monitor, test, now);
+    publish_report(monitor, now);
+}
+
+static void start_disk_job(struct monitor *monitor, bool is_urgent, struct monotime now)
+{
+    const struct garage_monitor_report *report = &monitor->report;
+    const bool is_allocation_due = monotime_is_deadline_reached(monitor->next_allocation_at, now);
+
+    monitor->disk_task = (struct admin_monitor_disk_task){
+        .is_managed = monitor->request.is_managed,
+        .allocates = is_urgent || is_allocation_due,
+        .keeps_ballast = is_allocation_due && !is_urgent,
+        .peers = monitor->request.peers,
+        .known_work = {.is_stale = replica_is_stale(&report->progress),
+                       .scan = report->progress.scan,
+                       .needs_rescan = report->rescan_at.ns != 0},
+        .is_first = !monitor->has_stored_work,
+    };
+    if (is_allocation_due)
+        monitor->next_allocation_at = monotime_add(now, ALLOCATION_INTERVAL_NS);
+    monitor->output->disk = (struct admin_monitor_disk_result){.is_record_saved = false};
+    monitor->disk_started_at = now;
+    (void)child_job_start(&monitor->disk_job, now);
+}
+
+static bool is_disrupted(const struct monitor *monitor)
+{
+    return monitor->request.disrupted_at.ns == monitor->request.written_at.ns;
+}
+
+/* Only the disk's record shows whether a restarted server has crashed or was restored. */
+static bool needs_test_after_disruption(const struct monitor *monitor)
+{
+    return !is_disrupted(monitor) && monitor->disk_tested_at.ns <= monitor->request.disrupted_at.ns;
+}
+
+/* A reboot right after `wait redundant` must not find finished work in the record. */
+static bool has_unsaved_work(const struct monitor *monitor)
+{
+    const struct admin_record_work *saved = &monitor->disk_task.known_work;
+    const struct garage_monitor_report *report = &monitor->report;
+
+    return saved->is_stale != replica_is_stale(&report->progress) ||
+           saved->scan != report->progress.scan ||
+           saved->needs_rescan != (report->rescan_at.ns != 0);
+}
+
+static bool is_disk_test_due(const struct monitor *monitor, struct monotime now)
+{
+    const bool may_be_restored =
+        monitor->disk.state == REPLICA_DISK_WORKS &&
+        monitor->request.peers.highest_sequence > monitor->report.sequence + 1;
+
+    if (monitor->request.is_managed &&
+        (may_be_restored || needs_test_after_disruption(monitor) || has_unsaved_work(monitor)))
+        return true;
+    return monitor->disk_started_at.ns == 0 ||
+           monotime_since(monitor->disk_started_at, now) >= DISK_TEST_INTERVAL_NS;
 }
 
 static void poll_disks(struct monitor *monitor, struct monotime now)
 {
-    if (child_job_is_busy(&monitor->disk_job)) {
+    const bool is_urgent =
+        monitor->request.is_gc_deleting || monitor->disk.state >= REPLICA_DISK_SUSPECT;
+
+    if (child_job_is_busy(&monitor->disk_job))
         record_disk_test(monitor, REPLICA_TEST_RUNNING);
-    } else if (monitor->request.is_gc_deleting || monitor->disk.state >= REPLICA_DISK_SUSPECT ||
-               monotime_is_deadline_reached(monitor->next_disk_test_at, now)) {
-        monitor->next_disk_test_at = monotime_add(now, DISK_TEST_INTERVAL_NS);
-        (void)child_job_start(&monitor->disk_job, now);
-    }
+    else if (is_urgent || is_disk_test_due(monitor, now))
+        start_disk_job(monitor, is_urgent, now);
 }
 
 /* The server's unit. */
@@ -186,28 +280,57 @@ static bool is_fetch_by_clearing(const struct monitor *monitor)
            monitor->output->counts.fastest_method == ADMIN_WORKERS_CLEAR_AND_SCAN;
 }
 
-static bool is_copies_job_outdated(const struct monitor *monitor)
+static bool is_copies_job_outdated(const struct monitor *monitor, enum replica_step next_step)
 {
-    if (monitor->request.disrupted_at.ns >= monitor->copies_started_at.ns)
+    const struct replica_progress *progress = &monitor->report.progress;
+
+    if (progress->damaged_at.ns >= monitor->copies_started_at.ns)
         return true;
+    /* Pushes wait for the sync. */
+    if (replica_is_stale(progress) && next_step == REPLICA_STEP_SYNC_METADATA &&
+        monitor->task.step != next_step)
+        return true;
+    /* Queueing needs no other server, and would have to begin again. */
+    if (monitor->request.disrupted_at.ns >= monitor->copies_started_at.ns)
+        return monitor->task.step != REPLICA_STEP_QUEUE_SCAN;
     /* admin_workers_restrict_method() would now decide differently. */
     return is_fetch_by_clearing(monitor) &&
            monitor->task.is_layout_pending != monitor->request.is_layout_pending;
+}
+
+static void update_scan_percent(struct garage_monitor_report *report,
+                                struct admin_monitor_copies counts)
+{
+    if (report->progress.scan != REPLICA_SCAN_QUEUED)
+        report->scan_percent = 0;
+    else if (counts.queue_length < counts.block_count)
+        report->scan_percent =
+            (uint8_t)(99 * (counts.block_count - counts.queue_length) / counts.block_count);
+}
+
+static enum replica_step choose_step(const struct monitor *monitor, struct monotime now)
+{
+    const struct garage_monitor_request *request = &monitor->request;
+    const enum replica_step step = replica_choose_step(
+        &monitor->report.progress, request->disrupted_at, request->check_after, now);
+
+    /* The scan's queue would take the room that gc needs. */
+    if (step == REPLICA_STEP_QUEUE_SCAN && request->is_space_critical)
+        return REPLICA_STEP_COUNT_ERRORS;
+    return step;
 }
 
 static void poll_copies(struct monitor *monitor, struct monotime now)
 {
     struct garage_monitor_report *report = &monitor->report;
     const struct monotime disrupted_at = monitor->request.disrupted_at;
-    const enum replica_step step =
-        replica_choose_step(&report->progress, disrupted_at, monitor->request.check_after, now);
-    const bool is_disrupted = disrupted_at.ns == monitor->request.written_at.ns;
+    const enum replica_step step = choose_step(monitor, now);
 
     /* A node command may clear the server's queue too. */
     if (is_fetch_by_clearing(monitor) || monitor->request.is_layout_pending)
         report->rescan_at = monotime_add(now, ADMIN_WORKERS_DELETION_DELAY_NS);
     if (child_job_is_busy(&monitor->copies_job)) {
-        if (is_copies_job_outdated(monitor))
+        if (is_copies_job_outdated(monitor, step))
             (void)kill(monitor->copies_job.pid, SIGKILL);
         return;
     }
@@ -217,7 +340,8 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
         report->catch_up_problem = (struct err){""};
         monitor->retry_at = now;
     }
-    if (is_disrupted || !monotime_is_deadline_reached(monitor->retry_at, now))
+    if (is_disrupted(monitor) || needs_test_after_disruption(monitor) ||
+        !monotime_is_deadline_reached(monitor->retry_at, now))
         return;
     if (step == REPLICA_STEP_COUNT_ERRORS &&
         monotime_since(monitor->copies_started_at, now) < BLOCK_CHECK_INTERVAL_NS)
@@ -225,11 +349,13 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     monitor->task = (struct admin_monitor_copies_task){
         .step = step,
         .is_layout_pending = monitor->request.is_layout_pending,
-        /* A reboot loses the report. */
-        .may_be_cleared = report->rescan_at.ns != 0 || report->progress.has_blocks_of.ns == 0,
+        .is_stale = replica_is_stale(&report->progress),
+        .is_scan_queued = report->progress.scan == REPLICA_SCAN_QUEUED,
+        .may_be_cleared = report->rescan_at.ns != 0,
         .must_rescan = step == REPLICA_STEP_COUNT_ERRORS && is_rescan_due(report, now)};
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
+    monitor->output->counts.queue_length = UINT64_MAX;
     (void)child_job_start(&monitor->copies_job, now);
 }
 
@@ -257,6 +383,18 @@ static void record_failed_step(struct monitor *monitor, int status, struct monot
     monitor->retry_at = monotime_add(now, replica_get_retry_delay_ns(report->failed_step_count));
 }
 
+static void record_block_check(struct garage_monitor_report *report,
+                               struct admin_monitor_copies counts, struct monotime now)
+{
+    if (counts.has_scanned) {
+        report->scan_finished_at = now;
+    } else if (counts.has_lost_files) {
+        log_warning("storage server has too few block files", "blocks=%" PRIu64,
+                    counts.block_count);
+        replica_record_damage(&report->progress, now);
+    }
+}
+
 static void finish_copies_job(void *argument, int status, struct monotime now)
 {
     struct monitor *monitor = argument;
@@ -275,13 +413,13 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
     report->failed_step_count = 0;
     if (monitor->task.must_rescan && is_rescan_due(report, now))
         report->rescan_at = (struct monotime){0};
-    if (monitor->task.step == REPLICA_STEP_SYNC_METADATA) {
-        report->progress.has_metadata_of = monitor->copies_started_at;
+    replica_record_step(&report->progress, monitor->task.step, monitor->copies_started_at);
+    if (monitor->task.step == REPLICA_STEP_FETCH_BLOCKS)
+        record_block_check(report, monitor->output->counts, now);
+    if (monitor->task.step < REPLICA_STEP_FETCH_BLOCKS)
         poll_copies(monitor, now);
-    } else {
-        report->progress.has_blocks_of = report->progress.has_metadata_of;
+    else
         record_counts(report, monitor->output->counts, now);
-    }
     publish_report(monitor, now);
 }
 
@@ -298,6 +436,10 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     }
     poll_disks(monitor, now);
     if (monitor->request.is_managed) {
+        struct replica_progress *progress = &monitor->report.progress;
+
+        progress->stale_at = monotime_max(progress->stale_at, monitor->request.unsafe_deletion_at);
+        update_scan_percent(&monitor->report, monitor->output->counts);
         poll_unit(monitor, now);
         poll_copies(monitor, now);
     }
@@ -368,6 +510,7 @@ int admin_monitor_run(struct admin_call *call, int argc, char **argv, struct err
     log_open("regha-monitor", LOG_LEVEL_INFO);
     (void)garage_monitor_load_report(&monitor.report);
     monitor.disk.state = monitor.report.disk;
+    monitor.disk.is_exhausted = monitor.report.is_disk_exhausted;
     const int r = run_loop(&monitor, err);
     (void)munmap(monitor.output, sizeof(*monitor.output));
     return r;
