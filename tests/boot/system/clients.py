@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The clients of the whole-system test. Each is a generator that does one operation per step."""
 
+import collections
 import contextlib
 import itertools
 
-from registry_client import REQUEST_ERRORS, ContentError, StatusError, make_image, make_index
+from registry_client import REQUEST_ERRORS, ContentError, StatusError, digest, make_image, make_index
 from system.history import CORRUPT, USER_EXISTS
 from system.model import RETAINED_PREFIX
 
@@ -12,6 +13,7 @@ PROBE_KEY, PROBE_TIMEOUT_S = "base/probe:1", 3
 PASSWORD = "password-of-every-user"
 LOGIN_ADDRESS = "10.0.0.201"  # The issuer limits failed logins by address.
 VERSIONS = ("1", "1.2", "1.2.1", "1.2.10", "2", "2-dev")  # Most are a prefix of another.
+IDLE_CONNECTION_COUNT, RECYCLED_IMAGE_COUNT = 30, 3
 
 
 class Clients:
@@ -46,6 +48,7 @@ class Clients:
             self.client.delete(key.partition(":")[0], self.images[key].digest)
         if event.status == 404:
             event.kind = "refusal"
+        return event
 
     def pull(self, key):
         with self._request("read", "pull", key, absent_status=404) as event:
@@ -81,6 +84,34 @@ class Clients:
                 else:
                     yield self.push("push", key, make_image(key))
                 yield self._follow_up(generator, team, builds[-generator.choice((3, 18)) :])
+
+    def recycler(self, is_deleted):
+        """Deletes images, and pushes each again as soon as `is_deleted` finds that gc has deleted its own layer."""
+        waiting = collections.deque()
+        for number in itertools.count():
+            key = f"base/recycled:{number:05}"
+            if len(waiting) < RECYCLED_IMAGE_COUNT:
+                if self.push("push", key, make_image(key)).value and not self.delete(key).error:
+                    waiting.append(self.images[key])
+            elif is_deleted(digest(waiting[0].blobs[-1])):
+                self.push("recycle", key, waiting.popleft())
+            yield
+
+    def idler(self):
+        """Like containerd, it keeps each connection open after a small request."""
+        connections = collections.deque()
+        try:
+            while True:
+                with self._request("idle", "connection"):
+                    connections.append(self.client.connect(self.client.host))
+                    connections[-1].request("GET", "/v2/")
+                    connections[-1].getresponse().read()
+                if len(connections) > IDLE_CONNECTION_COUNT:
+                    connections.popleft().close()
+                yield
+        finally:
+            for connection in connections:
+                connection.close()
 
     def reader(self, generator):
         while True:

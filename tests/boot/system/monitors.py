@@ -3,9 +3,12 @@
 
 import contextlib
 import pathlib
+import random
 import re
+import subprocess
 
 from faults import process_ids
+from operate import CONFIG_YML
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
 
@@ -27,6 +30,27 @@ def watch_removals(cluster, history):
         else:
             idle_at = sampled_at
             yield
+
+
+def make_deletion_check(cluster):
+    """Returns a function that finds out from Garage whether a blob's data is gone. The registry shows only links."""
+    settings = dict(re.findall(r'^ +(\w+): "?([^"\n]*)"?$', cluster.members[0].read(CONFIG_YML), re.M))
+    curl = ("ip", "netns", "exec", cluster.lan.name, "curl", "--silent", "--head", "--max-time", "3", "--config", "-")
+    options = f"""
+        noproxy = "*"
+        user = "{settings["accesskey"]}:{settings["secretkey"]}"
+        aws-sigv4 = "aws:amz:{settings["region"]}:s3"
+        header = "x-amz-content-sha256: UNSIGNED-PAYLOAD"
+        """
+
+    def is_deleted(digest):
+        name = digest.removeprefix("sha256:")
+        host = random.choice(cluster.members).address  # The VIP has only the registry's ports.
+        url = f"http://{host}:3900/{settings['bucket']}/docker/registry/v2/blobs/sha256/{name[:2]}/{name}/data"
+        answer = subprocess.run([*curl, url], input=options, capture_output=True, text=True, check=False).stdout
+        return answer.startswith("HTTP/1.1 404")
+
+    return is_deleted
 
 
 def reports_good_health(node):

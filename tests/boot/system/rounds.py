@@ -16,7 +16,7 @@ from system.commands import COMMANDS
 from system.monitors import DAEMONS, find_processes, is_removing
 
 ROLES = ("Active", "Backup")
-DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors")
+DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors", "full_disk")
 
 
 class Round(typing.NamedTuple):
@@ -71,7 +71,7 @@ def list_faults():
     for fault in (
         *(faults.power_off, faults.reboot, faults.stall, faults.starved_cpu),
         *(faults.isolation, faults.partition, faults.cannot_send, faults.cannot_receive, faults.firewall),
-        *(faults.slow_disk, faults.hung_disk, faults.read_only_disk, faults.disk_errors),
+        *(faults.slow_disk, faults.hung_disk, faults.read_only_disk, faults.disk_errors, faults.full_disk),
     ):
         yield fault.__name__, on_node(fault)
     for service in (*DAEMONS, "garage", "registry"):
