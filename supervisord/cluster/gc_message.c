@@ -51,6 +51,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, restore.tag),
     WIRE_TEXT_FIELD(gc_job, restore.digest),
     WIRE_BOUNDED_INT_FIELD(gc_job, restore.run_s, INT64_MAX),
+    WIRE_TEXT_FIELD(gc_job, report_pattern),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

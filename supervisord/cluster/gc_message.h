@@ -61,7 +61,7 @@ struct gc_job {
     bool should_repair;
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
-    /* These three shape reghad's reply, and are not sent to regha-gc. An empty pattern matches all. */
+    /* These three shape reghad's reply; regha-gc gets only the second. An empty pattern matches all. */
     bool wants_details;
     char report_pattern[GC_MESSAGE_REPOSITORY_BYTES];
     char report_tag_pattern[GC_MESSAGE_TAG_BYTES];

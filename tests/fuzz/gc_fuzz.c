@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/net/s3_response.h"
+#include "supervisord/tools/gc/inventory/cache.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/retention.h"
@@ -115,6 +116,22 @@ static void check_journal(const char *bytes, size_t length)
                                  length);
 }
 
+/* The graph has the manifest of the seed "manifest_cache". */
+static void check_manifest_cache(const char *bytes, size_t length)
+{
+    struct store store = {.err = &(struct err){""}};
+    struct gc_mark_state mark = {.store = &store, .arena = arena_new()};
+    struct gc_blob *manifest = gc_graph_add_blob(
+        &mark, "sha256:1111111111111111111111111111111111111111111111111111111111111111");
+
+    assert(manifest);
+    manifest->is_manifest = manifest->has_stored_data = true;
+    (void)gc_inventory_cache_parse(&mark, bytes, length);
+    for (const struct gc_reference *ref = manifest->references; ref; ref = ref->next)
+        check_digest(ref->blob->digest);
+    gc_graph_fini(&mark);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 {
     const char *raw = (const char *)bytes;
@@ -131,6 +148,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
     check_key(text);
     check_intent(text);
     check_journal(raw, length);
+    check_manifest_cache(raw, length);
     if (store_key_parse_digest(raw, length, digest))
         check_digest(digest);
     (void)store_page_parse(&(struct store_listing_page){raw, length, false}, check_entry, NULL,

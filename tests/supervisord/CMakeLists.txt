@@ -136,7 +136,7 @@ foreach(path admin/shifted_clock gc/bad_sectors gc/intercept)
   set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endforeach()
 target_link_libraries(intercept PRIVATE ${CMAKE_DL_LIBS})
-foreach(name race reports retention undelete unreadable uploads verify lock replicas)
+foreach(name inventory race reports retention undelete unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)

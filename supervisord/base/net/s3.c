@@ -655,3 +655,13 @@ int s3_prepare_request(void *easy, const struct s3_config *config, const struct 
         return err_set(err, ENOMEM, "out of memory");
     return 0;
 }
+
+bool s3_is_etag_of(const char *etag, const char *content)
+{
+    uint8_t md5[MD5_DIGEST_LENGTH];
+    char hex[2 * MD5_DIGEST_LENGTH + 1];
+
+    MD5((const uint8_t *)content, strlen(content), md5);
+    /* Stores differ in how they quote an ETag. */
+    return strstr(etag, sodium_bin2hex(hex, sizeof(hex), md5, sizeof(md5))) != NULL;
+}

@@ -115,6 +115,9 @@ struct curl_slist;
 int s3_prepare_request(void *easy, const struct s3_config *config, const struct s3_request *request,
                        struct curl_slist **headers, struct err *err);
 
+/* True if `etag` is the MD5 of `content`. An encrypted or multipart object has another ETag. */
+bool s3_is_etag_of(const char *etag, const char *content);
+
 /* True if the registry's proxy settings apply to the bucket's host. */
 bool s3_uses_proxy(const struct s3_config *config);
 

@@ -51,6 +51,8 @@ struct gc_mark_state {
     enum gc_rescan_depth depth; /* Of the last rescan. */
     /* Record each manifest's dependencies, and continue if a manifest or link cannot be read. */
     bool is_verifying;
+    bool defers_tag_reads;          /* A listing only sets a tag's `unresolved_etag`. */
+    const char *repository_pattern; /* Unless it is NULL, listings skip the other repositories. */
     /* Rescan with one recursive listing of repositories/, instead of directory by directory. */
     bool use_recursive_listing;
     /* Rescans must also list links whose path has a digest other than sha256. */

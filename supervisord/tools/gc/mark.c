@@ -2,6 +2,7 @@
 #include "supervisord/tools/gc/mark.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -67,7 +68,10 @@ static int record_tag(struct gc_mark_state *mark, const struct store_listing_ent
         return gc_graph_fail_no_memory(mark);
     tag->is_written_during_gc |= update_link_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
-    return queue_link_read(mark, &tag->current_link);
+    if (!mark->defers_tag_reads)
+        return queue_link_read(mark, &tag->current_link);
+    tag->unresolved_etag = arena_strdup(mark->arena, entry->etag);
+    return tag->unresolved_etag ? 0 : gc_graph_fail_no_memory(mark);
 }
 
 static int record_blob_data(struct gc_mark_state *mark, const struct store_listing_entry *entry,
@@ -275,6 +279,19 @@ static int queue_parent_listing(struct gc_mark_state *mark, const char *key)
     return store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, mark, "%.*s", (int)length, key);
 }
 
+static bool is_in_omitted_repository(const struct gc_mark_state *mark, const char *key,
+                                     const struct store_parsed_key *parsed)
+{
+    const size_t start = strlen(STORE_KEY_REPOSITORIES_DIR);
+    char name[STORE_KEY_BYTES];
+
+    if (!mark->repository_pattern || parsed->repo_prefix_length <= start)
+        return false;
+    snprintf(name, sizeof(name), "%.*s", (int)(parsed->repo_prefix_length - start - 1),
+             key + start);
+    return fnmatch(mark->repository_pattern, name, 0) != 0;
+}
+
 /*
  * Handles one entry of a listing. A request with a non-NULL context is only a spot check:
  * - STORE_LIST_RECURSIVE of a directory that may be empty;
@@ -308,7 +325,8 @@ static int handle_listing_entry(void *owner, const struct store_request *request
                    : 0;
     if (request->verb == STORE_LIST_VERSIONS)
         return count_object_version(mark, entry, &parsed);
-    if (request->verb != STORE_LIST_RECURSIVE)
+    if (request->verb != STORE_LIST_RECURSIVE ||
+        is_in_omitted_repository(mark, entry->key, &parsed))
         return 0;
     if (parsed.kind == STORE_KEY_OTHER)
         return record_other_entry(mark, entry, &parsed);
@@ -367,6 +385,16 @@ static void record_tag_target(struct gc_tag *tag, struct gc_blob *target)
         tag->target->was_tagged_during_gc = true;
     tag->target = target;
     target->is_manifest = true;
+}
+
+int gc_mark_resolve_tag(struct gc_mark_state *mark, struct gc_tag *tag, struct gc_blob *target)
+{
+    tag->unresolved_etag = NULL;
+    if (!target)
+        return queue_link_read(mark, &tag->current_link);
+    tag->current_link.is_content_read = true;
+    record_tag_target(tag, target);
+    return 0;
 }
 
 static int handle_link_content(void *owner, const struct store_request *request, const char *bytes,
@@ -485,6 +513,12 @@ static int record_reference(void *owner, const char *digest, enum store_referenc
         !blob->is_manifest && manifest_context->mark->scan_number > 0)
         blob->content_state = GC_CONTENT_UNREAD;
     return 0;
+}
+
+int gc_mark_add_known_reference(struct gc_mark_state *mark, struct gc_blob *manifest,
+                                const char *digest, enum store_reference_kind kind)
+{
+    return record_reference(&(struct manifest_context){mark, manifest}, digest, kind);
 }
 
 static int record_dependency(void *owner, const struct store_descriptor *descriptor)
@@ -664,7 +698,21 @@ static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
                mark->object_version_count;
 }
 
-int gc_mark_scan_all(struct gc_mark_state *mark)
+uint64_t gc_mark_get_listing_cost_in_keys(const struct gc_mark_state *mark)
+{
+    return mark->store->kind->reads_whole_pages ? KEYS_PER_PAGE : REQUEST_COST_IN_LISTED_KEYS;
+}
+
+int gc_mark_list_directory(struct gc_mark_state *mark, const char *directory)
+{
+    int r = queue_recursive_listing(mark->store, directory);
+
+    if (r == 0)
+        r = queue_hidden_directory_check(mark->store, directory);
+    return r < 0 ? r : gc_mark_run_listings(mark);
+}
+
+int gc_mark_list_all(struct gc_mark_state *mark)
 {
     mark->arena = arena_new();
     int r = mark->arena ? queue_recursive_listing(mark->store, STORE_KEY_REPOSITORIES_DIR)
@@ -680,6 +728,13 @@ int gc_mark_scan_all(struct gc_mark_state *mark)
     if (r == 0)
         r = check_root_directory_not_hidden(mark);
     mark->use_recursive_listing = is_recursive_list_cheaper(mark);
+    return r;
+}
+
+int gc_mark_scan_all(struct gc_mark_state *mark)
+{
+    const int r = gc_mark_list_all(mark);
+
     return r < 0 ? r : gc_mark_read_manifests(mark);
 }
 

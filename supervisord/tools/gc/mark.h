@@ -42,6 +42,16 @@ int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *t
 int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob);
 int gc_mark_run_listings(struct gc_mark_state *mark);
 
+/* The steps of a scan, for inventory/scan.h. These two read no manifest. */
+int gc_mark_list_all(struct gc_mark_state *mark);
+int gc_mark_list_directory(struct gc_mark_state *mark, const char *directory);
+/* Sets the target of a tag whose read was deferred, or queues that read if `target` is NULL. */
+int gc_mark_resolve_tag(struct gc_mark_state *mark, struct gc_tag *tag, struct gc_blob *target);
+int gc_mark_add_known_reference(struct gc_mark_state *mark, struct gc_blob *manifest,
+                                const char *digest, enum store_reference_kind kind);
+/* A listing of a small directory costs about as much as this many keys of a long listing. */
+uint64_t gc_mark_get_listing_cost_in_keys(const struct gc_mark_state *mark);
+
 /* An on_read_error() handler whose `owner` is the mark state, for a request whose context is a link. */
 int gc_mark_record_link_failure(void *owner, const struct store_request *request,
                                 const struct store_read_failure *failure);

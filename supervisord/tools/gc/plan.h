@@ -100,6 +100,7 @@ struct gc_tag {
     /* The tag's current/link file. Must be first, because the link is cast to its tag. */
     struct gc_link_file current_link;
     struct gc_tag_history_entry *history;
+    const char *unresolved_etag; /* Of the current link, until gc_mark_resolve_tag(). */
     /* The tagged manifest; NULL if the link is unread or the tag was removed. */
     struct gc_blob *target;
     /*

@@ -6,6 +6,8 @@
 
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
+#include "supervisord/tools/gc/inventory/cache.h"
+#include "supervisord/tools/gc/inventory/scan.h"
 #include "supervisord/tools/gc/lease.h"
 #include "supervisord/tools/gc/leftover.h"
 #include "supervisord/tools/gc/problem.h"
@@ -184,6 +186,16 @@ static int check_blobs_have_repository(const struct gc_run *gc_run)
     return 0;
 }
 
+static int build_graph(struct gc_mark_state *mark, const struct gc_job *job)
+{
+    if (!gc_message_is_inventory(job) || !job->dry_run)
+        return gc_mark_scan_all(mark);
+    /* `usage` needs all repositories, to find the blobs that they share. */
+    return job->task == GC_TASK_IMAGES && job->report_pattern[0] != '\0'
+               ? gc_inventory_scan_matching(mark, job->report_pattern)
+               : gc_inventory_scan_all(mark);
+}
+
 static int scan(struct gc_run *gc_run)
 {
     gc_graph_fini(&gc_run->mark);
@@ -192,11 +204,12 @@ static int scan(struct gc_run *gc_run)
                                                           gc_run->job->task == GC_TASK_UNDELETE};
     int r = gc_run->store->driver->read_clock(gc_run->store, &gc_run->start_ns);
     if (r == 0)
-        r = gc_mark_scan_all(&gc_run->mark);
+        r = build_graph(&gc_run->mark, gc_run->job);
     if (r == 0)
         r = gc_journal_list(&gc_run->mark, &gc_run->listing);
-    if (r == 0)
-        r = gc_reclaim_read_records(gc_run);
+    if (r < 0 || gc_run->mark.repository_pattern)
+        return r;
+    r = gc_reclaim_read_records(gc_run);
     return r < 0 ? r : check_blobs_have_repository(gc_run);
 }
 
@@ -332,6 +345,8 @@ int gc_run_execute(int socket, const struct gc_job *job, struct store *store,
         (void)gc_channel_send_request(&gc_run, GC_REQUEST_END_REMOVAL, 0, &(struct err){""});
     if (r == 0)
         r = save_removal_log(&gc_run);
+    if (r == 0 && job->task == GC_TASK_COLLECT && !job->dry_run)
+        gc_inventory_cache_save(&gc_run.mark);
     gc_removal_log_close(&gc_run.removal_log);
     report->request_count = store->request_count;
     report->is_bucket_versioned = store->is_versioned;
