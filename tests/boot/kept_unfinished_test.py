@@ -65,7 +65,9 @@ def test_move(cluster, part):
 @for_each_kept("rebuild")
 def test_rebuild(cluster, part):
     first = cluster.nodes["n1"]
-    cluster.paste_join_line(first.shell("reghactl setup --yes"), *FIRST_NODES[1:])
+    first.shell("reghactl setup --yes")
+    for name in FIRST_NODES[1:]:  # The printed token has not survived the reboot.
+        cluster.paste_join_line(first.shell(f"reghactl node add {name} {cluster.nodes[name].address}"), name)
     renew_certificate(first)
     first.shell("reghactl wait 1h redundant; reghactl restore")
     cluster.log_in((part / "password").read_text().strip())
