@@ -254,7 +254,9 @@ def one_machine_moves_its_images_before_it_grows(node):
     node.ctl(f"{SETUP} {NEW}")
     # The test's /var/lib can be any file system, but a missing directory is on the root's.
     node.write(CONFIG, node.read(CONFIG).replace("/var/lib/images", "/regha-images"))
-    node.refuses(f"node add n2 {SECOND}", "first run `reghactl store move`")
+    output = node.shell(f"script -qec 'reghactl node add n2 {SECOND}' /dev/null </dev/null || echo status $?")
+    assert "first run `reghactl store move`" in output and "status 6" in output and "Warning" not in output, output
+    node.refuses(f"node add n2 {SECOND} </dev/null", "Warning: the images are on this node's own disk")
     node.refuses(f"node add n2 {SECOND} --force", "not running")
 
 

@@ -42,9 +42,8 @@ static int refuse_probe_user(const struct admin_login *login, const char *name, 
 
 static void print_default_role(const struct admin_target *target, const char *name)
 {
-    fprintf(target->change->call->out,
-            "Note: %s becomes an admin, who can pull, push and delete all images. %s\n", name,
-            target->info.has_roles ? "--role limits that." : "This registry has no roles.");
+    fprintf(stderr, "Note: %s becomes an admin, who can pull, push and delete all images. %s\n",
+            name, target->info.has_roles ? "--role limits that." : "This registry has no roles.");
 }
 
 /*
