@@ -21,7 +21,9 @@ def results(request):
     return results
 
 
-@pytest.mark.parametrize("part", emulator.PARTS)
+@pytest.mark.parametrize(
+    "part", [pytest.param(part, marks=pytest.mark.long) if part == "admission" else part for part in emulator.PARTS]
+)
 def test_kernel(results, part):
     assert part in results.ended, f"the machine stopped early: {' '.join(results.said[-5:])}"
     status, text = results.ended[part]

@@ -45,6 +45,7 @@ PARTS = {
     "by_hand": "net/by_hand_test regha",
     "breaker": "net/breaker_test regha/regha-net cut forwarded",
     "share": "net/share_test regha/regha-net",
+    "admission": "net/admission_test regha/regha-net",
     "virtual_mac": "virtual_mac_test regha stops_clean removed_by_hand",
 }
 INIT = """#!/bin/busybox sh
