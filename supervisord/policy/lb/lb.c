@@ -76,7 +76,8 @@ void lb_admission_record(struct lb_admission *admission,
 {
     admission->limit = status->limit;
     admission->full_until = monotime_add(now, status->is_full ? ADMISSION_STATUS_LIFETIME_NS : 0);
-    if (status->has_delayed)
+    /* A single burst is over at the first retransmission. */
+    if (status->has_delayed && admission->delaying_until.ns > now.ns)
         admission->clients_wait_until = monotime_add(now, SYN_RETRY_PAUSE_MAX_NS);
     if (status->is_full || status->has_delayed)
         admission->delaying_until = monotime_add(now, SYN_RETRY_PAUSE_MAX_NS);

@@ -758,7 +758,7 @@ static void test_hints_for_space_end_an_undo_period(void **state)
 
 static void test_full_node_is_degraded_only_while_clients_wait(void **state)
 {
-    struct net_lb_admission_status status = {.limit = 36, .is_full = true};
+    struct net_lb_admission_status status = {.limit = 36, .has_delayed = true};
 
     (void)state;
     init_healthy_cluster();

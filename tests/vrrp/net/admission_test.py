@@ -118,6 +118,18 @@ def unanswered_request_is_charged(connections):
     expect_full_allowance()
 
 
+def saved_table_can_be_loaded(connections):
+    client = connections.send_syn()
+    server = connections.accept()
+    client.sendall(MESSAGE)
+    assert server.recv(len(MESSAGE)) == MESSAGE
+    load_saved_table()
+
+
+def load_saved_table():
+    run("unshare", "--net", "nft", "-f", "-", input=nft("list table inet regha_admit"))
+
+
 def is_prompted(client):
     """Without a prompt, TCP doubles its timeout at each retransmission."""
     _, _, retransmit_count, _, backoff_count = client.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 5)
@@ -137,7 +149,7 @@ def idle_connections_take_turns_to_download(connections):
     connections.net.kill(signal.SIGCONT)
     expect("prompts", lambda: sum(map(is_prompted, pairs)) >= LIMIT)
     expect_allowance(0)
-    run("unshare", "--net", "nft", "-f", "-", input=nft("list table inet regha_admit"))  # as in a saved firewall
+    load_saved_table()
     while waiting:
         expect("the next turn", lambda: readable(waiting))
         for server in readable(waiting):
@@ -189,6 +201,7 @@ def main():
     ipv4, ipv6 = ADDRESSES
     for vip, case in (
         (ipv4, unanswered_request_is_charged),
+        (ipv4, saved_table_can_be_loaded),
         (ipv6, idle_connections_cost_nothing),
         (ipv4, idle_connections_take_turns_to_download),
         (ipv6, idle_connections_take_turns_to_download),

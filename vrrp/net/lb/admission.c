@@ -157,7 +157,7 @@ static int install_table(struct net_lb_admission *admission, struct monotime now
         forget_commands(&admission->installed_allowance);
         admission->allowance = (struct net_lb_allowance){0};
         /* An old libnftables rejects these sets. The limit then works without prompts. */
-        (void)net_nft_run_and_free(admission->nft, net_lb_gate_format_waiting_sets(), now);
+        (void)net_nft_run_optional(admission->nft, net_lb_gate_format_waiting_sets(), now);
     }
     return r;
 }

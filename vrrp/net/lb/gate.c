@@ -69,6 +69,17 @@ static void write_set(FILE *file, const struct family *family, const char *name,
             name, family->name, family->name, family->name, tail);
 }
 
+/*
+ * Ends a rule. An element is created with the longest timeout, because the kernel refuses a saved
+ * ruleset in which an element expires later than its timeout allows.
+ */
+static void write_activation(FILE *file, const struct family *family, const char *key,
+                             const char *timeout)
+{
+    fprintf(file, " add @active_%s { %s timeout %s } update @active_%s { %s timeout %s } accept\n",
+            family->name, key, REQUEST_TIMEOUT, family->name, key, timeout);
+}
+
 static void write_request_rules(FILE *file, const struct family *family)
 {
     const char *const name = family->name, *const key = family->incoming_key;
@@ -80,8 +91,8 @@ static void write_request_rules(FILE *file, const struct family *family)
             name, family->header_bytes + REQUEST_BYTES_MIN);
     fprintf(file, RULE "request %s != @active_%s %s != @transfers_%s jump limited\n", key, name,
             key, name);
-    fprintf(file, RULE "request tcp flags & syn != 0 update @active_%s { %s timeout %s } accept\n",
-            name, key, SYN_TIMEOUT);
+    fprintf(file, RULE "request tcp flags & syn != 0");
+    write_activation(file, family, key, SYN_TIMEOUT);
     fprintf(file, RULE "request update @active_%s { %s timeout %s } accept\n", name, key,
             REQUEST_TIMEOUT);
 }
@@ -92,8 +103,8 @@ static void write_response_rules(FILE *file, const struct family *family)
 
     fprintf(file, RULE "response tcp flags & (fin | rst) != 0 delete @active_%s { %s } accept\n",
             name, key);
-    fprintf(file, RULE "response meta length >= %u update @active_%s { %s timeout %s } accept\n",
-            family->header_bytes + RESPONSE_BYTES_MIN, name, key, RESPONSE_TIMEOUT);
+    fprintf(file, RULE "response meta length >= %u", family->header_bytes + RESPONSE_BYTES_MIN);
+    write_activation(file, family, key, RESPONSE_TIMEOUT);
 }
 
 static void write_port_rules(FILE *file, const struct net_lb_desired_state *port)

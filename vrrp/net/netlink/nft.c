@@ -223,6 +223,16 @@ int net_nft_run_and_free(struct net_nft *nft, char *commands, struct monotime no
     return r;
 }
 
+int net_nft_run_optional(struct net_nft *nft, char *commands, struct monotime now)
+{
+    const bool had_logged_rejection = nft->has_logged_rejection;
+
+    nft->has_logged_rejection = true;
+    const int r = net_nft_run_and_free(nft, commands, now);
+    nft->has_logged_rejection = had_logged_rejection;
+    return r;
+}
+
 int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime now)
 {
     nft->is_replacing_table = true;

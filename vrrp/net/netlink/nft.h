@@ -50,6 +50,9 @@ int net_nft_run(struct net_nft *nft, const char *commands, struct monotime now);
 /* Like net_nft_run(), but frees `commands`. NULL means that building them ran out of memory. */
 int net_nft_run_and_free(struct net_nft *nft, char *commands, struct monotime now);
 
+/* Like net_nft_run_and_free(), but does not log a rejection. */
+int net_nft_run_optional(struct net_nft *nft, char *commands, struct monotime now);
+
 /*
  * Like net_nft_run_and_free(), for commands that replace the whole table. Removals that another
  * program made earlier are no longer reported, because the new table repairs them.
