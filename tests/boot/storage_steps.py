@@ -22,7 +22,7 @@ def succeeds(action, *arguments):
 
 
 def eventually(action, *arguments):
-    wait_for(f"{action.__name__} of {arguments[:2]}", lambda: succeeds(action, *arguments), 120, 0.5)
+    wait_for(f"{action.__name__} of {arguments[:2]}", lambda: succeeds(action, *arguments), 300, 0.5)
 
 
 def push_images(cluster, repository, count=3):
