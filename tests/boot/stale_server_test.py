@@ -6,6 +6,7 @@ import contextlib
 import os
 import random
 import re
+import shutil
 import ssl
 import tempfile
 import threading
@@ -110,14 +111,15 @@ def test_disk_without_inodes_blocks_gc_and_pushes(cluster):
 
 
 def test_ballast_is_the_way_out_of_three_full_disks(cluster):
-    """The other files stay, so only gc can free space."""
+    """The other files stay, so only gc can free space. Like Garage's own files, they leave root's reserve alone."""
     first = cluster.members[0]
     ballasts = [node.disk.path / "meta/regha-ballast" for node in cluster.members]
     push_images(cluster, "large", 2)
     wait_for("the ballast files", lambda: all(path.exists() for path in ballasts), 180)
     with contextlib.ExitStack() as files:
         for node in cluster.members:
-            node.disk.fill(files.enter_context(tempfile.TemporaryFile(dir=node.disk.path)))
+            file = files.enter_context(tempfile.TemporaryFile(dir=node.disk.path))
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(node.disk.path).free)
         for node in cluster.members:
             wait_for_issue(node, "delete regha-ballast")
         refuses(first, COLLECT, "completely full")
