@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+from machine import run
 from registry_client import Command, ContentError, RegistryClient, digest, make_image
 from resources import server_mib
 
@@ -29,7 +30,12 @@ def cluster(open_cluster, request):
     _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     with open_cluster(memory_mib=request.cls.MEMORY_MIB) as cluster:
-        yield cluster.create()
+        cluster.create()
+        # All machines share the host's TCP memory. After drops for lack of it, a host's default of BBR can pace a
+        # download at a few kbit/s. Debian's default is loss-based, and Reno is the one that every namespace may use.
+        for node in cluster.members:
+            run("ip", "netns", "exec", node.name, "sysctl", "net.ipv4.tcp_congestion_control=reno")
+        yield cluster
 
 
 class PullingClient(RegistryClient):
