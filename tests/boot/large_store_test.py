@@ -75,9 +75,10 @@ def test_reboot_needs_no_scan(recommended, old_blocks):
     assert "all blocks" not in output and "Block repair" not in third.shell("garage worker list"), output
 
 
-def test_blocks_lost_without_a_fault_are_back(recommended, old_blocks):
+def test_many_blocks_lost_without_a_fault_are_back(recommended, old_blocks):
+    """The number of files reveals only a loss that exceeds Garage's queue."""
     first, _, third = recommended.members
-    lost = old_blocks[:200]
+    lost = old_blocks[::2]
     third.shell("systemctl stop garage")
     for path in lost:
         path.unlink()
