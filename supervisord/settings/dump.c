@@ -48,6 +48,15 @@ static void write_list(const struct dump_writer *writer, const struct config_key
     fputs(count > 0 ? " )" : ")", writer->out);
 }
 
+/* As an explicit value, such a guess would make the router's VRID a duplicate. */
+static bool is_missing_interface(const struct settings *settings, const void *field)
+{
+    for (size_t i = 0; i < settings->router_count; i++)
+        if (field == settings->routers[i].params.interface)
+            return settings->routers[i].interface_missing;
+    return false;
+}
+
 /*
  * Writes one configuration key with its value and origin. For an unset key, writes a comment that
  * describes its default.
@@ -68,7 +77,8 @@ static void write_value(const struct dump_writer *writer, const struct config_ke
         return;
     }
     /* A masked secret is commented out, because the mask would be read back as a wrong value. */
-    fprintf(writer->out, "%s%s = ", key->is_secret ? "# " : "", key->name);
+    const bool is_comment = key->is_secret || is_missing_interface(writer->settings, field);
+    fprintf(writer->out, "%s%s = ", is_comment ? "# " : "", key->name);
     if (key->arity == CONFIG_KEY_ARITY_SINGLE_VALUE)
         config_key_write_value(key, field, writer->out);
     else
