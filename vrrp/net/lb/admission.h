@@ -47,7 +47,7 @@ void net_lb_admission_init(struct net_lb_admission *admission);
 
 /*
  * Call it once per second. Without traffic, a quiet node saves the scan of its sockets. Returns
- * false if no limit is in force.
+ * false if no limit applies.
  */
 bool net_lb_admission_update(struct net_lb_admission *admission, bool has_traffic,
                              struct monotime now, struct net_lb_admission_status *ret_status);
