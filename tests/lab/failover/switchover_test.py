@@ -119,12 +119,12 @@ def test_switchover(cluster, repeat):
     excused = programs_cut(load, "push", windows) + programs_cut(load, "pull", cutting)
     for each in [image, *pushed]:
         cluster.pull(each, tries=1)
-    figures = (f"{repeat} moves; gap in /v2/ {spread(gaps)}, {sum(unanswered)} of its requests, with a deadline of 150 ms, "
+    figures = (f"{repeat} moves; gap in /v2/ {spread(gaps)}, {sum(unanswered)} of its requests "
                f"unanswered; {load.pulls} pulls and {load.pushes} pushes by skopeo, "
                f"{len(excused)} of them cut by a move, {len(load.failed) - len(excused)} needed another try otherwise; "
                f"readers {dict(load.results())}: {len(during)} cut in {sum(were_cut)} drains that did not end in time, "
                f"{after} cut after; command {spread([1000 * each for each in seconds])}; images compared by sha256")
-    # The meter counts a slow answer as none, so only the long run on an idle machine judges the gap.
+    # A slow answer widens the gap, so only the long run on an idle machine judges the gap.
     require(repeat <= 2 or max(gaps) < GAP_LIMIT_MS, f"the address was gone for {spread(gaps)}; {figures}")
     require(after == 0 and not lost and len(load.failed) == len(excused), f"{every}; {lost}; {load.failed[:3]}; {figures}")
     return figures

@@ -91,7 +91,9 @@ PATIENT_MS = (900, 1000 * PATIENCE_S)
 
 
 def of_api(lab, address, every_ms=10, is_patient=False, name="api"):
-    return Meter(lab, name, "get", address, 5000, "/v2/", every_ms, *(PATIENT_MS if is_patient else (150,)))
+    """Only connecting has a short deadline. A request that the meter abandoned would still load a slow registry."""
+    connect_ms, answer_ms = PATIENT_MS
+    return Meter(lab, name, "api", address, 5000, every_ms, connect_ms if is_patient else 150, answer_ms)
 
 
 def of_manifest(lab, address, image, every_ms=500, deadline_ms=60000, name="manifest"):

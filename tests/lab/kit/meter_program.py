@@ -3,6 +3,7 @@
 A client that asks all the time, run inside the client's network namespace by meter.py.
 
   meter_program.py get  ADDRESS PORT PATH EVERY_MS DEADLINE_MS [ANSWER_MS]
+  meter_program.py api  ADDRESS PORT EVERY_MS DEADLINE_MS ANSWER_MS
   meter_program.py pull ADDRESS PORT NAME DIGEST EVERY_MS DEADLINE_MS
   meter_program.py ping ADDRESS EVERY_MS
 
@@ -14,9 +15,11 @@ of its own, so that one stall hides nothing. Time in which the meter itself stoo
 deadline of a GET: it could neither send nor read. A GET that has its connection by the deadline waits ANSWER_MS
 longer. One thread, no blocking call; but for pulls, a thread each.
 
-A slow machine cannot serve a fixed rate, and its backlog would grow until every request misses its deadline. So while
-BACKLOG_MAX requests wait for their response, only one more starts every BACKLOG_EVERY_NS.
+A slow machine cannot serve a fixed rate, and its backlog would grow until every request misses its deadline. So a meter
+slows down while its Backlog is full. `api` is a GET of /v2/ with a short backlog, because regha's probes of the
+registry wait behind it.
 """
+import dataclasses
 import hashlib
 import heapq
 import http.client
@@ -31,11 +34,19 @@ import time
 
 MILLION = 1_000_000
 STILL_NS = 50 * MILLION  # a pass of the loop that begins so much too late: the meter stood still
-BACKLOG_MAX, BACKLOG_EVERY_NS = 32, 1000 * MILLION
 
 
-def may_start(waiting_count, last_start):
-    return waiting_count < BACKLOG_MAX or now_ns() - last_start >= BACKLOG_EVERY_NS
+@dataclasses.dataclass(frozen=True)
+class Backlog:
+    """While `size` requests wait for their response, only one more starts every `every_ns`."""
+    size: int
+    every_ns: int
+
+    def admits(self, waiting_count, last_start):
+        return waiting_count < self.size or now_ns() - last_start >= self.every_ns
+
+
+READ_BACKLOG, API_BACKLOG = Backlog(32, 1000 * MILLION), Backlog(4, 100 * MILLION)
 
 
 def now_ns():
@@ -73,7 +84,7 @@ class Request:
         return None if data else "closed"
 
 
-def get(address, port, path, every_ns, deadline_ns, answer_ns=0):
+def get(address, port, path, every_ns, deadline_ns, answer_ns=0, backlog=READ_BACKLOG):
     words = (f"GET {path} HTTP/1.1\r\nHost: {address}:{port}\r\nConnection: close\r\n"
              "Accept: application/vnd.oci.image.manifest.v1+json, */*\r\n\r\n").encode()
     poll, running, deadlines = select.epoll(), {}, []
@@ -88,7 +99,9 @@ def get(address, port, path, every_ns, deadline_ns, answer_ns=0):
         now = now_ns()
         if now - wakes > STILL_NS:
             deadlines = [(deadline + now - wakes, *rest) for deadline, *rest in deadlines]
-        if now >= due and may_start(sum(each.sent for each in running.values()), last_start):
+        waiting = [each.start for each in running.values() if each.sent]
+        # The end of the newest request always makes room: older ones may have gone to a node that has lost power.
+        if now >= due and (last_start not in waiting or backlog.admits(len(waiting), last_start)):
             request, last_start = Request((address, port), words, now), now
             fd = request.socket.fileno()
             running[fd] = request
@@ -193,7 +206,7 @@ def pull(address, port, name, digest, every_ns, deadline_ns):
     due = last_start = now_ns()
     while True:
         time.sleep(max(0, due - now_ns()) / 1e9)
-        if may_start(threading.active_count() - 1, last_start):
+        if READ_BACKLOG.admits(threading.active_count() - 1, last_start):
             last_start = now_ns()
             threading.Thread(target=pull_once, args=((address, port), name, digest, deadline_ns), daemon=True).start()
         due += every_ns
@@ -203,6 +216,8 @@ def main():
     kind, address, *rest = sys.argv[1:]
     if kind == "ping":
         ping(address, int(rest[0]) * MILLION)
+    elif kind == "api":
+        get(address, int(rest[0]), "/v2/", *(int(word) * MILLION for word in rest[1:]), backlog=API_BACKLOG)
     elif kind == "pull":
         pull(address, int(rest[0]), rest[1], rest[2], int(rest[3]) * MILLION, int(rest[4]) * MILLION)
     else:

@@ -7,13 +7,14 @@ import pathlib
 import signal
 import socket
 import subprocess
+import time
 
 import pytest
 
 import kernel
 from lab import Lab, remove_stale
 from machine import FOLDER, PATIENCE_S, PYTHON, Machine, start_ticks, wait_for
-from meter import PATIENT_MS, Meter
+from meter import PATIENT_MS, Meter, of_api
 from scenario import require
 
 VICTIM = """
@@ -96,6 +97,24 @@ def test_meter_does_not_flood_a_slow_server(lab):
         meter.stop()
     starts = sorted(start for start, _, _ in meter.records())
     require(starts[35] - starts[34] > 500_000_000, "the meter has kept its rate despite a backlog")
+
+
+def test_api_meter_adapts_to_a_slow_registry(lab):
+    """The server answers 25 of the meter's 100 requests a second, and never answers the first ten."""
+    with lab.client.inside_network():
+        server = socket.create_server(("127.0.0.1", 5000))
+    with server, contextlib.ExitStack() as connections:
+        server.settimeout(PATIENCE_S)
+        meter = of_api(lab, "127.0.0.1")
+        connections.callback(meter.stop)
+        for number in range(60):
+            connection = connections.enter_context(server.accept()[0])
+            if number >= 10:
+                time.sleep(0.04)
+                connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+        meter.wait_good(0, PATIENCE_S, count=50)
+    starts = sorted(start for start, _, result in meter.records() if result == "200")
+    require(starts[49] - starts[0] > 1_500_000_000, "the meter has sent more requests than the server can answer")
 
 
 def test_meter_stands_still(lab):
