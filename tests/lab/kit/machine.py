@@ -34,12 +34,13 @@ def wait_for(what, condition, seconds, every=0.02):
     seconds = max(seconds, PATIENCE_S)
     deadline = time.monotonic() + seconds
     while True:
+        cpu_before_s = time.thread_time()
         answer = condition()
         if answer:
             return answer
         if time.monotonic() >= deadline:
             raise LabError(f"waited {seconds:g} s for {what}")
-        time.sleep(every)
+        time.sleep(max(every, min(3 * (time.thread_time() - cpu_before_s), 0.25)))  # leaves the CPU to the nodes
 
 
 def send_signal(pids, number):
