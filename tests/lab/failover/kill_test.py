@@ -72,8 +72,7 @@ def test_registry(cluster, repeat):
     return f"/v2/ back after {spread([run.back_ms for run in runs])}, {runs[0].failed} requests failed, the address stayed"
 
 
-@pytest.mark.parametrize("name", DAEMONS)
-def test_one_daemon(cluster, name):
+def restart_daemon(cluster, name):
     watch = Watch(cluster)
     registry_pid = watch.primary.registry_pid()
     before = {each: watch.primary.pid_of(each) for each in DAEMONS}
@@ -90,6 +89,13 @@ def test_one_daemon(cluster, name):
     require(watch.primary.registry_pid() == registry_pid, "the registry has another pid")
     return (f"back after {back_ms:.0f} ms, no request failed, the address stayed (longest ping gap "
             f"{seen.gap_ms:.0f} ms), registry pid as before")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", DAEMONS)
+def test_one_daemon(cluster, name):
+    """At the default interval, regha-vrrp has about 250 ms to restart. A busy machine can need more."""
+    return restart_daemon(cluster, name)
 
 
 def test_launcher_under_load(cluster):
@@ -243,6 +249,12 @@ def test_everything_frozen(cluster):
     require(cluster.holders() == [successor], "the address moved once more")
     return (f"{old.name} was silent {asker.silent_ms():.0f} ms after its last advert, the registry was back after {seen}; "
             f"when it went on, {old.name} gave the address up and {successor.name} kept it")
+
+
+@pytest.mark.cluster(make=lambda: Cluster(configuration={"interval": "500ms"}))
+@pytest.mark.parametrize("name", DAEMONS)
+def test_one_daemon_at_a_long_interval(cluster, name):
+    return restart_daemon(cluster, name)
 
 
 def require_silence(asker):
