@@ -2,7 +2,8 @@
 """The order of the scenarios in tests/check, and how many run at a time.
 
 Three scenarios run at a time, because most of them mainly wait. At most two of them are heavy: they boot machines or
-keep clients busy. The longest start first, so that all lanes end together.
+keep clients busy. Two heavy scenarios can saturate a slow machine, and a failover is then correct behaviour. Those that
+check when the VIP moves therefore run beside light ones only. The longest start first, so that all lanes end together.
 """
 import time
 
@@ -27,22 +28,29 @@ HEAVY_S = {
     "lab/breaker/breaker": 80,
     "lab/failover/failover": 70,
     "boot/kept_store": 60,
+    "boot/directory": 60,
     "lab/share/registry": 60,
     "lab/storage/store": 55,
     "lab/config/trial": 50,
     "lab/gc/online": 45,
     "lab/transfers/roles": 45,
     "lab/config/shared_config": 45,
+    "distribution 3: lab/failover/failover": 30,
 }
+CHECKS_FAILOVER = {name for name in HEAVY_S if "/failover/" in name}
 LIGHT_S = {
     "lab/config/shared_faults": 165,
     "sanitized lab/robustness/wrong_input": 140,
     "lab/config/bundle": 90,
     "lab/share/share": 80,
+    "lab/config/roles": 55,
     "lab/gc/failure": 50,
     "lab/share/hosts": 50,
     "lab/install/migration": 50,
     "lab/storage/storage": 45,
+    "lab/config/recovery": 45,
+    "lab/install/containers": 45,
+    "lab/storage/power_failure": 40,
     "lab/storage/s3": 35,
     "lab/network/networks": 30,
 }
@@ -52,13 +60,17 @@ def longest_first(jobs):
     return sorted(jobs, key=lambda job: -{**HEAVY_S, **LIGHT_S}.get(job[0], DEFAULT_S))
 
 
+def heavy_lane_count(name):
+    return HEAVY_LANES if name in CHECKS_FAILOVER else int(name in HEAVY_S)
+
+
 def next_job(waiting, running):
     """The first of the waiting names that may start beside the running ones, or None."""
-    heavy = [name for name in waiting if name in HEAVY_S]
+    heavy = sorted((name for name in waiting if name in HEAVY_S), key=heavy_lane_count)
     light = [name for name in waiting if name not in HEAVY_S]
     if len(running) >= LANES:
         return None
-    if heavy and sum(name in HEAVY_S for name in running) < HEAVY_LANES:
+    if heavy and sum(map(heavy_lane_count, [*running, heavy[0]])) <= HEAVY_LANES:
         return heavy[0]
     return light[0] if light else None
 
