@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fills /var/cache/regha-lab while tests/check builds regha, so that no test waits for a download or a build."""
+import os
 import sys
 
-from check_run import Aside, run
+from check_run import ROOT, Aside, run
 
 # The statements of a list run one after the other. tests/lab/kit and tests/boot both have a module `machine`.
 GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
@@ -21,6 +22,12 @@ def run_all(summary, statements):
         with summary.timed(name):
             status, output = run([sys.executable, "-c", statement], 3600, PYTHONPATH=directory)
         summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
+
+
+def use_compiler_cache():
+    """The full check compiles the product four times. Relative paths let every clone use the same entries."""
+    os.environ.update(CMAKE_C_COMPILER_LAUNCHER="ccache", CCACHE_DIR="/var/cache/regha-lab/ccache",
+                      CCACHE_BASEDIR=str(ROOT), CCACHE_NOHASHDIR="1", CCACHE_MAXSIZE="1G")
 
 
 def start(is_full):

@@ -302,6 +302,8 @@ def steps(summary, options):
     needs_cache = not options.quick and not options.only
     if not options.quick and not options.full:
         os.environ.setdefault("REGHA_GARAGE", "any")
+    if options.full and os.geteuid() == 0:
+        check_prepare.use_compiler_cache()
     preparations = check_prepare.start(options.full) if needs_cache and os.geteuid() == 0 else []
     print("== build", flush=True)
     built = build(summary, "gcc")
