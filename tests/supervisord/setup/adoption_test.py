@@ -228,9 +228,14 @@ def a_reset_undoes_an_adoption_that_kept_its_storage(node):
     node.write(users, USERS)
     node.start_old(config)
     node.ctl(f"{SETUP} --adopt")
+    regha_conf = node.read(CONF)
     assert "regha-probe" in node.read(users) and "put back" in node.ctl("reset --yes")
     assert (node.read(CONFIG), node.read(users)) == (config, USERS)
+    node.write(CONF, regha_conf)
+    assert "put back" not in node.ctl("reset --dry-run"), "a later cluster would get the old users"
+    node.shell(f"rm {CONF}")
     node.ctl(f"{SETUP} --adopt")
+    assert "put back" in node.ctl("reset --dry-run")
     node.write(CONFIG, node.read(CONFIG).replace(OLD, "/var/lib/images"))
     assert "put back" not in node.ctl("reset --dry-run")
 

@@ -20,6 +20,7 @@
 #include "supervisord/tools/setup/config.h"
 
 #define KEPT_CONFIG SETUP_ADOPT_FILES_DIR SETUP_CONFIG_REGISTRY_PATH
+#define RESET_MARK  SETUP_ADOPT_FILES_DIR "/.reset" /* The copies belong to an earlier cluster. */
 #define LINK_SUFFIX ".link" /* A symbolic link is kept beside the copy of its target. */
 
 static bool is_link(const char *path)
@@ -80,6 +81,8 @@ int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
     STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
         if (r == 0)
             r = keep_file(path, err);
+    if (r == 0 && unlink(RESET_MARK) < 0 && errno != ENOENT)
+        return err_set_from_errno(err, "cannot remove " RESET_MARK);
     /* The copies must be on the disk before setup replaces the originals. */
     CLEANUP(cleanup_close) const int fd = open(SETUP_ADOPT_FILES_DIR, O_RDONLY | O_CLOEXEC);
     if (r == 0 && (fd < 0 || syncfs(fd) < 0))
@@ -107,8 +110,9 @@ bool setup_adopt_files_name_current_storage(void)
     struct registry_config_info kept, current;
 
     /* A draft is never an adoption, so the copies are those of an earlier cluster. */
-    return access(PROCESS_DRAFT_PATH, F_OK) < 0 && parse_config(KEPT_CONFIG, &kept) &&
-           parse_config(SETUP_CONFIG_REGISTRY_PATH, &current) &&
+    if (access(PROCESS_DRAFT_PATH, F_OK) == 0 || access(RESET_MARK, F_OK) == 0)
+        return false;
+    return parse_config(KEPT_CONFIG, &kept) && parse_config(SETUP_CONFIG_REGISTRY_PATH, &current) &&
            setup_old_registry_has_same_storage(&kept, &current);
 }
 
@@ -130,6 +134,17 @@ int setup_adopt_files_put_back(const char *path, struct err *err)
     if (is_link(format_copy_path(path, LINK_SUFFIX, copy)))
         return copy_link(copy, path, err);
     return copy_file(format_copy_path(path, "", copy), path, err);
+}
+
+int setup_adopt_files_mark_reset(struct err *err)
+{
+    const struct file_replace_params params = {
+        .path = RESET_MARK, .mode = 0600, .flags = FILE_REPLACE_FSYNC_DIRECTORY};
+
+    if (access(SETUP_ADOPT_FILES_DIR, F_OK) < 0)
+        return 0;
+    const int r = file_replace(AT_FDCWD, &params, "", 0);
+    return r < 0 ? err_set(err, -r, "cannot write " RESET_MARK ": %s", strerror(-r)) : 0;
 }
 
 static int replace_certbot_link(const struct settings *settings, const char *path, struct err *err)

@@ -32,6 +32,9 @@ bool setup_adopt_files_find_users(char ret_path[PATH_MAX]);
 /* For a reset, which has moved `path` away: restores the old file or link, if there was one. */
 int setup_adopt_files_put_back(const char *path, struct err *err);
 
+/* Keeps the reset of a later cluster from putting the same copies back. */
+int setup_adopt_files_mark_reset(struct err *err);
+
 /*
  * Replaces links to certbot's files that have the names of regha's own certificate and key. A change
  * would leave those links, because their content is already right.

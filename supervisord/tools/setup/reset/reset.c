@@ -319,5 +319,7 @@ int setup_reset_move(const struct setup_reset *reset, struct err *err)
         r = clear_runtime_files(err);
     if (r == 0)
         r = restore_system(err);
-    return r < 0 ? r : move_path(reset, ADMIN_REGHA_CONF, err);
+    if (r == 0)
+        r = move_path(reset, ADMIN_REGHA_CONF, err);
+    return r < 0 ? r : setup_adopt_files_mark_reset(err);
 }
