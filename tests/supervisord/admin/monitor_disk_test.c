@@ -17,6 +17,7 @@
 
 #include "base/macro.h"
 #include "supervisord/tools/admin/monitor/disk.h"
+#include "supervisord/tools/admin/monitor/test_file.h"
 
 #define SERVER_UID 65534
 #define TEST_FILE  "regha-disk/.regha-disk-test"
@@ -86,10 +87,34 @@ static void test_links_stay_within_the_servers_root_and_files(void **unused)
         assert_int_equal(remove(paths[i]), 0);
 }
 
+static void test_a_disk_gets_no_number_before_its_server_has_started(void **unused)
+{
+    char directory[] = "/tmp/regha-disk-XXXXXX";
+    const struct garage_monitor_peers peers = {.is_known = true, .highest_sequence = 7};
+    struct admin_record record;
+
+    (void)unused;
+    assert_non_null(mkdtemp(directory));
+    assert_int_equal(chdir(directory), 0);
+    const int fd = admin_test_file_open(AT_FDCWD);
+    assert_int_equal(admin_test_file_read(AT_FDCWD, fd, peers, &record), 0);
+    admin_record_note_start(&record);
+    assert_true(record.is_new_server);
+
+    close(creat("db.sqlite", 0600));
+    assert_int_equal(admin_test_file_read(AT_FDCWD, fd, peers, &record), 0);
+    assert_int_equal(record.sequence, 7);
+    close(fd);
+    assert_int_equal(remove("db.sqlite"), 0);
+    assert_int_equal(remove(".regha-disk-test"), 0);
+    assert_int_equal(remove(directory), 0);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_links_stay_within_the_servers_root_and_files),
+        cmocka_unit_test(test_a_disk_gets_no_number_before_its_server_has_started),
     };
 
     (void)argv;

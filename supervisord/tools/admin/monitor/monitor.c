@@ -50,6 +50,7 @@ struct monitor {
     bool has_stored_work;                  /* The work in the disk's record was received. */
     struct admin_monitor_copies_task task; /* Of the running or the last `copies_job`. */
     struct monotime copies_started_at, retry_at;
+    struct monotime recorded_deletion_at;
 };
 
 static void copy_child_text(char *text, const char *shared, size_t size_bytes)
@@ -356,6 +357,7 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
     monitor->output->counts.queue_length = UINT64_MAX;
+    monitor->output->counts.has_lost_files = false;
     (void)child_job_start(&monitor->copies_job, now);
 }
 
@@ -425,6 +427,17 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
 
 /* The loop. */
 
+/* Each deletion counts once, because a later server on this node has not missed it. */
+static void record_unsafe_deletion(struct monitor *monitor)
+{
+    struct replica_progress *progress = &monitor->report.progress;
+    const struct monotime deleted_at = monitor->request.unsafe_deletion_at;
+
+    if (deleted_at.ns != monitor->recorded_deletion_at.ns)
+        progress->stale_at = monotime_max(progress->stale_at, deleted_at);
+    monitor->recorded_deletion_at = deleted_at;
+}
+
 static void handle_tick(struct loop_timer *timer, struct monotime now)
 {
     struct monitor *monitor = timer->owner;
@@ -436,9 +449,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
     }
     poll_disks(monitor, now);
     if (monitor->request.is_managed) {
-        struct replica_progress *progress = &monitor->report.progress;
-
-        progress->stale_at = monotime_max(progress->stale_at, monitor->request.unsafe_deletion_at);
+        record_unsafe_deletion(monitor);
         update_scan_percent(&monitor->report, monitor->output->counts);
         poll_unit(monitor, now);
         poll_copies(monitor, now);

@@ -72,6 +72,12 @@ static uint64_t read_transaction_id(int directory_fd)
     return fd < 0 || admin_lmdb_read_header(fd, &header) < 0 ? 0 : header.transaction_id;
 }
 
+static bool has_database(int directory_fd)
+{
+    return faccessat(directory_fd, DATABASE, F_OK, 0) == 0 ||
+           faccessat(directory_fd, "db.sqlite", F_OK, 0) == 0;
+}
+
 int admin_test_file_read(int directory_fd, int fd, struct garage_monitor_peers peers,
                          struct admin_record *ret_record)
 {
@@ -82,6 +88,9 @@ int admin_test_file_read(int directory_fd, int fd, struct garage_monitor_peers p
     if (wire_decode(&layout, block.record, block.record_length, ret_record, sizeof(*ret_record)) <
         0)
         *ret_record = (struct admin_record){.has_crashed = block.record_length > 0};
+    /* A record with a number would make the server's first start look like one after a crash. */
+    if (ret_record->sequence == 0 && !has_database(directory_fd))
+        return 0;
     admin_record_advance(ret_record, peers, read_transaction_id(directory_fd));
     return 0;
 }
