@@ -84,6 +84,41 @@ def assert_none_lost(cluster, acknowledged):
     assert not lost, f"{len(lost)} of {len(acknowledged)} acknowledged pushes cannot be pulled: {lost}"
 
 
+@pytest.fixture
+def small_cluster(open_cluster):
+    with open_cluster(disk_mib=1024) as cluster:
+        cluster.create().configure_gc('settle = "10s";')
+        yield cluster
+
+
+def test_ballast_is_the_way_out_of_three_full_disks(small_cluster):
+    """The other files stay, so only gc can free space. Like Garage's own files, they leave root's reserve alone."""
+    cluster, first = small_cluster, small_cluster.members[0]
+    ballasts = [node.disk.path / "meta/regha-ballast" for node in cluster.members]
+    push_images(cluster, "kept", 1)
+    wait_for("the ballast files", lambda: all(path.exists() for path in ballasts), 180)
+    for number in range(9):  # more than the free space at which pushes resume
+        eventually(cluster.client.using(timeout_s=120).push, "large", f"v{number}", make_image(f"{number}", 40_000_000))
+    with contextlib.ExitStack() as files:
+        for node in cluster.members:
+            file = files.enter_context(tempfile.TemporaryFile(dir=node.disk.path))
+            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(node.disk.path).free - 1_000_000)
+        for node in cluster.members:
+            wait_for_issue(node, "delete regha-ballast")
+        refuses(first, COLLECT, "completely full")
+        eventually(cluster.client.pull, "kept", "v0")
+        cluster.on_all(lambda node: node.shell(inline(RECOVERY, "rm ")))
+        wait_for_issue(first, "will check all blocks once its disk has more free space")
+        insist(first, f"{DELETE_REPOSITORY} large")
+        assert not cluster.client.tags("large") and not any(path.exists() for path in ballasts)
+        deleted_at = time.monotonic()
+        wait_for("pushes to resume", lambda: succeeds(cluster.push, "after", "v0"), 1200, 5)
+        resumed_s = time.monotonic() - deleted_at
+    assert_none_lost(cluster, [("kept", "v0"), ("after", "v0")])
+    wait_for("new ballast files", lambda: all(path.exists() for path in ballasts), 180)
+    return f"pushes resumed {resumed_s:.0f} s after gc"
+
+
 def test_gc_beside_a_full_disk_loses_no_later_push(cluster):
     first, _, full = cluster.members
     images = make_garbage(cluster, "directed/old", 8)
@@ -108,30 +143,6 @@ def test_disk_without_inodes_blocks_gc_and_pushes(cluster):
         wait_for("refused pushes", lambda: not succeeds(cluster.push, "inodes", "v0"), 60, 0.5)
     eventually(cluster.push, "inodes", "v1")
     assert "storage-server-stale" not in health(full)
-
-
-def test_ballast_is_the_way_out_of_three_full_disks(cluster):
-    """The other files stay, so only gc can free space. Like Garage's own files, they leave root's reserve alone."""
-    first = cluster.members[0]
-    ballasts = [node.disk.path / "meta/regha-ballast" for node in cluster.members]
-    push_images(cluster, "large", 2)
-    wait_for("the ballast files", lambda: all(path.exists() for path in ballasts), 180)
-    with contextlib.ExitStack() as files:
-        for node in cluster.members:
-            file = files.enter_context(tempfile.TemporaryFile(dir=node.disk.path))
-            os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(node.disk.path).free)
-        for node in cluster.members:
-            wait_for_issue(node, "delete regha-ballast")
-        refuses(first, COLLECT, "completely full")
-        eventually(cluster.client.pull, "kept", "v0")
-        report = health(first)
-        cluster.on_all(lambda node: node.shell(inline(RECOVERY, "rm ")))
-        insist(first, f"{DELETE_REPOSITORY} large")
-        assert not cluster.client.tags("large") and not any(path.exists() for path in ballasts)
-    push_images(cluster, "large", 2)
-    assert_none_lost(cluster, [("large", "v0"), ("large", "v1")])
-    wait_for("new ballast files", lambda: all(path.exists() for path in ballasts), 180)
-    say(report)
 
 
 def test_server_from_a_database_snapshot_loses_no_push(cluster):

@@ -58,6 +58,12 @@ static void check_copies(const struct health_report *report, const struct world_
     else if (problem[0] != '\0')
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
                                 "the storage server cannot catch up yet: %s", problem);
+    else if (replica->report.progress.scan == REPLICA_SCAN_NEEDED &&
+             replica->request.is_space_critical &&
+             replica->copies == REPLICA_COPIES_FETCHING_BLOCKS)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_CATCHING_UP,
+            "the storage server will check all blocks once its disk has more free space");
     else if (replica->copies == REPLICA_COPIES_FETCHING_BLOCKS &&
              replica->report.progress.scan != REPLICA_SCAN_NONE)
         health_report_add_issue(
