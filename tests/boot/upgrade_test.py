@@ -103,5 +103,7 @@ def test_upgrade_node_by_node(cluster, current):
 
 def test_health_names_the_new_recommended_settings(cluster):
     expected = {"gc-unscheduled", "backup-missing", "name-missing", "garage-settings-outdated"}
+    if "rpc_timeout_msec" in cluster.members[0].read("/etc/garage.toml"):
+        pytest.skip("the former release wrote the recommended settings")
     for node in cluster.members:
         assert expected <= set(re.findall(r"note: .*\[(.*?)\]", node.shell("reghactl show health")))
