@@ -46,12 +46,16 @@ int gc_lease_request(struct gc_run *gc_run)
     return send_request(gc_run, gc_run->job->lease_timeout_ns);
 }
 
+bool gc_lease_has_replicas(const struct gc_run *gc_run)
+{
+    return gc_run->store->kind->failed_writes_may_persist && !gc_run->job->has_single_copy;
+}
+
 int gc_lease_check_replicas(struct gc_run *gc_run)
 {
     struct err cause;
 
-    if (!gc_run->store->kind->failed_writes_may_persist || gc_run->job->has_single_copy ||
-        gc_run->job->task == GC_TASK_RECOVER)
+    if (!gc_lease_has_replicas(gc_run) || gc_run->job->task == GC_TASK_RECOVER)
         return 0;
     const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_REPLICAS, 0, &cause);
     if (r != -EAGAIN)

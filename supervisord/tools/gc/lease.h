@@ -33,6 +33,9 @@ int gc_lease_request(struct gc_run *gc_run);
 /* Fails unless deleting from the storage is safe and no other collector runs. */
 int gc_lease_acquire_lock(struct gc_run *gc_run);
 
+/* Whether the storage is a replicated Garage. */
+bool gc_lease_has_replicas(const struct gc_run *gc_run);
+
 /*
  * Fails if a node of a replicated Garage is down or behind, or sets `may_have_stale_replica` and `stop_cause`
  * during a sweep. A node that misses a DELETE adds the object to listings until it has synchronized.

@@ -11,6 +11,7 @@
 #include "base/integer.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/gc/removal/revival.h"
 
 /*
  * A blob that may be a layer is read whole only up to this size. A larger one is read only if its
@@ -24,18 +25,22 @@
 #define LIST_REQUESTS_PER_REPOSITORY 3
 #define KEYS_PER_PAGE                1000
 
-/*
- * Updates the link's fingerprint (a hash of write time and ETag) from a listing entry. Returns true
- * if the link was written during this gc run.
- */
-static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_file *link,
-                                    const struct store_listing_entry *entry)
+/* A hash of the write time and the ETag, which is never 0. */
+static uint64_t compute_fingerprint(const struct store_listing_entry *entry)
 {
     uint8_t key[crypto_shorthash_KEYBYTES] = {0}, hash[crypto_shorthash_BYTES];
 
     integer_put_le(key, sizeof(entry->written_ns), (uint64_t)entry->written_ns);
     crypto_shorthash(hash, (const uint8_t *)entry->etag, strlen(entry->etag), key);
-    const uint64_t fingerprint = integer_get_le(hash, sizeof(hash)) | 1;
+    return integer_get_le(hash, sizeof(hash)) | 1;
+}
+
+/* Returns true if the link was written during this gc run. */
+static bool update_link_fingerprint(struct gc_mark_state *mark, struct gc_link_file *link,
+                                    const struct store_listing_entry *entry)
+{
+    const uint64_t fingerprint = compute_fingerprint(entry);
+
     link->last_seen_scan_number = mark->scan_number;
     if (fingerprint == link->fingerprint)
         return false;
@@ -66,6 +71,8 @@ static int record_tag(struct gc_mark_state *mark, const struct store_listing_ent
 
     if (!tag)
         return gc_graph_fail_no_memory(mark);
+    if (gc_revival_is_deleted_version(tag->current_link.entry, compute_fingerprint(entry)))
+        return 0;
     tag->is_written_during_gc |= update_link_fingerprint(mark, &tag->current_link, entry);
     tag->written_ns = MAX(tag->written_ns, entry->written_ns);
     if (!mark->defers_tag_reads)
@@ -101,6 +108,8 @@ static int record_link(struct gc_mark_state *mark, const struct store_listing_en
 
     if (!link)
         return gc_graph_fail_no_memory(mark);
+    if (gc_revival_is_deleted_version(link->entry, compute_fingerprint(entry)))
+        return 0;
     struct gc_blob *blob = link->blob;
     const bool is_written_during_gc = update_link_fingerprint(mark, link, entry),
                is_sha256 = store_key_is_sha256(parsed->digest);

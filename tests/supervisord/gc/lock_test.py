@@ -176,6 +176,26 @@ class WithClock(WithGarbage):
                      on={"replicas": lambda: ("DELETE", key) in self.store.asked and "n3"})
         self.assertIn(("COPY", key), self.store.asked[self.store.asked.index(("DELETE", key)):])
 
+    def test_a_deleted_link_that_a_slow_replica_lists_once_more_is_no_push(self):
+        self.store.image(self.store.layer("build", "ci"), tag="t", repository="ci")
+        spreading = set()
+
+        def delete_late(verb, key):
+            if verb != "DELETE" or not key.startswith("repositories/ci/"):
+                return None
+            spreading.add(key)
+            return 204, ""
+
+        def catch_up(page):
+            for key in spreading:
+                if key in page:
+                    self.store.remove(key)
+            return page
+
+        self.store.fault, self.store.garble = delete_late, catch_up
+        self.assertEqual(self.collect(delete="ci", confirm=True, single_copy=False, settle=2).reason, "")
+        self.assertEqual((len(spreading), spreading & self.store.keys()), (4, set()))
+
     def test_a_run_that_is_resumed_while_a_replica_is_down_is_undone(self):
         dead = self.start()
         with contextlib.suppress(ConnectionError):

@@ -35,6 +35,12 @@ bool gc_revival_is_present(const struct gc_entry *entry)
                        : entry->blob && entry->blob->has_stored_data;
 }
 
+bool gc_revival_is_deleted_version(const struct gc_entry *entry, uint64_t fingerprint)
+{
+    return entry && entry->is_deletion_spreading && entry->state == GC_ENTRY_DELETED &&
+           fingerprint == entry->stamp;
+}
+
 /* Returns true if the link stays in the storage, or will be restored. */
 static bool is_live(const struct gc_link_file *link)
 {

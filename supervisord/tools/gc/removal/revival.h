@@ -45,6 +45,8 @@ struct gc_entry {
     uint8_t state; /* An enum gc_entry_state. */
     bool is_revived;
     bool was_in_interrupted_round;
+    bool
+        is_deletion_spreading; /* The DELETE is acknowledged, but may not have reached every replica. */
     struct gc_repository *repository; /* NULL for data. */
     struct gc_link_file *link;        /* NULL for data and for a repository. */
     struct gc_blob *blob;             /* The blob with this digest; NULL for a repository. */
@@ -58,6 +60,12 @@ void gc_revival_detach(struct gc_entry *entries);
 
 /* Returns true if the last listing showed the key, and the collector has not deleted it since. */
 bool gc_revival_is_present(const struct gc_entry *entry);
+
+/*
+ * Returns true if a listed link is the one that the collector has just deleted, and not a push. Garage
+ * gives each write of a key a later time. `entry` may be NULL.
+ */
+bool gc_revival_is_deleted_version(const struct gc_entry *entry, uint64_t fingerprint);
 
 /* Revives the attached entries that were written again, and those that the storage's images need. */
 void gc_revival_update(const struct gc_blob_graph *graph, struct gc_entry *entries);

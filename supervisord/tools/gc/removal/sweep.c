@@ -198,6 +198,9 @@ static int wait_and_repair(struct sweep *sweep)
             r = repair(sweep, GC_RESCAN_MANIFESTS);
     }
     gc_run->report->waiting_ns += settle_ns;
+    /* A key that is still listed after this wait stops the removal of its image. */
+    for (struct gc_entry *entry = sweep->journal->entries; entry; entry = entry->next)
+        entry->is_deletion_spreading = false;
     return r < 0 ? r : repair_thoroughly(sweep);
 }
 
@@ -257,6 +260,7 @@ static int delete_slice(struct sweep *sweep, struct gc_entry **cursor)
     sweep->must_wait |= count > 0;
     for (size_t i = 0; i < count && r == 0; i++) {
         slice[i]->state = GC_ENTRY_DELETED;
+        slice[i]->is_deletion_spreading = gc_lease_has_replicas(gc_run);
         if (slice[i]->link)
             slice[i]->link->fingerprint = 0;
         else
