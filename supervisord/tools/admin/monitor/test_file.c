@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/ipc/wire.h"
+#include "base/macro.h"
 #include "supervisord/tools/admin/garage/lmdb.h"
 
 #define FILE_NAME   ".regha-disk-test"
@@ -74,8 +75,12 @@ static uint64_t read_transaction_id(int directory_fd)
 
 static bool has_database(int directory_fd)
 {
-    return faccessat(directory_fd, DATABASE, F_OK, 0) == 0 ||
-           faccessat(directory_fd, "db.sqlite", F_OK, 0) == 0;
+    static const char *const engines[] = {DATABASE, "db.sqlite", "db.fjall"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(engines); i++)
+        if (faccessat(directory_fd, engines[i], F_OK, 0) == 0)
+            return true;
+    return false;
 }
 
 int admin_test_file_read(int directory_fd, int fd, struct garage_monitor_peers peers,
