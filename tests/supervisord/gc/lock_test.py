@@ -176,25 +176,40 @@ class WithClock(WithGarbage):
                      on={"replicas": lambda: ("DELETE", key) in self.store.asked and "n3"})
         self.assertIn(("COPY", key), self.store.asked[self.store.asked.index(("DELETE", key)):])
 
-    def test_a_deleted_link_that_a_slow_replica_lists_once_more_is_no_push(self):
+    def delete_beside_a_slow_replica(self, before_deletion=lambda key: None):
+        """Deletes a repository. Each of its keys appears in one more listing, unless it is written again."""
         self.store.image(self.store.layer("build", "ci"), tag="t", repository="ci")
-        spreading = set()
+        spreading = {}
 
         def delete_late(verb, key):
             if verb != "DELETE" or not key.startswith("repositories/ci/"):
                 return None
-            spreading.add(key)
+            before_deletion(key)
+            spreading[key] = self.store.objects.get(key)
             return 204, ""
 
         def catch_up(page):
-            for key in spreading:
-                if key in page:
+            for key, version in spreading.items():
+                if key in page and self.store.objects.get(key) == version:
                     self.store.remove(key)
             return page
 
         self.store.fault, self.store.garble = delete_late, catch_up
-        self.assertEqual(self.collect(delete="ci", confirm=True, single_copy=False, settle=2).reason, "")
-        self.assertEqual((len(spreading), spreading & self.store.keys()), (4, set()))
+        reason = self.collect(delete="ci", confirm=True, single_copy=False, settle=2).reason
+        return reason, [key for key in self.store.keys() if key.startswith("repositories/ci/")]
+
+    def test_a_deleted_link_that_a_slow_replica_lists_is_no_push(self):
+        self.assertEqual(self.delete_beside_a_slow_replica(), ("", []))
+
+    def test_a_pushed_link_that_only_a_slow_replica_lists_is_written_again(self):
+        def push(key):
+            if "/_layers/" in key:
+                self.store.age = 0
+                self.store.image(self.store.layer("build", "ci"), tag="new", repository="ci", annotations={"a": "b"})
+
+        reason, keys = self.delete_beside_a_slow_replica(push)
+        self.assertIn("a client pushed", reason)
+        self.assertEqual(sum("/_layers/" in key for key in keys), 1)
 
     def test_a_run_that_is_resumed_while_a_replica_is_down_is_undone(self):
         dead = self.start()

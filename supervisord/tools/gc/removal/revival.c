@@ -240,6 +240,14 @@ void gc_revival_update(const struct gc_blob_graph *graph, struct gc_entry *entri
     }
 }
 
+/* A listed tag is also read, which needs a quorum. The other keys always have the same content. */
+void gc_revival_distrust_listing(struct gc_entry *entry)
+{
+    if (entry->is_revived && entry->state == GC_ENTRY_DELETED &&
+        entry->kind != STORE_KEY_TAG_CURRENT_LINK)
+        entry->state = GC_ENTRY_IN_DOUBT;
+}
+
 /* A restored history link would have a new time, and would then pass for the tag's last push. */
 bool gc_revival_must_restore(const struct gc_entry *entry)
 {

@@ -70,6 +70,12 @@ bool gc_revival_is_deleted_version(const struct gc_entry *entry, uint64_t finger
 /* Revives the attached entries that were written again, and those that the storage's images need. */
 void gc_revival_update(const struct gc_blob_graph *graph, struct gc_entry *entries);
 
+/*
+ * For a replicated store. A DELETE may have hit the very key that a push has just written, while a slow
+ * replica still lists it. This has such a key restored even so.
+ */
+void gc_revival_distrust_listing(struct gc_entry *entry);
+
 /* Returns true if the key is revived and must be written. Never true for a tag's history link. */
 bool gc_revival_must_restore(const struct gc_entry *entry);
 

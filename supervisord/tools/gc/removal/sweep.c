@@ -59,6 +59,8 @@ static int restore_keys_of_kind(struct gc_run *gc_run, struct gc_entry *entries,
     for (struct gc_entry *entry = entries; entry && r == 0; entry = entry->next) {
         if (entry->kind != kind)
             continue;
+        if (gc_lease_has_replicas(gc_run))
+            gc_revival_distrust_listing(entry);
         const bool must_restore = gc_revival_must_restore(entry);
         entry->written_target = NULL;
         if (!must_restore)
