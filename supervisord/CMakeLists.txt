@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # reghad: one library per layer, from the bottom up. Each links only lower layers.
 regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bundle_step policy/bundle_trial
-  cluster/join_frame cluster/peer_status cluster/request_frame commands/line settings/derive/endpoint_rule
+  cluster/join_frame cluster/peer_status cluster/request_frame cluster/tlv
+  commands/line settings/derive/endpoint_rule
   console/health/cause core/state/push_activity settings/model/protection
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover

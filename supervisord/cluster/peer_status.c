@@ -11,127 +11,10 @@
 #include "base/text/ascii.h"
 #include "probes/message.h"
 #include "registry-launcher/message.h"
+#include "supervisord/cluster/tlv.h"
 #include "supervisord/policy/free_space.h"
 #include "supervisord/policy/replica.h"
 #include "supervisord/policy/yield.h"
-
-/*
- * A cursor for reading the value of one tag-length-value (TLV) item in a peer status. Reading past
- * the end yields zeros. Numbers are little-endian.
- */
-
-struct tlv {
-    const uint8_t *read_buffer;
-    size_t used_bytes, size_bytes;
-};
-
-/* The value of an item is collected in `value`, and append_tlv() then moves it to `bytes`. */
-struct writer {
-    uint8_t *bytes;
-    size_t used_bytes, size_bytes;
-    uint8_t value[sizeof(struct peer_status_issue)]; /* TLV_HEALTH_ISSUE has the longest value. */
-    size_t value_bytes;
-};
-
-#define ENCODED_AGE_NEVER UINT32_MAX
-
-static void tlv_put_bytes(struct writer *writer, const void *bytes, size_t length_bytes)
-{
-    if (length_bytes > sizeof(writer->value) - writer->value_bytes)
-        return;
-    memcpy(writer->value + writer->value_bytes, bytes, length_bytes);
-    writer->value_bytes += length_bytes;
-}
-
-static void tlv_put_number(struct writer *writer, uint64_t number, size_t length_bytes)
-{
-    uint8_t bytes[8];
-
-    integer_put_le(bytes, sizeof(bytes), number);
-    tlv_put_bytes(writer, bytes, length_bytes);
-}
-
-/*
- * Writes the time since an event as 32-bit milliseconds, capped at 49 days. A negative `age_ns`
- * means that the event never happened.
- */
-static void tlv_put_age(struct writer *writer, int64_t age_ns)
-{
-    const int64_t age_ms = age_ns / NS_PER_MS;
-
-    if (age_ns < 0)
-        tlv_put_number(writer, ENCODED_AGE_NEVER, 4);
-    else
-        tlv_put_number(writer,
-                       age_ms < ENCODED_AGE_NEVER ? (uint32_t)age_ms : ENCODED_AGE_NEVER - 1, 4);
-}
-
-/*
- * A string ends at a NUL or at the end of the item. tlv_get_text() truncates it to fit, and needs a
- * zeroed `text` buffer.
- */
-static void tlv_put_text(struct writer *writer, const char *text)
-{
-    tlv_put_bytes(writer, text, strlen(text));
-}
-
-/* Reads a little-endian number of up to 4 bytes. */
-static uint32_t tlv_get_number(struct tlv *tlv, size_t length_bytes)
-{
-    uint32_t number = 0;
-
-    for (size_t i = 0; i < length_bytes && tlv->used_bytes < tlv->size_bytes; i++)
-        number |= (uint32_t)tlv->read_buffer[tlv->used_bytes++] << (8 * i);
-    return number;
-}
-
-static int64_t tlv_get_age(struct tlv *tlv)
-{
-    if (tlv->size_bytes - tlv->used_bytes < 4)
-        return -1;
-    const uint32_t age_ms = tlv_get_number(tlv, 4);
-    return age_ms == ENCODED_AGE_NEVER ? -1 : age_ms * NS_PER_MS;
-}
-
-static void tlv_get_text(struct tlv *tlv, char *text, size_t size_bytes)
-{
-    size_t length_bytes = 0;
-
-    for (uint32_t byte; (byte = tlv_get_number(tlv, 1)) != '\0';)
-        if (length_bytes < size_bytes - 1)
-            text[length_bytes++] = (char)byte;
-}
-
-static uint64_t tlv_get_u64(struct tlv *tlv)
-{
-    const uint64_t low_32_bits = tlv_get_number(tlv, 4);
-
-    return low_32_bits | (uint64_t)tlv_get_number(tlv, 4) << 32;
-}
-
-/*
- * An address is encoded as a family byte and the address bytes. The caller of tlv_get_address()
- * reads the family byte first. The result has family 0 if the family is unknown or the item is
- * truncated.
- */
-static void tlv_put_address(struct writer *writer, const struct address *address)
-{
-    tlv_put_number(writer, address->family, 1);
-    tlv_put_bytes(writer, address->bytes, address_size_bytes(address));
-}
-
-static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
-{
-    const size_t length_bytes = family == AF_INET6 ? ADDRESS_IPV6_BYTES : ADDRESS_IPV4_BYTES;
-
-    if ((family != AF_INET && family != AF_INET6) ||
-        tlv->size_bytes - tlv->used_bytes < length_bytes)
-        return (struct address){0};
-    tlv->used_bytes += length_bytes;
-    return address_from_bytes(family, tlv->read_buffer + tlv->used_bytes - length_bytes);
-}
-
-/* Encoding and decoding the tag-length-value items of a peer status. */
 
 /*
  * Magic bytes at the start of a peer status. Change them if older readers would misinterpret a new
@@ -141,6 +24,9 @@ static struct address tlv_get_address(struct tlv *tlv, uint8_t family)
 #define MAGIC_BYTE_1 0x4e
 
 #define TLV_HEADER_BYTES 3 /* One tag byte and a 16-bit length. */
+
+_Static_assert(sizeof(struct peer_status_issue) <= TLV_VALUE_BYTES_MAX,
+               "TLV_HEALTH_ISSUE has the longest value");
 
 /*
  * Item tags, with the fields of each value and their sizes in bytes. Tag numbers must never change;
@@ -238,7 +124,7 @@ enum tag {
 #define DIGEST_BINARY_BYTES     (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)
 
 /* Digests are sent in binary. */
-static void tlv_put_digest(struct writer *writer, const char *digest)
+static void tlv_put_digest(struct tlv_writer *writer, const char *digest)
 {
     uint8_t binary_digest[DIGEST_BINARY_BYTES] = {0};
 
@@ -265,7 +151,7 @@ static void tlv_get_digest(struct tlv *tlv, char digest[PEER_STATUS_DIGEST_PREFI
 /* Encoding a peer status. */
 
 /* Appends a prepared item completely, or not at all if it does not fit. */
-static void append_tlv(struct writer *writer, enum tag tag)
+static void append_tlv(struct tlv_writer *writer, enum tag tag)
 {
     uint8_t *destination = writer->bytes + writer->used_bytes;
 
@@ -279,7 +165,7 @@ static void append_tlv(struct writer *writer, enum tag tag)
 }
 
 /* Drops the value unless `is_needed`. */
-static void append_tlv_if(struct writer *writer, enum tag tag, bool is_needed)
+static void append_tlv_if(struct tlv_writer *writer, enum tag tag, bool is_needed)
 {
     if (is_needed)
         append_tlv(writer, tag);
@@ -290,7 +176,7 @@ static void append_tlv_if(struct writer *writer, enum tag tag, bool is_needed)
  * Appends a bitmap of the virtual routers that have `flag` set. Appends nothing if the bitmap is
  * empty.
  */
-static void encode_router_flag_bitmap(struct writer *writer, enum tag tag,
+static void encode_router_flag_bitmap(struct tlv_writer *writer, enum tag tag,
                                       const struct peer_status *status, uint8_t flag)
 {
     uint8_t bits[PEER_STATUS_VRID_COUNT / 8] = {0}, nonzero_bits = 0;
@@ -306,7 +192,7 @@ static void encode_router_flag_bitmap(struct writer *writer, enum tag tag,
  * Appends one item that lists all virtual routers with the same handover target as `first_vrid`,
  * which is the lowest VRID among them.
  */
-static void encode_handover_target(struct writer *writer, const struct peer_status *status,
+static void encode_handover_target(struct tlv_writer *writer, const struct peer_status *status,
                                    size_t first_vrid)
 {
     const uint32_t hash = status->routers[first_vrid].handover_target_hash;
@@ -322,7 +208,7 @@ static void encode_handover_target(struct writer *writer, const struct peer_stat
     append_tlv(writer, TLV_HANDOVER_TARGET);
 }
 
-static void encode_handover_targets(struct writer *writer, const struct peer_status *status)
+static void encode_handover_targets(struct tlv_writer *writer, const struct peer_status *status)
 {
     for (size_t vrid = 0; vrid < PEER_STATUS_VRID_COUNT; vrid++) {
         const uint32_t hash = status->routers[vrid].handover_target_hash;
@@ -335,7 +221,7 @@ static void encode_handover_targets(struct writer *writer, const struct peer_sta
     }
 }
 
-static void encode_registry_status(struct writer *writer,
+static void encode_registry_status(struct tlv_writer *writer,
                                    const struct peer_status_registry *registry)
 {
     tlv_put_number(writer, registry->state, 1);
@@ -346,7 +232,8 @@ static void encode_registry_status(struct writer *writer,
     append_tlv(writer, TLV_REGISTRY_STATUS);
 }
 
-static void encode_storage_mount(struct writer *writer, const struct peer_status_registry *registry)
+static void encode_storage_mount(struct tlv_writer *writer,
+                                 const struct peer_status_registry *registry)
 {
     tlv_put_number(writer, registry->name_hash, 4);
     tlv_put_number(writer, registry->mount.is_checked, 1);
@@ -356,7 +243,7 @@ static void encode_storage_mount(struct writer *writer, const struct peer_status
     append_tlv_if(writer, TLV_STORAGE_MOUNT, registry->mount.is_checked || registry->mount.is_nfs);
 }
 
-static void encode_space_levels(struct writer *writer, const struct peer_status *status)
+static void encode_space_levels(struct tlv_writer *writer, const struct peer_status *status)
 {
     uint8_t levels[PEER_STATUS_REGISTRIES_MAX], nonzero_bits = 0;
 
@@ -367,7 +254,7 @@ static void encode_space_levels(struct writer *writer, const struct peer_status 
 }
 
 /* `offset` selects a bool of each registry. */
-static void encode_flags(struct writer *writer, const struct peer_status *status, enum tag tag,
+static void encode_flags(struct tlv_writer *writer, const struct peer_status *status, enum tag tag,
                          size_t offset)
 {
     bool is_any_set = false;
@@ -382,7 +269,7 @@ static void encode_flags(struct writer *writer, const struct peer_status *status
 }
 
 /* `offset` selects a uint32_t of each registry. */
-static void encode_times(struct writer *writer, const struct peer_status *status, enum tag tag,
+static void encode_times(struct tlv_writer *writer, const struct peer_status *status, enum tag tag,
                          size_t offset)
 {
     bool is_any_known = false;
@@ -397,7 +284,7 @@ static void encode_times(struct writer *writer, const struct peer_status *status
     append_tlv_if(writer, tag, is_any_known);
 }
 
-static void encode_replica(struct writer *writer, const struct peer_status_replica *replica)
+static void encode_replica(struct tlv_writer *writer, const struct peer_status_replica *replica)
 {
     static const struct peer_status_replica none;
 
@@ -416,7 +303,7 @@ static void encode_replica(struct writer *writer, const struct peer_status_repli
     append_tlv_if(writer, TLV_REPLICA, memcmp(replica, &none, sizeof(none)) != 0);
 }
 
-static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_pause *pause)
+static void encode_gc_pause(struct tlv_writer *writer, const struct peer_status_gc_pause *pause)
 {
     tlv_put_number(writer, pause->pause_id, 8);
     tlv_put_number(writer, pause->registry_name_hash, 4);
@@ -424,7 +311,7 @@ static void encode_gc_pause(struct writer *writer, const struct peer_status_gc_p
     append_tlv_if(writer, TLV_UNRECOVERED_GC_PAUSE, pause->pause_id != 0);
 }
 
-static void encode_probe_result(struct writer *writer, const struct peer_status_probe *probe)
+static void encode_probe_result(struct tlv_writer *writer, const struct peer_status_probe *probe)
 {
     tlv_put_number(writer, probe->name_hash, 4);
     tlv_put_number(writer, probe->health, 1);
@@ -433,7 +320,7 @@ static void encode_probe_result(struct writer *writer, const struct peer_status_
     append_tlv(writer, TLV_PROBE_RESULT);
 }
 
-static void encode_node_status(struct writer *writer, const struct peer_status *status)
+static void encode_node_status(struct tlv_writer *writer, const struct peer_status *status)
 {
     tlv_put_number(writer, status->sequence_number, 4);
     tlv_put_number(writer, status->operator_mode, 1);
@@ -445,14 +332,14 @@ static void encode_node_status(struct writer *writer, const struct peer_status *
     append_tlv(writer, TLV_REGHA_VERSION);
 }
 
-static void encode_advert_sources(struct writer *writer, const struct peer_status *status)
+static void encode_advert_sources(struct tlv_writer *writer, const struct peer_status *status)
 {
     for (size_t i = 0; i < status->advert_source_count; i++)
         tlv_put_address(writer, &status->advert_source_addresses[i]);
     append_tlv_if(writer, TLV_ADVERT_SOURCES, status->advert_source_count > 0);
 }
 
-static void encode_lb_port(struct writer *writer, const struct peer_status_lb_port *lb_port)
+static void encode_lb_port(struct tlv_writer *writer, const struct peer_status_lb_port *lb_port)
 {
     tlv_put_number(writer, lb_port->id, 4);
     tlv_put_number(writer, lb_port->is_serving, 1);
@@ -466,7 +353,8 @@ static void encode_lb_port(struct writer *writer, const struct peer_status_lb_po
     append_tlv(writer, TLV_LB_PORT_STATUS);
 }
 
-static void encode_client_port(struct writer *writer, const struct peer_status_client_port *port)
+static void encode_client_port(struct tlv_writer *writer,
+                               const struct peer_status_client_port *port)
 {
     tlv_put_number(writer, port->id, 4);
     for (size_t i = 0; i < PEER_STATUS_PORT_TARGET_COUNT; i++) {
@@ -476,7 +364,7 @@ static void encode_client_port(struct writer *writer, const struct peer_status_c
     append_tlv(writer, TLV_CLIENT_PORT);
 }
 
-static void encode_lb_quality(struct writer *writer, const struct peer_status_lb_port *lb_port)
+static void encode_lb_quality(struct tlv_writer *writer, const struct peer_status_lb_port *lb_port)
 {
     const struct peer_status_lb_quality *quality = &lb_port->quality;
 
@@ -502,14 +390,15 @@ static void encode_lb_quality(struct writer *writer, const struct peer_status_lb
     append_tlv(writer, TLV_LB_PORT_QUALITY);
 }
 
-static void encode_image_pull_error(struct writer *writer, const struct peer_status_probe *probe)
+static void encode_image_pull_error(struct tlv_writer *writer,
+                                    const struct peer_status_probe *probe)
 {
     tlv_put_number(writer, probe->name_hash, 4);
     tlv_put_number(writer, probe->image_pull_error, 1);
     append_tlv_if(writer, TLV_IMAGE_PULL_ERROR, probe->image_pull_error != PROBE_PULL_ERROR_NONE);
 }
 
-static void encode_health(struct writer *writer, const struct peer_status_health *health)
+static void encode_health(struct tlv_writer *writer, const struct peer_status_health *health)
 {
     tlv_put_number(writer, health->level, 1);
     tlv_put_number(writer, health->storage, 1);
@@ -520,7 +409,7 @@ static void encode_health(struct writer *writer, const struct peer_status_health
     append_tlv_if(writer, TLV_HEALTH, health->level != PEER_STATUS_HEALTH_UNKNOWN);
 }
 
-static void encode_health_issue(struct writer *writer, const struct peer_status_issue *issue)
+static void encode_health_issue(struct tlv_writer *writer, const struct peer_status_issue *issue)
 {
     tlv_put_number(writer, issue->id, 4);
     tlv_put_text(writer, issue->text);
@@ -537,7 +426,7 @@ static void encode_health_issue(struct writer *writer, const struct peer_status_
     append_tlv(writer, TLV_HEALTH_ISSUE);
 }
 
-static void encode_store_disk(struct writer *writer, const struct peer_status_disk *disk)
+static void encode_store_disk(struct tlv_writer *writer, const struct peer_status_disk *disk)
 {
     tlv_put_number(writer, disk->used_bytes, 8);
     tlv_put_number(writer, disk->free_bytes, 8);
@@ -546,7 +435,7 @@ static void encode_store_disk(struct writer *writer, const struct peer_status_di
 
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
 {
-    struct writer writer = {.bytes = bytes, .size_bytes = size_bytes};
+    struct tlv_writer writer = {.bytes = bytes, .size_bytes = size_bytes};
 
     if (size_bytes < 2)
         return 0;
