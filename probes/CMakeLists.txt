@@ -2,7 +2,7 @@
 # A library for reghad.
 regha_pure(probes http/challenge prober/echo health target_url verdict/outcome params
   prober/redis_reply http/reply request schedule http/redirect verdict/verdict verdict/http
-  verdict/non_http verdict/registry verdict/storage)
+  verdict/harbor verdict/non_http verdict/registry verdict/storage)
 target_link_libraries(probes_pure PUBLIC supervisord_base_pure)
 # Secret files, which the configuration checks, too.
 add_library(probe_credential STATIC credential.c)

@@ -27,6 +27,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->has_offline_storage_nodes = false;
     state->storage_test_skipped = state->are_credentials_rejected = false;
     state->image_presence = PROBE_IMAGE_UNKNOWN;
+    state->image_missing_since = (struct monotime){0};
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
     state->read_access = state->write_access = PROBE_STORAGE_ACCESS_UNKNOWN;
     /* Results from before the probe was stopped do not count. */
@@ -45,6 +46,16 @@ static bool indicates_config_error(const struct probe_verdict *verdict)
             verdict->reason == PROBE_REASON_OTHER || verdict->reason == PROBE_REASON_BAD_CONTENT);
 }
 
+static void record_image_presence(struct probe_state *state, enum probe_image_presence presence,
+                                  struct monotime ended_at)
+{
+    state->image_presence = presence;
+    if (presence == PROBE_IMAGE_FOUND)
+        state->image_missing_since = (struct monotime){0};
+    else if (presence == PROBE_IMAGE_NOT_FOUND && state->image_missing_since.ns == 0)
+        state->image_missing_since = ended_at;
+}
+
 static void store_attempt_result(struct probe_state *state, const struct probe_verdict *verdict,
                                  struct monotime started_at, struct monotime ended_at)
 {
@@ -55,7 +66,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
     state->cause_text_offset = verdict->cause_text_offset;
     state->store_kind = verdict->store_kind;
     state->has_offline_storage_nodes = verdict->has_offline_storage_nodes;
-    state->image_presence = verdict->image_presence;
+    record_image_presence(state, verdict->image_presence, ended_at);
     state->disk_usage = verdict->disk_usage;
     if (verdict->outcome == PROBE_OUTCOME_FAILURE) {
         state->failure_origin = verdict->failure_origin;

@@ -133,12 +133,16 @@ static void append_unhealthy_component(char *text, json_object *component)
     const char *const name = raw_name[0] != '\0' ? raw_name : "?";
     const size_t used_bytes = strlen(text), free_bytes = PROBE_JSON_VALUE_TEXT_BYTES - used_bytes;
     const int name_length_max = 24;
+    const size_t error_length_max = 56;
 
     if (used_bytes > 0 || error[0] == '\0')
         (void)snprintf(text + used_bytes, free_bytes, "%s%.*s", used_bytes > 0 ? ", " : "",
                        name_length_max, name);
-    else
-        (void)snprintf(text, free_bytes, "%.*s (%.40s)", name_length_max, name, error);
+    else if (strlen(error) <= error_length_max)
+        (void)snprintf(text, free_bytes, "%.*s (%s)", name_length_max, name, error);
+    else /* Go's errors end with their cause. */
+        (void)snprintf(text, free_bytes, "%.*s (...%.*s)", name_length_max, name,
+                       (int)error_length_max, error + strlen(error) - error_length_max);
 }
 
 enum probe_http_body_check

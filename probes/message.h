@@ -210,7 +210,9 @@ struct probe_state {
     /* minio and garage probes: the product that responded, or STORE_KIND_AUTO. */
     enum store_kind store_kind;
     bool has_offline_storage_nodes; /* Garage works, but not all of its nodes are connected. */
-    enum probe_image_presence image_presence; /* Registry probes: result of the last attempt. */
+    enum probe_image_presence image_presence; /* Result of the last attempt. */
+    /* End of the first attempt that missed the image since it was last found; 0 if none. */
+    struct monotime image_missing_since;
     struct probe_mount mount; /* File probes: from the last attempt that completed. */
     bool is_arp_only;         /* Ping probes: the last attempt succeeded without an echo reply. */
     /*
@@ -300,6 +302,10 @@ int probe_set_reconfigure(struct probe_set *set, const struct probe_params *para
  */
 void probe_set_update_applicability(struct probe_set *set, size_t probe_index, bool is_applicable,
                                     struct monotime now);
+
+/* Sets whether a harbor probe fails without its image, because other nodes can read it. */
+void probe_set_update_image_expectation(struct probe_set *set, size_t probe_index,
+                                        bool is_expected);
 
 /*
  * While the set is idle, a probe with `rests_when_idle` runs only every 15 minutes, as long as it

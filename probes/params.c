@@ -79,6 +79,11 @@ bool probe_params_are_equal(const struct probe_params *a, const struct probe_par
            memcmp(a->arguments, b->arguments, a->arguments_bytes) == 0;
 }
 
+bool probe_params_reads_harbor_image(const struct probe_params *params)
+{
+    return params->type == PROBE_TYPE_HARBOR && params->image_reference[0] != '\0';
+}
+
 bool probe_params_is_storage_probe(const struct probe_params *params)
 {
     return params->type == PROBE_TYPE_MINIO || params->type == PROBE_TYPE_S3 ||

@@ -112,7 +112,7 @@ struct probe_params {
     uint8_t method; /* http and s3 probes: an enum probe_method. */
     /*
      * Registry probes: what to read, "repository:tag" for a manifest or "repository@digest" for a
-     * blob.
+     * blob. Harbor probes: a manifest, or "".
      */
     char image_reference[PROBE_IMAGE_REFERENCE_BYTES];
     bool test_image_pull;            /* Registry probes: also fetch a blob, as a client does. */
@@ -189,6 +189,8 @@ int64_t probe_schedule_max_time_for_attempts_ns(const struct probe_params *param
 #define PROBE_IMAGE_REFERENCE_PUNCTUATION "._-/:@"
 
 const char *probe_params_type_name(enum probe_type type);
+/* True for a harbor probe with an image. It reads that after the health API. */
+bool probe_params_reads_harbor_image(const struct probe_params *params);
 /* True if the probe checks a registry's storage. */
 bool probe_params_is_storage_probe(const struct probe_params *params);
 /* True for MinIO's checks that respond only after all its nodes have replied, or after 10 s. */

@@ -153,7 +153,7 @@ static const char *validate_type_specific_params(const struct probe_params *para
         return "unknown MinIO check";
     if (params->type == PROBE_TYPE_HTTP)
         return validate_status_ranges(params);
-    if (params->type == PROBE_TYPE_REGISTRY)
+    if (params->type == PROBE_TYPE_REGISTRY || params->type == PROBE_TYPE_HARBOR)
         return validate_image_reference(params->image_reference);
     if (params->type == PROBE_TYPE_S3)
         return validate_bucket(params);
@@ -284,6 +284,19 @@ static void append_realm(struct strbuf *out, const struct probe_params *params,
     strbuf_add(out, realm_host.start + realm_host.length);
 }
 
+static void append_realm_and_service(struct strbuf *out, const struct probe_params *params,
+                                     const struct probe_auth_challenge *auth_challenge)
+{
+    append_realm(out, params, auth_challenge);
+    strbuf_add(out, strchr(auth_challenge->realm, '?') != NULL ? "&" : "?");
+    if (auth_challenge->service[0] != '\0') {
+        strbuf_add(out, "service=");
+        strbuf_add_percent_encoded(out, auth_challenge->service, strlen(auth_challenge->service),
+                                   "");
+        strbuf_add(out, "&");
+    }
+}
+
 bool probe_request_build_token_url(const struct probe_params *params,
                                    const struct probe_auth_challenge *auth_challenge,
                                    char url[PROBE_REQUEST_URL_BYTES])
@@ -291,13 +304,12 @@ bool probe_request_build_token_url(const struct probe_params *params,
     const char *const reference = probe_request_get_image_reference(params);
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
-    append_realm(&out, params, auth_challenge);
-    strbuf_add(&out, strchr(auth_challenge->realm, '?') != NULL ? "&" : "?");
-    if (auth_challenge->service[0] != '\0') {
-        strbuf_add(&out, "service=");
-        strbuf_add_percent_encoded(&out, auth_challenge->service, strlen(auth_challenge->service),
-                                   "");
-        strbuf_add(&out, "&");
+    if (params->type == PROBE_TYPE_HARBOR) {
+        /* Harbor's realm can name the VIP, where another node would respond. */
+        append_url(&out, params);
+        append_path(&out, "/service/token?service=harbor-registry&");
+    } else {
+        append_realm_and_service(&out, params, auth_challenge);
     }
     strbuf_add(&out, "scope=repository%3A");
     strbuf_add_percent_encoded(&out, reference,
@@ -377,7 +389,8 @@ void probe_request_build_url(const struct probe_params *params, unsigned step,
     };
     struct strbuf out = strbuf_from_buffer(url, PROBE_REQUEST_URL_BYTES);
 
-    if (params->type == PROBE_TYPE_REGISTRY) {
+    if (params->type == PROBE_TYPE_REGISTRY ||
+        (params->type == PROBE_TYPE_HARBOR && step == PROBE_STEP_REGISTRY_READ)) {
         append_registry_url(&out, params, step);
         return;
     }

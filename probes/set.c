@@ -24,6 +24,7 @@ struct probe {
     uint64_t attempt_count; /* Number of attempts since the probe was last started. */
     bool attempt_running;
     bool rerun_requested; /* Run another attempt right after the current one. */
+    bool is_image_expected;
     unsigned step;
     struct monotime started_at;
     struct monotime timer_due_at; /* Time that the timer was last set to. */
@@ -90,6 +91,7 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer_re
         .transfer = transfer_result,
         .elapsed_ns = elapsed_ns,
         .timeout_lateness_ns = elapsed_ns - probe->state.params.timeout_ns,
+        .is_image_expected = probe->is_image_expected,
     };
     struct probe_verdict verdict;
 
@@ -368,6 +370,11 @@ void probe_set_update_applicability(struct probe_set *set, size_t probe_index, b
     loop_timer_cancel(set->loop, &probe->timer);
     probe->attempt_running = probe->rerun_requested = false;
     probe_health_reset(&probe->state, false, now);
+}
+
+void probe_set_update_image_expectation(struct probe_set *set, size_t probe_index, bool is_expected)
+{
+    set->probes[probe_index]->is_image_expected = is_expected;
 }
 
 void probe_set_start_grace_period(struct probe_set *set, const char *name, struct monotime ends_at)

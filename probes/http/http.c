@@ -259,11 +259,15 @@ static int build_headers(struct probe_http_client *http, const struct probe_para
 {
     char line[sizeof("Host: ") + PROBE_HOST_BYTES];
 
+    /* Harbor's health API shares this client with the read of the manifest. */
+    if (probe_params_reads_harbor_image(params) &&
+        add_header(&http->headers, "Accept: application/json") < 0)
+        return -ENOMEM;
     /*
      * Without these media types in the Accept header, a registry converts the manifest to an older
      * format or reports it as missing.
      */
-    if (params->type == PROBE_TYPE_REGISTRY)
+    if (params->type == PROBE_TYPE_REGISTRY || probe_params_reads_harbor_image(params))
         return add_header(&http->headers,
                           "Accept: application/vnd.oci.image.index.v1+json, "
                           "application/vnd.oci.image.manifest.v1+json, "

@@ -265,7 +265,8 @@ static void inspect_response(struct http_prober *http, struct monotime now)
         inspect_server(http, reply);
     if (params->test_image_pull)
         inspect_pull_response(http, reply);
-    if (params->type == PROBE_TYPE_HARBOR && reply->status == 200)
+    if (params->type == PROBE_TYPE_HARBOR && http->step == PROBE_STEP_FIRST_REQUEST &&
+        reply->status == 200)
         http->observation.body_check = check_harbor_body(http, reply);
     if (params->type == PROBE_TYPE_HTTP && reply->body_buffer != NULL)
         http->observation.body_check = check_http_body(http, reply);
@@ -335,6 +336,9 @@ static enum probe_http_auth select_auth(const struct http_prober *http)
     const uint8_t type = http->prober.params->type;
     const enum probe_auth_scheme scheme = http->observation.auth_challenge.scheme;
 
+    if (type == PROBE_TYPE_HARBOR && http->step != PROBE_STEP_GET_TOKEN)
+        return http->step == PROBE_STEP_REGISTRY_READ ? PROBE_HTTP_AUTH_BEARER
+                                                      : PROBE_HTTP_AUTH_NONE;
     if (http->observation.credential_state != PROBE_HTTP_CREDENTIALS_LOADED)
         return PROBE_HTTP_AUTH_NONE;
     if (type != PROBE_TYPE_REGISTRY)
@@ -406,7 +410,7 @@ static void http_prober_reload_credentials(struct probe_prober *prober)
         http->observation.credential_state = PROBE_HTTP_CREDENTIALS_LOADED;
     else if (http->observation.credential_state != PROBE_HTTP_CREDENTIALS_LOADED)
         http->observation.credential_state = PROBE_HTTP_CREDENTIALS_UNREADABLE;
-    if (params->type != PROBE_TYPE_REGISTRY)
+    if (params->type != PROBE_TYPE_REGISTRY && params->type != PROBE_TYPE_HARBOR)
         strbuf_format_message(http->setup_error, sizeof(http->setup_error), "%s", err.text);
 }
 
@@ -548,7 +552,8 @@ static int http_prober_open(struct probe_prober *prober)
             (void)snprintf(http->setup_error, sizeof(http->setup_error),
                            "the probe's body setting is not a valid regular expression");
     }
-    if (params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0') {
+    if ((params->type == PROBE_TYPE_REGISTRY && params->credential_name[0] != '\0') ||
+        probe_params_reads_harbor_image(params)) {
         http->token = calloc(1, sizeof(*http->token));
         if (http->token == NULL)
             return -ENOMEM;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Evaluates the probes that make a single HTTP request: http and harbor. */
+/* Evaluates an http probe, and the response of Harbor's health API. */
 #include "probes/verdict/observation.h"
 #include "probes/verdict/outcome.h"
 

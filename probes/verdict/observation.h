@@ -130,8 +130,9 @@ struct probe_observation {
     int64_t elapsed_ns;
     /* Time by which reghad's timer for the attempt's timeout fired late. */
     int64_t timeout_lateness_ns;
-    bool has_arp_entry; /* Ping probes: no echo reply, but the target has an ARP entry. */
-    const char *detail; /* Error message for a failed transfer, or "". */
+    bool is_image_expected; /* Harbor probes: other nodes can read the image. */
+    bool has_arp_entry;     /* Ping probes: no echo reply, but the target has an ARP entry. */
+    const char *detail;     /* Error message for a failed transfer, or "". */
     const struct probe_reply *reply; /* HTTP response received so far; NULL for non-HTTP probes. */
     /* Additional observations of an HTTP-based probe; NULL for other probes. */
     const struct probe_http_observation *http;
@@ -180,6 +181,7 @@ struct probe_verdict {
 typedef bool probe_verdict_evaluator(const struct probe_observation *observation,
                                      struct probe_verdict *verdict);
 
+probe_verdict_evaluator probe_verdict_harbor_evaluate;
 probe_verdict_evaluator probe_verdict_http_evaluate_harbor;
 probe_verdict_evaluator probe_verdict_http_evaluate;
 probe_verdict_evaluator probe_verdict_non_http_evaluate_exec;

@@ -89,6 +89,8 @@ static bool evaluate_failed_transfer(const struct probe_observation *observation
         verdict->failure_origin = PROBE_FAILURE_ORIGIN_REGISTRY_SERVER;
     if (params->type == PROBE_TYPE_REGISTRY && observation->step == PROBE_STEP_GET_DEBUG_HEALTH)
         probe_outcome_append_message(verdict, "the read is OK, but /debug/health failed: ");
+    if (params->type == PROBE_TYPE_HARBOR && observation->step != PROBE_STEP_FIRST_REQUEST)
+        probe_outcome_append_message(verdict, "cannot read the image: ");
     if (observation->transfer == PROBE_TRANSFER_TIMEOUT)
         return evaluate_timeout(observation, verdict);
     probe_outcome_append_message(verdict, "%s",
@@ -135,7 +137,7 @@ bool probe_verdict_evaluate(const struct probe_observation *observation,
         [PROBE_TYPE_EXEC] = probe_verdict_non_http_evaluate_exec,
         [PROBE_TYPE_FILE] = probe_verdict_non_http_evaluate_file,
         [PROBE_TYPE_GARAGE] = probe_verdict_storage_evaluate_garage,
-        [PROBE_TYPE_HARBOR] = probe_verdict_http_evaluate_harbor,
+        [PROBE_TYPE_HARBOR] = probe_verdict_harbor_evaluate,
         [PROBE_TYPE_HTTP] = probe_verdict_http_evaluate,
         [PROBE_TYPE_MINIO] = probe_verdict_storage_evaluate_minio,
         [PROBE_TYPE_PING] = probe_verdict_non_http_evaluate_ping,

@@ -95,6 +95,7 @@ struct peer_status_probe {
      * from a later version.
      */
     uint8_t image_pull_error;
+    bool has_image; /* The last attempt of a harbor probe has read its image. */
 };
 
 struct peer_status_router {

@@ -163,8 +163,9 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
+        const bool compares_image = probe_params_reads_harbor_image(&state->params);
 
-        if (state->params.failure_scope != PROBE_FAILURE_SCOPE_SHARED ||
+        if ((state->params.failure_scope != PROBE_FAILURE_SCOPE_SHARED && !compares_image) ||
             status->probe_count == PEER_STATUS_PROBES_MAX)
             continue;
         status->probes[status->probe_count++] = (struct peer_status_probe){
@@ -173,6 +174,7 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
             .last_success_age_ns = compute_age_ns(state->last_success_started_at, now),
             .failure_streak_age_ns = compute_age_ns(state->first_failure_started_at, now),
             .image_pull_error = (uint8_t)state->pull_error,
+            .has_image = compares_image && state->image_presence == PROBE_IMAGE_FOUND,
         };
     }
 }

@@ -52,7 +52,7 @@ const struct config_key settings_keys_for_probe[] = {
                                CONFIG_KEY_MAX_LENGTH(probe_params, image_reference)),
      CONFIG_KEY_DEFAULT_DESCRIPTION("\"regha/any:latest\" for a registry probe"),
      CONFIG_KEY_HELP(
-         "the manifest (repository:tag) or blob (repository@digest) that a registry probe requests")},
+         "the manifest (repository:tag) or blob (repository@digest) that a registry or harbor probe requests")},
     {"pull", CONFIG_KEY_BOOL(probe_params, test_image_pull),
      CONFIG_KEY_DEFAULT_DESCRIPTION("false for a registry probe"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("whether a registry probe also requests a blob, as a client's pull does")},
@@ -108,7 +108,8 @@ const struct config_key settings_keys_for_probe[] = {
      CONFIG_KEY_HELP("the object that an s3 probe writes in each check")},
     {"credentials", CONFIG_KEY_NAME(probe_params, credential_name),
      CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
-     CONFIG_KEY_HELP("the secret file with which an http, redis, registry or s3 probe logs in")},
+     CONFIG_KEY_HELP(
+         "the secret file with which a harbor, http, redis, registry or s3 probe logs in")},
     {"keys_of", CONFIG_KEY_PATH(probe_params, registry_config_path),
      CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(

@@ -89,6 +89,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .type = types[bytes[0] % sizeof(types)],
         .minio_check = bytes[1] % (PROBE_MINIO_CHECK_MAINTENANCE + 1),
         .test_image_pull = bytes[3] & 0x80,
+        .image_reference = {bytes[3] & 0x40 ? 'a' : '\0'},
         .status_range_count = 1,
         .status_ranges = {{200, 299}},
         .timeout_ns = NS_PER_S,
@@ -123,10 +124,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .params = &params,
         .step = params.type == PROBE_TYPE_REGISTRY
                     ? bytes[1] % (params.test_image_pull ? PROBE_STEP_COUNT : PROBE_STEP_S3_WRITE)
-                : params.type == PROBE_TYPE_S3 ? steps[bytes[1] % sizeof(steps)]
-                                               : 0,
+                : probe_params_reads_harbor_image(&params) ? bytes[1] % (PROBE_STEP_GET_TOKEN + 1)
+                : params.type == PROBE_TYPE_S3             ? steps[bytes[1] % sizeof(steps)]
+                                                           : 0,
         .transfer = bytes[2] % (PROBE_TRANSFER_OTHER_ERROR + 1),
         .stage = bytes[3] % (PROBE_STAGE_ACCESS_FILE + 1),
+        .is_image_expected = bytes[3] & 0x20,
         .elapsed_ns = NS_PER_MS,
         .detail = "words of the library",
         .reply = &reply,

@@ -75,6 +75,11 @@ static const struct {
      "redis (gone)"},
     {"two are not", HARBOR_PREFIX UNHEALTHY("core") "," UNHEALTHY("redis") "]}", "", DIFFERS,
      "core (gone), redis"},
+    {"a long error keeps its cause",
+     HARBOR_PREFIX
+     "{\"name\":\"registry\",\"error\":\"failed to check health: Get "
+     "\\\"http://127.0.0.1:5000/\\\": dial tcp 127.0.0.1:5000: connect: connection refused\"}]}",
+     "", DIFFERS, "registry (.../\": dial tcp 127.0.0.1:5000: connect: connection refused)"},
     {"one that does not count", HARBOR_PREFIX HEALTHY("core") "," UNHEALTHY("redis") "]}", "core",
      MATCHES, ""},
     {"one that there is not", HARBOR_PREFIX HEALTHY("core") "]}", "trivy", MISSING, "trivy"},

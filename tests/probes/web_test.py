@@ -527,9 +527,31 @@ def pages(stage, *_):
     return result
 
 
+def harbor_image(stage, *_):
+    import harbor_program
+    harbor_program.FAULT = fault = stage.folder / "fault"
+    fault.write_text("")
+    secret(stage, "harbor", "robot$probe", "secret")
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), harbor_program.Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    printer = Printer(stage.program, f"name=harbor type=harbor url=http://127.0.0.1:{server.server_port} "
+                                     f"read=library/probe:latest credentials=harbor {FAST}")
+    for name, health, text in (("storage errors", "down", "image: HTTP 500"), ("stopped registry", "down", "connection refused)"),
+                               ("hung registry", "down", "image: connected, but no response"),
+                               ("lost database path", "down", "image: connected, but no response"),
+                               ("deleted image", "up", "image: HTTP 404"), ("deleted account", "up", "image: HTTP 401")):
+        fault.write_text(name)
+        printer.wait("harbor", name, health=health, text=text)
+        fault.write_text("")
+        printer.wait("harbor", "repaired", health="up", text="read the manifest")
+    result = printer.stop()
+    server.shutdown()
+    return result
+
+
 def inside(minio, only):
     subprocess.run(["/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    for chapter in (pages, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store):
+    for chapter in (pages, harbor_image, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store):
         if only in chapter.__name__:
             real_test.chapter(chapter, minio)
 

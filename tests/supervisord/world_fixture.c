@@ -491,8 +491,8 @@ void world_fixture_set_vip_probe(struct world_fixture *fixture, size_t node_inde
     SET_TEXT(fixture->registries[0].settings.vip_probe_name, "registry-vip");
     node->status_received_at = fixture->now;
     node->status.probe_count = 1;
-    node->status.probes[0] =
-        (struct peer_status_probe){peer_status_hash_name("registry-vip"), (uint8_t)health, 0, 0, 0};
+    node->status.probes[0] = (struct peer_status_probe){
+        peer_status_hash_name("registry-vip"), (uint8_t)health, 0, 0, 0, false};
 }
 
 void world_fixture_report_healthy_nodes(struct world_fixture *fixture)

@@ -226,6 +226,8 @@
          "reghactl show probes {name}, then correct the probe or repair the probed service")       \
     CODE(PROBE_LOGIN_MISSING, "probe-login-missing",                                               \
          "reghactl show probes {name}, then set the probe's credentials in regha.conf")            \
+    CODE(PROBE_IMAGE_MISSING, "probe-image-missing",                                               \
+         "reghactl show probes {name}, then push the image or renew the robot account")            \
     CODE(PROBE_PULL_FAILED, "probe-pull-failed",                                                   \
          "reghactl show probes {name}, then fix the named cause")                                  \
     CODE(REGISTRY_READS_FAILING, "registry-reads-failing",                                         \

@@ -178,6 +178,11 @@ static void check_probe_health(struct health_report *report, const struct probe_
     health_report_set_current_object(report, "probe", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN)
         report_failed_probe(report, probe);
+    else if (probe->params.type == PROBE_TYPE_HARBOR &&
+             probe->image_presence == PROBE_IMAGE_NOT_FOUND)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PROBE_IMAGE_MISSING,
+                                "probe \"%s\" needs %s to check the storage, but %s",
+                                probe->params.name, probe->params.image_reference, probe->text);
     else if (probe->has_offline_storage_nodes)
         report_offline_storage_nodes(report, probe);
     else if (probe->pull_error != PROBE_PULL_ERROR_NONE)

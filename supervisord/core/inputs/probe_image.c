@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/inputs/probe_image.h"
 
+#include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 
@@ -67,5 +68,36 @@ void probe_image_handle_probe_result(struct core *core, struct monotime now)
                     is_missing ? "the registry returns 404 for an image that other nodes can "
                                  "read, so this node gets no clients"
                                : "the registry on this node can read the missing image again");
+    }
+}
+
+/* A read that may have begun before a deletion of the image does not count. */
+static bool has_peer_read_missing_image(const struct world *world, const struct probe_state *probe,
+                                        struct monotime now)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *report =
+            peer_status_probe(&node->status, probe->params.name);
+
+        if (node->is_local || !world_node_has_recent_status(node, now) || !report ||
+            !report->has_image)
+            continue;
+        const struct monotime read_at =
+            monotime_add(node->status_received_at, -report->last_success_age_ns);
+        if (storage_policy_is_peer_success_newer(read_at, probe->image_missing_since))
+            return true;
+    }
+    return false;
+}
+
+void probe_image_update_expectations(const struct world *world, struct monotime now)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe_params_reads_harbor_image(&probe->params))
+            probe_set_update_image_expectation(world->probes, i,
+                                               has_peer_read_missing_image(world, probe, now));
     }
 }

@@ -17,4 +17,7 @@ bool probe_image_is_found(const struct world *world, const struct world_registry
 /* Updates `image_comparison` of all registries after an attempt of a local probe. */
 void probe_image_handle_probe_result(struct core *core, struct monotime now);
 
+/* Makes each harbor probe fail whose image a peer has read since it went missing on this node. */
+void probe_image_update_expectations(const struct world *world, struct monotime now);
+
 #endif

@@ -568,6 +568,7 @@ static void check_self_fencing_timeout(struct settings_checker *checker)
 static bool may_timeout_exceed_interval(const struct probe_params *probe)
 {
     return probe->type == PROBE_TYPE_REGISTRY || probe->type == PROBE_TYPE_S3 ||
+           probe_params_reads_harbor_image(probe) ||
            (probe->type == PROBE_TYPE_MINIO && probe->minio_check != PROBE_MINIO_CHECK_LIVE &&
             probe->minio_check != PROBE_MINIO_CHECK_READY);
 }

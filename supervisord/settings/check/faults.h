@@ -90,6 +90,8 @@ REFUSED(URL_NOT_REDIS, "must be redis://host:port, or rediss://host:port for TLS
 REFUSED(ONLY_FILE, "must be removed, because only file probes use this key")
 REFUSED(ONLY_MINIO, "must be removed, because only minio probes use this key")
 REFUSED(ONLY_REGISTRY, "must be removed, because only registry probes use this key")
+REFUSED(ONLY_HARBOR_REGISTRY,
+        "must be removed, because only harbor and registry probes use this key")
 REFUSED(ONLY_HTTP, "must be removed, because only http probes use this key")
 REFUSED(ONLY_HTTP_S3, "must be removed, because only http and s3 probes use this key")
 REFUSED(ONLY_S3, "must be removed, because only s3 probes use this key")

@@ -22,7 +22,8 @@ static const struct {
     enum settings_fault fault;
 } type_specific_keys[] = {
     {FIELD_OFFSET(minio_check), PROBE_TYPE_BIT(MINIO), SETTINGS_FAULT_ONLY_MINIO},
-    {FIELD_OFFSET(image_reference), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
+    {FIELD_OFFSET(image_reference), PROBE_TYPE_BIT(HARBOR) | PROBE_TYPE_BIT(REGISTRY),
+     SETTINGS_FAULT_ONLY_HARBOR_REGISTRY},
     {FIELD_OFFSET(test_image_pull), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {FIELD_OFFSET(debug_url), PROBE_TYPE_BIT(REGISTRY), SETTINGS_FAULT_ONLY_REGISTRY},
     {FIELD_OFFSET(status_range_count), PROBE_TYPE_BIT(HTTP), SETTINGS_FAULT_ONLY_HTTP},
@@ -42,7 +43,8 @@ static const struct {
     {FIELD_OFFSET(file.require_mount_point), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
     {FIELD_OFFSET(file.require_free_space), PROBE_TYPE_BIT(FILE), SETTINGS_FAULT_ONLY_FILE},
     {FIELD_OFFSET(credential_name),
-     PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(REDIS) | PROBE_TYPE_BIT(REGISTRY) | PROBE_TYPE_BIT(S3),
+     PROBE_TYPE_BIT(HARBOR) | PROBE_TYPE_BIT(HTTP) | PROBE_TYPE_BIT(REDIS) |
+         PROBE_TYPE_BIT(REGISTRY) | PROBE_TYPE_BIT(S3),
      SETTINGS_FAULT_NO_CREDENTIALS},
     {FIELD_OFFSET(ca_file), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
     {FIELD_OFFSET(cert_file), TLS_PROBE_TYPES_MASK, SETTINGS_FAULT_NO_TLS},
@@ -232,7 +234,7 @@ void settings_check_probe_keys(struct settings_checker *checker, const struct pr
         check_s3_probe(checker, probe);
     if (probe->type == PROBE_TYPE_HTTP)
         check_http_probe(checker, probe);
-    if (probe->type == PROBE_TYPE_REGISTRY)
+    if (probe->type == PROBE_TYPE_REGISTRY || probe_params_reads_harbor_image(probe))
         check_registry_probe(checker, probe);
     if (TLS_PROBE_TYPES_MASK & 1u << probe->type)
         check_tls(checker, probe);

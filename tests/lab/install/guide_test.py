@@ -1,9 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recipes of regha-install(7) for a mirror, for a move between stores, and for Harbor, run as printed.
-
-Harbor is a stand-in that serves only the health API; all other programs are real.
-"""
-import json
+"""The recipes of regha-install(7) for a mirror and for a move between stores, run as printed."""
 import os
 import signal
 
@@ -13,33 +9,13 @@ import garage
 import guide
 import images
 import minio
-from cluster import CLUSTER_KEY
 from lab import ADDRESSES, CLIENT, VIP, Lab
-from machine import PYTHON, wait_for
+from machine import wait_for
 from node import Node
 from scenario import require
 
 REGISTRY = f"{VIP}:5000"
 CONFIG_YML, REGHA_CONF = "/etc/docker/registry/config.yml", "/etc/regha/regha.conf"
-HARBOR = """
-import http.server, json, os, socket, ssl
-
-class Handler(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        status = "unhealthy" if os.path.exists("/run/broken") else "healthy"
-        components = [{"name": name, "status": status} for name in ("core", "database", "redis", "registry")]
-        body = json.dumps({"status": status, "components": components, "node": socket.gethostname()}).encode()
-        self.send_response(200 if self.path == "/api/v2.0/health" else 404)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-server = http.server.ThreadingHTTPServer(("", 443), Handler)
-context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-context.load_cert_chain("/run/harbor.crt", "/run/harbor.key")
-server.socket = context.wrap_socket(server.socket, server_side=True)
-server.serve_forever()
-"""
 
 pytestmark = pytest.mark.long
 
@@ -120,25 +96,3 @@ def test_move(from_directory):
         images.push(lab.client, third, REGISTRY)
         require('kind = "garage"' in node.run("reghactl", "show", "config").stdout, "reghad ignores the store group")
     return f"from {'a directory' if from_directory else 'MinIO'} to Garage"
-
-
-def test_harbor():
-    with Lab(("n1", "n2")) as lab:
-        nodes = power_on(lab)
-        for node in nodes:
-            shell(node, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=harbor "
-                        "-keyout /run/harbor.key -out /run/harbor.crt")
-            node.spawn(PYTHON, "-c", HARBOR)
-            node.write(REGHA_CONF, guide.blocks("HARBOR", "text")[0])
-            node.write("/etc/regha/cluster.key", CLUSTER_KEY + "\n", 0o600)
-            node.start()
-
-        def serving_nodes():
-            replies = [lab.client.run("curl", "-skm", "2", f"https://{VIP}/api/v2.0/health", check=False).stdout for _ in range(16)]
-            return {json.loads(reply)["node"] if reply else None for reply in replies}
-        wait_for("both nodes to serve", lambda: serving_nodes() == {"n1", "n2"}, 60, 0.5)
-        broken, other = sorted(nodes, key=lambda node: not node.has_address(VIP))
-        broken.run("touch", "/run/broken")
-        wait_for("the VIP to move", lambda: other.has_address(VIP), 30)
-        wait_for("only the healthy node to serve", lambda: serving_nodes() == {other.name}, 30, 0.5)
-    return "both nodes serve, and an unhealthy one loses the VIP and its connections"

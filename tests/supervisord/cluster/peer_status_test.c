@@ -45,7 +45,7 @@ static struct peer_status make_largest_status(size_t nodes)
     }
     for (size_t i = 0; i < PEER_STATUS_PROBES_MAX; i++)
         status.probes[status.probe_count++] = (struct peer_status_probe){
-            (uint32_t)(0xf0000000 + i), 2, PEER_STATUS_AGE_NEVER, (int64_t)i * MS, 0};
+            (uint32_t)(0xf0000000 + i), 2, PEER_STATUS_AGE_NEVER, (int64_t)i * MS, 0, false};
     for (size_t vrid = 1; vrid < PEER_STATUS_VRID_COUNT; vrid++) {
         status.routers[vrid].flags =
             vrid % 2 || nodes == 1 ? PEER_STATUS_MAY_BECOME_ACTIVE : PEER_STATUS_HANDOVER_FORCED;

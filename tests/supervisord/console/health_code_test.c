@@ -451,6 +451,10 @@ static bool inject_probe_fault(int code)
     case HEALTH_CODE_PROBE_LOGIN_MISSING:
         registry_probe->storage_test_skipped = true;
         return true;
+    case HEALTH_CODE_PROBE_IMAGE_MISSING:
+        registry_probe->params.type = PROBE_TYPE_HARBOR;
+        registry_probe->image_presence = PROBE_IMAGE_NOT_FOUND;
+        return true;
     case HEALTH_CODE_PROBE_PULL_FAILED:
         registry_probe->pull_error = PROBE_PULL_ERROR_REDIRECT_FAILED;
         return true;

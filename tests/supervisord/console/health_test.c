@@ -367,8 +367,8 @@ static void test_down_if_no_node_can_read_storage(void **state)
         "probe \"minio-read\" (type minio, scope shared) has been down"); /* No peer reports this probe. */
     other->status_received_at = fixture.now;
     other->status.probe_count = 1;
-    other->status.probes[0] =
-        (struct peer_status_probe){peer_status_hash_name("minio-read"), PROBE_HEALTH_UP, 0, -1, 0};
+    other->status.probes[0] = (struct peer_status_probe){
+        peer_status_hash_name("minio-read"), PROBE_HEALTH_UP, 0, -1, 0, false};
     expect_issue(1, "probe \"minio-read\" (type minio, scope shared) has been down");
     other->status.probes[0].health = PROBE_HEALTH_DOWN;
     expect_issue(2, "no reachable node has been able to read the storage for 14 m 59 s, so all "
@@ -440,7 +440,7 @@ static void test_reports_vip_that_peers_cannot_reach(void **state)
             peer->status_received_at = fixture.now;
             peer->status.probe_count = 1;
             peer->status.probes[0] = (struct peer_status_probe){
-                peer_status_hash_name("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0};
+                peer_status_hash_name("registry-vip"), (uint8_t)rows[i].seen[node], 0, 0, 0, false};
         }
         expect_issue(rows[i].want, rows[i].line);
     }
@@ -466,8 +466,12 @@ static void test_reports_what_blocks_pulls(void **state)
     fixture.peers[0].status_received_at = fixture.now;
     fixture.peers[0].status.probe_count = 1;
     fixture.peers[0].status.probes[0] =
-        (struct peer_status_probe){peer_status_hash_name(local_probe->params.name), PROBE_HEALTH_UP,
-                                   0, -1, PROBE_PULL_ERROR_REDIRECT_FAILED};
+        (struct peer_status_probe){peer_status_hash_name(local_probe->params.name),
+                                   PROBE_HEALTH_UP,
+                                   0,
+                                   -1,
+                                   PROBE_PULL_ERROR_REDIRECT_FAILED,
+                                   false};
     expect_issue(1, "may fail at the VIP: blob downloads are redirected to a server");
     fixture.peers[0].status.probes[0].health = PROBE_HEALTH_DOWN;
     fixture.peers[0].status.probes[0].image_pull_error = UINT8_MAX;

@@ -445,8 +445,8 @@ static void peer_storage_success_shows_failure_is_local(void **unused)
     assert_int_equal(probe_set_reconfigure(core->world.probes, params, 2, &err), 0);
     probe_set_update_applicability(core->world.probes, 0, false, monotime_now());
     assert_int_equal(loop_run(core->loop), 0);
-    status.probes[0] = (struct peer_status_probe){peer_status_hash_name("store"), PROBE_HEALTH_UP,
-                                                  0, PEER_STATUS_AGE_NEVER, 0};
+    status.probes[0] = (struct peer_status_probe){
+        peer_status_hash_name("store"), PROBE_HEALTH_UP, 0, PEER_STATUS_AGE_NEVER, 0, false};
     state.status_blob_bytes =
         (uint16_t)peer_status_encode(&status, state.status_blob, sizeof(state.status_blob));
     peers_handle_peer_state(core, &state, monotime_add(monotime_now(), 5 * NS_PER_S));

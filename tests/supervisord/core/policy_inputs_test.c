@@ -319,7 +319,11 @@ static void test_peers_substitute_for_disabled_storage_probe(void **unused)
     other->status.probe_count = 1;
     other->status.probes[0] =
         (struct peer_status_probe){peer_status_hash_name(storage_probe->params.name),
-                                   PROBE_HEALTH_UP, 0, PEER_STATUS_AGE_NEVER, 0};
+                                   PROBE_HEALTH_UP,
+                                   0,
+                                   PEER_STATUS_AGE_NEVER,
+                                   0,
+                                   false};
     other->probe_ok_on_peer_since[0] = fixture.now;
     policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
     /* Too recent: what failed together with the storage may still be recovering. */

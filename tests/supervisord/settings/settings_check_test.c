@@ -553,6 +553,11 @@ static void read_on_non_registry_probe(struct fixture *fixture)
     SET(fixture->probes[2].image_reference, "a:b");
 }
 
+static void pull_on_non_registry_probe(struct fixture *fixture)
+{
+    fixture->probes[2].test_image_pull = true;
+}
+
 static void status_on_non_http_probe(struct fixture *fixture)
 {
     fixture->probes[1].status_range_count = 1;
@@ -991,7 +996,8 @@ static const struct row {
     {"max_age is a file's", max_age_on_non_file_probe, SETTINGS_FAULT_ONLY_FILE},
     {"mount is a file's", mount_on_non_file_probe, SETTINGS_FAULT_ONLY_FILE},
     {"check is MinIO's", check_on_non_minio_probe, SETTINGS_FAULT_ONLY_MINIO},
-    {"read is a registry's", read_on_non_registry_probe, SETTINGS_FAULT_ONLY_REGISTRY},
+    {"pull is a registry's", pull_on_non_registry_probe, SETTINGS_FAULT_ONLY_REGISTRY},
+    {"read is a registry's", read_on_non_registry_probe, SETTINGS_FAULT_ONLY_HARBOR_REGISTRY},
     {"status is http's", status_on_non_http_probe, SETTINGS_FAULT_ONLY_HTTP},
     {"repository:tag", image_reference_without_tag, SETTINGS_FAULT_READ_FORM},
     {"timeout <= interval", timeout_above_interval, SETTINGS_FAULT_TIMEOUT_EXCEEDS_INTERVAL},
