@@ -222,6 +222,13 @@ static void list_anonymous_repositories(const struct settings_registry *registry
         strbuf_add_item(&list, ",", "%s", pattern);
 }
 
+static void list_trusted_proxies(const struct settings_registry *registry,
+                                 struct issuer_desired_state *state)
+{
+    for (size_t i = 0; i < registry->trusted_proxy_count; i++)
+        state->trusted_proxies[state->trusted_proxy_count++] = registry->trusted_proxies[i];
+}
+
 /*
  * The settings follow a bundle only after this node's restart, but another node's registry may
  * already need tokens, so the bundle is parsed here. For the same reason a service stays open until
@@ -256,6 +263,7 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
     snprintf(state.name, sizeof(state.name), "%s", registry->settings.params.name);
     list_probe_repositories(link->core->world.settings, &state);
     list_anonymous_repositories(&registry->settings, &state);
+    list_trusted_proxies(&registry->settings, &state);
     return channel_client_send_desired_state_with_fd(
         link->client, &issuer_message_desired_state_layout, &state, MAX(fd, -1));
 }

@@ -37,6 +37,13 @@ static void add_header(void *owner, const struct yaml_tree_item *header)
         add_text(collector, item->value->text, item->next ? "," : "\n");
 }
 
+/* Any page can get the origin "null" from a sandboxed frame. Browsers themselves refuse "*". */
+static bool allows_credentials_for_any_origin(const char *lines)
+{
+    return strcasestr(lines, NAME_PREFIX "Allow-Credentials:true\n") &&
+           strcasestr(lines, NAME_PREFIX "Allow-Origin:null\n");
+}
+
 void registry_cors_extract(struct registry_validator *validator, char *ret_lines, size_t size_bytes)
 {
     struct collector collector = {
@@ -46,6 +53,13 @@ void registry_cors_extract(struct registry_validator *validator, char *ret_lines
     if (!collector.headers || collector.headers->kind != YAML_TREE_MAP)
         return;
     yaml_tree_for_each(collector.headers, add_header, &collector);
+    if (allows_credentials_for_any_origin(ret_lines)) {
+        ret_lines[0] = '\0';
+        registry_validator_warn(
+            validator, collector.headers,
+            "http.headers: browsers cannot log in, because the origin \"null\" would let any page use their credentials: name the origin");
+        return;
+    }
     if (!collector.lines.is_truncated && !collector.has_control_character)
         return;
     ret_lines[0] = '\0';

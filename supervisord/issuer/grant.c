@@ -55,9 +55,17 @@ static const char *get_anonymous_patterns(const struct issuer_desired_state *set
     return settings->allows_anonymous_pull ? "*" : settings->anonymous_repositories;
 }
 
-bool issuer_grant_serves_anonymous_clients(const struct issuer_desired_state *settings)
+bool issuer_grant_needs_login(const struct issuer_desired_state *settings,
+                              const struct issuer_scopes *scopes, bool is_browser)
 {
-    return get_anonymous_patterns(settings)[0] != '\0';
+    bool needs_login = get_anonymous_patterns(settings)[0] == '\0';
+
+    for (size_t i = 0; i < scopes->count; i++) {
+        if (issuer_grant_decide(settings, NULL, &scopes->items[i]) != 0)
+            return false;
+        needs_login |= is_browser || scopes->items[i].actions == ISSUER_ACTION_CATALOG;
+    }
+    return needs_login;
 }
 
 unsigned issuer_grant_decide(const struct issuer_desired_state *settings,

@@ -11,7 +11,12 @@
 #include "supervisord/issuer/message.h"
 #include "supervisord/issuer/scope.h"
 
-bool issuer_grant_serves_anonymous_clients(const struct issuer_desired_state *settings);
+/*
+ * Whether an anonymous client gets status 401 instead of a token. Container tools expect a token
+ * even if it grants nothing, but a browser prompts for the password only after that status.
+ */
+bool issuer_grant_needs_login(const struct issuer_desired_state *settings,
+                              const struct issuer_scopes *scopes, bool is_browser);
 
 /* Returns a subset of `scope->actions`. `user` has logged in, or is NULL for an anonymous client. */
 unsigned issuer_grant_decide(const struct issuer_desired_state *settings,

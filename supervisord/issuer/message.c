@@ -15,6 +15,8 @@ static const struct wire_field desired_state_fields[] = {
     WIRE_TEXT_FIELD(issuer_desired_state, anonymous_repositories),
     WIRE_BOOL_FIELD(issuer_desired_state, wants_counters),
     WIRE_TEXT_FIELD(issuer_desired_state, cors_headers),
+    WIRE_ARRAY_FIELD(issuer_desired_state, trusted_proxies, trusted_proxy_count,
+                     wire_address_fields),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "base/ipc/wire.h"
+#include "base/net/address.h"
 #include "base/net/issuer_names.h"
 
 #define ISSUER_SERVICES_MAX 16
@@ -37,6 +38,8 @@ struct issuer_desired_state {
     char anonymous_repositories[1024]; /* Patterns that anyone may pull, separated by commas. */
     bool wants_counters;
     char cors_headers[ISSUER_CORS_HEADERS_BYTES]; /* Lines of the form "NAME:VALUE". */
+    uint8_t trusted_proxy_count;
+    struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
 };
 
 /* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */

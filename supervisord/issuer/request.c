@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/issuer/forwarded.h"
 #include "supervisord/issuer/grant.h"
 
 #define CONNECTIONS_MAX 4096
@@ -161,6 +162,26 @@ static void resume(void *connection)
     http_listener_resume(connection);
 }
 
+/* HAProxy adds a header instead of extending the client's, so only the last one counts. */
+static enum MHD_Result keep_last_forwarded_header(void *header, enum MHD_ValueKind kind,
+                                                  const char *name, const char *value)
+{
+    (void)kind;
+    if (value && strcasecmp(name, "X-Forwarded-For") == 0)
+        *(const char **)header = value;
+    return MHD_YES;
+}
+
+static struct address find_client_address(const struct issuer_request_context *context,
+                                          struct MHD_Connection *connection)
+{
+    const char *header = "";
+
+    MHD_get_connection_values(connection, MHD_HEADER_KIND, keep_last_forwarded_header, &header);
+    return issuer_forwarded_find_client(&context->settings,
+                                        http_listener_get_client_address(connection), header);
+}
+
 /* A client without credentials, or with an empty name, is anonymous. */
 static struct request *new_request(const struct issuer_request_context *context,
                                    struct MHD_Connection *connection)
@@ -172,7 +193,7 @@ static struct request *new_request(const struct issuer_request_context *context,
         return NULL;
     *request = (struct request){.context = context,
                                 .connection = connection,
-                                .login = {.address = http_listener_get_client_address(connection),
+                                .login = {.address = find_client_address(context, connection),
                                           .on_done = resume,
                                           .owner = connection}};
     char *name = MHD_basic_auth_get_username_password(connection, &password);
@@ -192,13 +213,22 @@ static void free_request(void *request)
     free(request);
 }
 
+static bool needs_login(const struct request *request)
+{
+    /* Only browsers send this header. Source: W3C, "Fetch Metadata Request Headers". */
+    const bool is_browser =
+        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "Sec-Fetch-Site");
+    struct issuer_scopes scopes = {.count = 0};
+
+    MHD_get_connection_values_n(request->connection, MHD_GET_ARGUMENT_KIND, add_scopes, &scopes);
+    return issuer_grant_needs_login(&request->context->settings, &scopes, is_browser);
+}
+
 static enum issuer_outcome get_outcome(const struct request *request)
 {
     switch (request->login.result) {
     case ISSUER_LOGIN_UNCHECKED:
-        return issuer_grant_serves_anonymous_clients(&request->context->settings)
-                   ? ISSUER_OUTCOME_ANONYMOUS
-                   : ISSUER_OUTCOME_NO_CREDENTIALS;
+        return needs_login(request) ? ISSUER_OUTCOME_NO_CREDENTIALS : ISSUER_OUTCOME_ANONYMOUS;
     case ISSUER_LOGIN_ACCEPTED:
         return ISSUER_OUTCOME_ACCEPTED;
     case ISSUER_LOGIN_REJECTED:

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fuzzes the issuer's scopes and users. The first line is the scope, the rest an htpasswd file. */
+/* The first line is a scope and an X-Forwarded-For header, the rest an htpasswd file. */
 #include <assert.h>
 #include <fnmatch.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisord/issuer/forwarded.h"
 #include "supervisord/issuer/grant.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -64,6 +65,21 @@ static void check_scope(const struct issuer_scope *scope, const char *users)
     }
 }
 
+static void check_forwarded_header(const char *text, size_t length)
+{
+    static const struct issuer_desired_state settings = {.trusted_proxy_count = 1,
+                                                         .trusted_proxies = {{.family = AF_INET6}}};
+    const struct address proxy = {AF_INET6, 128, {0xfd}}, other = {AF_INET, 32, {10}};
+    char *header = strndup(text, length);
+
+    assert(header);
+    struct address client = issuer_forwarded_find_client(&settings, proxy, header);
+    assert(client.family != 0 && !address_is_loopback(&client));
+    client = issuer_forwarded_find_client(&settings, other, header);
+    assert(address_is_same(&client, &other));
+    free(header);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     const uint8_t *newline = memchr(bytes, '\n', size);
@@ -72,6 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct issuer_scopes scopes = {.count = 0};
 
     assert(users);
+    check_forwarded_header((const char *)bytes, length);
     issuer_scope_parse((const char *)bytes, length, &scopes);
     for (size_t i = 0; i < scopes.count; i++)
         check_scope(&scopes.items[i], users);

@@ -55,6 +55,7 @@ set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/admin/ca admin)
 regha_test(supervisord/admin/htpasswd admin)
 regha_test(supervisord/issuer/grant supervisord_issuer_pure)
+regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)
 add_test(NAME supervisord/issuer/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/issuer/program_test.py ${CMAKE_BINARY_DIR}/bin Grants Logins)

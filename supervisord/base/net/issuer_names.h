@@ -11,6 +11,8 @@
 #define ISSUER_HEALTH_PATH   "/health"
 #define ISSUER_HEALTH_STATUS 204
 
+#define ISSUER_TRUSTED_PROXIES_MAX 16
+
 #define ISSUER_TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */
 
 #define ISSUER_CORS_HEADERS_BYTES 768

@@ -76,6 +76,8 @@ void settings_roles_derive(struct defaults_context *defaults, struct settings_re
     struct url realm;
 
     check_anonymous_access(defaults, registry, info->has_roles);
+    if (registry->trusted_proxy_count > 0 && !info->has_roles)
+        report_config_warning(defaults, registry->trusted_proxies, NEEDS_ROLES_TEXT);
     if (!info->has_roles)
         return;
     if (registry->token_lifetime_ns < TOKEN_LIFETIME_SPECIFIED_MIN_NS)

@@ -12,6 +12,7 @@
 
 #include "base/err.h"
 #include "base/net/address.h"
+#include "base/net/issuer_names.h"
 #include "probes/params.h"
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
@@ -217,6 +218,8 @@ struct settings_registry {
     uint16_t issuer_port;               /* 0 if the registry has no roles. */
     bool is_behind_proxy;               /* Clients log in through a reverse proxy. */
     char public_name[PROBE_HOST_BYTES]; /* The DNS name at which clients log in, or "". */
+    size_t trusted_proxy_count;
+    struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;

@@ -330,6 +330,9 @@ static void test_extracts_only_usable_cors_headers(void **state)
                                            "access-control-allow-headers:Authorization,Accept\n");
     info = parse_valid(WITH_ROLES_AND_HEADERS "    Access-Control-A: [\"a\\nOther: b\"]\n");
     assert_string_equal(info.cors_headers, "");
+    info = parse_valid(WITH_ROLES_AND_HEADERS "    Access-Control-Allow-Origin: ['null']\n"
+                                              "    Access-Control-Allow-Credentials: [true]\n");
+    assert_string_equal(info.cors_headers, "");
     snprintf(text, sizeof(text), WITH_ROLES_AND_HEADERS "    Access-Control-A: [a%0800d]\n", 0);
     info = parse_valid(text);
     assert_string_equal(info.cors_headers, "");

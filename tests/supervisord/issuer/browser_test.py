@@ -1,119 +1,120 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Pages in Chromium browse the registry, as regha-operate(7) sets it up. Usage, as root: BIN [TEST]."""
+"""Web interfaces in Chromium, behind nginx as regha-operate(7) sets it up. Usage, as root: BIN [TEST]."""
 
+import contextlib
+import functools
 import http.server
-import json
-import queue
+import os
+import pathlib
 import re
+import shutil
+import ssl
+import sys
 import threading
+import unittest
 
-from loopback import FILES, ISSUER_PORT, PASSWORD, REGISTRY_PORT, ROOT, VIP, Case, is_listening, main, shell
+from loopback import CA, FILES, PASSWORD, VIP, Case, is_listening, main, shell
 
 # isort: split
 
 import engines
+import guide
+import web_interface
 from machine import wait_for
 
-engines.unpack("nginx", "nginx")  # This needs the network, which main() leaves.
+NAME = "registry.example.org"
 NGINX = engines.UNPACKED / "usr/sbin/nginx"
-GUIDE = (ROOT / "man/regha-operate.7.md").read_text().partition("### Allow a web interface")[2]
-HEADERS, PREFLIGHT_RULE = (re.search(f"```{kind}\n(.*?) *```", GUIDE, re.S)[1] for kind in ("yaml", "nginx"))
-FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
-    --disable-component-update --disable-sync --no-proxy-server --ignore-certificate-errors --remote-debugging-port=0"""
-SCRIPT = """
-async function get(url, authorization) {
-  return (await fetch(url, {headers: {Authorization: authorization}})).json();
-}
-const logIn = url => get(url, "Basic " + btoa(login));
-async function read(url) {
-  const challenge = (await fetch(url)).headers.get("WWW-Authenticate");
-  const field = name => challenge.match(`${name}="(.*?)"`)[1];
-  return get(url, "Bearer " + (await logIn(`${field("realm")}?scope=${field("scope")}`)).token);
-}
-async function browse(base) {
-  const {repositories} = await read(`${base}/v2/_catalog`);
-  return Promise.all(repositories.map(name => read(`${base}/v2/${name}/tags/list`)));
-}
-const blocked = error => error.message === "Failed to fetch" ? "blocked" : error.message;
-await fetch("/", {method: "POST", body: JSON.stringify({
-  login: await logIn(realm).then(answer => "token" in answer, blocked),
-  proxy: await browse(proxy).catch(blocked),
-  direct: await browse(direct).catch(blocked),
-})});
-if (next) location = next;
-"""
+WEB_ROOT = pathlib.Path("/run/www")
+(HEADERS,) = guide.blocks("Allow a web interface", "yaml", page=web_interface.MANUAL)
+(SERVER_BLOCK,) = guide.blocks("Reverse proxy", "nginx")
 
 
-class Page(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        values = {
-            "login": f"ui:{PASSWORD}",
-            "realm": f"https://{VIP}:{ISSUER_PORT}/token",
-            "proxy": f"https://{VIP}",
-            "direct": f"https://{VIP}:{REGISTRY_PORT}",
-            "next": self.server.next_page,
-        }
-        self.reply(f"<script type=module>const {{{', '.join(values)}}} = {json.dumps(values)};{SCRIPT}</script>")
+class QuietHandler(http.server.SimpleHTTPRequestHandler):
+    def handle(self):
+        with contextlib.suppress(OSError):  # Chromium aborts its first handshake.
+            super().handle()
 
-    def do_POST(self):
-        self.server.results.put(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-        self.reply("")
-
-    def reply(self, html):
-        self.send_response_only(200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-        self.wfile.write(html.encode())
+    def log_message(self, *_):
+        pass
 
 
-class Origins(Case):
-    def serve_page(self, next_page=None):
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Page))
-        server.origin, server.next_page, server.results = (
-            f"http://127.0.0.1:{server.server_port}",
-            next_page,
-            queue.Queue(),
-        )
-        threading.Thread(target=server.serve_forever).start()
-        self.addCleanup(server.shutdown)
-        return server
+class OwnPage(Case):
+    is_joxit, version = False, 2
+
+    def setUp(self):
+        self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+
+    def start(self, origin):
+        headers = HEADERS.replace("https://ui.example.org", origin)
+        self.configure(http="  headers:\n" + re.sub(r"(?m)^(?=.)", "    ", headers))
+        self.admin = self.add_user("admin")
+        self.add_user("reader", "--role pull --catalog")
+        self.ctl(f"certificate install --own-ca --public-name {NAME}")
+        self.ctl(f"user enable-roles --proxy https://{NAME}")
+        cors = "".join(f"{name}:{value}\n" for name, value in re.findall(r"(\S+): \['(.*)']", headers))
+        self.start_issuer(anonymous="public/*", cors=cors)
+        self.start_registry(self.version)
+        self.tls.load_cert_chain(FILES / "tls.crt", FILES / "tls.key")
+        self.start_proxy()
+        WEB_ROOT.mkdir(exist_ok=True)
+        web_interface.install(WEB_ROOT, self.is_joxit, f"https://{NAME}")
+        self.assertEqual([self.admin.push(name) for name in ("public/tool", "payroll")], [201, 201])
+        self.browser = self.enterContext(web_interface.Browser(VIP)).start()
 
     def start_proxy(self):
-        shell("mkdir -p /var/lib/nginx")
+        shell(f"""mkdir -p /var/lib/nginx; cd {self.directory}
+            cp {FILES}/tls.crt fullchain.pem; cp {FILES}/tls.key privkey.pem; cp {CA} regha-ca.crt""")
         config = self.directory / "nginx.conf"
-        config.write_text(f"""daemon off; events {{}} http {{ access_log off; server {{
-            listen 443 ssl; ssl_certificate {FILES}/tls.crt; ssl_certificate_key {FILES}/tls.key;
-            {PREFLIGHT_RULE}
-            location /v2/ {{ proxy_pass https://{VIP}:{REGISTRY_PORT}; }}
-            location = /token {{ proxy_pass https://{VIP}:{ISSUER_PORT}; }} }} }}""")
-        self.spawn(NGINX, "-e", "stderr", "-c", config)
+        config.write_text(f"events {{}} http {{ access_log off; {SERVER_BLOCK} }}")
+        self.spawn(NGINX, "-e", "stderr", "-g", "daemon off;", "-c", config)
         wait_for("nginx", lambda: is_listening(443), 60)
 
-    def check(self, version):
-        other = self.serve_page()
-        allowed = self.serve_page(next_page=other.origin)
-        headers = HEADERS.replace("https://ui.example.org", allowed.origin)
-        self.configure(http=f"  headers:\n{headers}")
-        admin = self.add_user("admin")
-        self.add_user("ui", "--role pull --catalog")
-        self.start_issuer(
-            cors="".join(f"{name}:{value}\n" for name, value in re.findall(r"(\S+): \['?(.*?)'?]", headers))
-        )
-        self.start_registry(version)
-        self.start_proxy()
-        self.assertEqual((admin.push("base"), admin.push("team/app")), (201, 201))
-        self.spawn("chromium", *FLAGS.split(), f"--user-data-dir=/run/chromium{version}", allowed.origin)
-        tags = [{"name": name, "tags": ["latest"]} for name in ("base", "team/app")]
-        # Once a registry answers preflights, "direct" changes, and the guide needs no proxy.
-        self.assertEqual(allowed.results.get(timeout=300), {"login": True, "proxy": tags, "direct": "blocked"})
-        self.assertEqual(other.results.get(timeout=300), {"login": "blocked", "proxy": "blocked", "direct": "blocked"})
+    def serve_elsewhere(self):
+        handler = functools.partial(QuietHandler, directory=WEB_ROOT)
+        server = self.enterContext(http.server.ThreadingHTTPServer((VIP, 0), handler))
+        server.socket = self.tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        return f"https://ui.example.org:{server.server_port}"
 
-    def test_distribution_2(self):
-        self.check(2)
+    def check_one_login(self, origin):
+        self.browser.check_anonymous_view(origin, "payroll")
+        self.browser.login = ("admin", PASSWORD)
+        self.browser.find_and_delete(origin, "payroll")
+        self.assertEqual((self.browser.prompt_count, self.admin.pull("payroll")), (1, 404))
 
-    def test_distribution_3(self):
-        self.check(3)
+    def test_only_the_named_origin_uses_the_login(self):
+        allowed, other = self.serve_elsewhere(), self.serve_elsewhere()
+        self.start(allowed)
+        self.check_one_login(allowed)
+        self.browser.open(other, "An error")
+        self.assertNotIn("public", self.browser.text())
+
+    def test_reader_follows_a_link_but_cannot_delete(self):
+        origin = self.serve_elsewhere()
+        self.start(origin)
+        self.browser.login = ("reader", PASSWORD)
+        self.browser.open(f"{origin}/#!/taglist/payroll", "latest")
+        self.browser.find_and_delete(origin, "payroll", result="UNAUTHORIZED")
+        self.assertEqual((self.browser.prompt_count, self.admin.pull("payroll")), (1, 200))
 
 
+class OwnPageWithDistribution3(OwnPage):
+    version = 3
+
+
+@unittest.skipUnless(web_interface.JOXIT, "needs REGHA_JOXIT")
+class Joxit(OwnPage):
+    is_joxit = True
+
+
+class JoxitWithDistribution3(Joxit):
+    version = 3
+
+
+if os.geteuid() != 0 or not shutil.which("chromium"):
+    print("skipped: needs root and chromium")
+    sys.exit(77)
+engines.unpack("nginx", "nginx")  # This needs the network, which main() leaves.
 main()

@@ -115,7 +115,7 @@ class Case(unittest.TestCase):
         wait_for("the registry", lambda: is_listening(REGISTRY_PORT) or process.poll() is not None, 120)
         self.assertIsNone(process.poll(), self.log.read_text())
 
-    def start_issuer(self, anonymous="", cors="", programs=BIN):
+    def start_issuer(self, anonymous="", cors="", programs=BIN, proxies=()):
         self.addCleanup(lambda: self.assertEqual(self.issuer.returncode, 0, self.log.read_text()))
         self.issuer = self.spawn(programs / "regha-issuer")
         self.channel = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
@@ -128,15 +128,18 @@ class Case(unittest.TestCase):
         finally:
             os.seteuid(0)
             os.setegid(0)
-        self._send_desired_state(anonymous, cors)
+        self._send_desired_state(anonymous, cors, proxies)
         wait_for("the issuer's port", lambda: is_listening(ISSUER_PORT), 120)
 
-    def _send_desired_state(self, anonymous, cors):
+    def _send_desired_state(self, anonymous, cors, proxies):
         files = b"".join(
             (FILES / name).read_bytes() + b"\0" for name in ("htpasswd", "token.key", "tls.crt", "tls.key")
         )
         state = text("registry") + struct.pack("<HI2?I", ISSUER_PORT, len(files), False, False, 60)
         state += text("regha/probe") + struct.pack("?", False) + text(anonymous) + struct.pack("?", True) + text(cors)
+        if proxies:
+            state += struct.pack("B", len(proxies))
+            state += b"".join(struct.pack("2B16s", socket.AF_INET, 32, socket.inet_aton(proxy)) for proxy in proxies)
         with open(os.memfd_create("files", os.MFD_ALLOW_SEALING), "wb", buffering=0) as memory:
             memory.write(files)
             seals = fcntl.F_SEAL_SEAL | fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW | fcntl.F_SEAL_WRITE

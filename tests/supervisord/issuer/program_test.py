@@ -45,7 +45,19 @@ class Grants(Case):
         self.assertEqual(
             (client().push("public/tool"), scanner.push("secret"), scanner.pull("secret")), (401, 401, 200)
         )
-        self.assertEqual([user.catalog() for user in (ci, scanner, reader, client())], [200, 200, 401, 401])
+        self.assertEqual([user.catalog() for user in (ci, scanner, reader)], [200, 200, 401])
+        self.assertEqual(client().ask("registry:catalog:*").status, 401)
+
+    def test_limits_apply_to_each_client_of_a_trusted_proxy(self):
+        def guess(number, address):
+            user = client("nobody", f"guess {number}")
+            return user.send("GET", user.realm, user.basic() | {"X-Forwarded-For": address}).status
+
+        self.add_user("ci")
+        self.start_issuer(proxies=(VIP, "192.0.2.11"))
+        self.assertIn(429, (guess(number, "198.51.100.1") for number in range(100)))
+        self.assertEqual([guess(number, "198.51.100.2") for number in range(100, 105)], [401] * 5)
+        self.assertIn("address=198.51.100.1", self.log.read_text())
 
     def test_list_shows_the_effective_rights(self):
         self.add_user("ci", CI_RIGHTS)
