@@ -22,6 +22,8 @@ struct world_replica {
     int32_t tested_pid;      /* The server's process when the disks last passed a test. */
     bool is_test_overdue;    /* The disks are untested, although they can be tested on this node. */
     struct monotime wait_started_at; /* Of the latest `wait redundant` on this node. */
+    /* For display: the server has had no fault of its own since it last had all its copies. */
+    bool has_stayed_in_service;
     struct monotime next_trigger_at;
 };
 

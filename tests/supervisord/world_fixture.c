@@ -239,6 +239,7 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.params.listen_address, ":5000");
     SET_TEXT(registry->settings.router_name, "registry");
     SET_TEXT(registry->settings.readiness_probe, "registry-read");
+    SET_TEXT(registry->settings.client_url, "https://registry.example.org:5000");
     SET_TEXT(registry->settings.user, "docker-registry");
     registry->space = (struct world_space){
         .disk_count = 1,

@@ -225,9 +225,11 @@ static enum peer_status_storage get_storage_state(const struct probe_state *prob
 
 enum peer_status_storage health_registry_summarize_storage(const struct world *world)
 {
-    enum peer_status_storage worst_state = world->replica.copies > REPLICA_COPIES_COMPLETE
-                                               ? PEER_STATUS_STORAGE_HEALING
-                                               : PEER_STATUS_STORAGE_UNKNOWN;
+    /* After a fault all servers compare their copies, but only the one that was away is behind. */
+    const bool is_behind =
+        world->replica.copies > REPLICA_COPIES_COMPLETE && !world->replica.has_stayed_in_service;
+    enum peer_status_storage worst_state =
+        is_behind ? PEER_STATUS_STORAGE_HEALING : PEER_STATUS_STORAGE_UNKNOWN;
 
     for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
         const enum peer_status_storage state =

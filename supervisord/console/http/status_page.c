@@ -2,12 +2,14 @@
 #include "supervisord/console/http/status_page.h"
 
 #include "base/macro.h"
+#include "base/net/url.h"
 #include "base/os/version.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/format/html.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/console/show.h"
 #include "supervisord/world/readiness.h"
+#include "supervisord/world/service.h"
 
 #define REFRESH_INTERVAL_S 5
 
@@ -34,16 +36,19 @@ static const char page_css[] =
     "--card:#1a2129;--line:#2b3540;--good:#4cc38a;--fair:#e2a336;--bad:#ff7b72;--calm:#8fb2d6;"
     "--alarm:#3a1d1f}}\n"
     "*{box-sizing:border-box}\n"
-    "body{margin:0;padding:1.2rem 1rem;background:var(--paper);color:var(--ink);"
+    "body{margin:0;padding:1rem;background:var(--paper);color:var(--ink);"
     "font:15px/1.5 system-ui,sans-serif}\n"
     "main{max-width:76rem;margin:auto}\n"
     "header{margin-bottom:.8rem}\n"
     "h1{font-size:1.5rem;line-height:1.25;margin:0}\n"
-    "h1,header p,li{overflow-wrap:anywhere}\n"
+    "h1,header p,li,#service{overflow-wrap:anywhere}\n"
+    "#service{background:none;border:0;padding:0;margin-bottom:.2rem}\n"
+    "#service p{display:flex;flex-wrap:wrap;gap:0 1rem;font-weight:600}\n"
+    "#service b{user-select:all}\n"
     "section,.more{background:var(--card);border:1px solid var(--line);border-radius:.6rem;"
     "padding:.5rem 1rem;margin-bottom:.8rem}\n"
     "section:empty{display:none}\n"
-    "summary{cursor:pointer;padding:.1rem 0;font-weight:600}\n"
+    "summary{cursor:pointer;font-weight:600}\n"
     "details+details{border-top:1px solid var(--line)}\n"
     "details>div{padding-bottom:.6rem}\n"
     "ul{list-style:none;margin:0;padding:0}\n"
@@ -78,11 +83,11 @@ static const char page_css[] =
 /* On a phone the cluster table keeps one row per node, without the traffic and version columns. */
 static const char phone_css[] =
     "@media(max-width:50rem){details td.none{display:none}}\n"
-    "@media(max-width:40rem){body{padding:.7rem .5rem}h1{font-size:1.25rem}"
+    "@media(max-width:40rem){body{padding:.5rem}#service{font-size:.85rem}h1{font-size:1.25rem}"
     "section,.more{padding:.3rem .5rem;margin-bottom:.4rem}#cluster{font-size:.8rem;overflow-x:auto}"
     "dd{font-size:.8rem}"
     "#cluster td{font-weight:inherit}#cluster td:first-child{min-width:2.5rem}"
-    "#cluster th{font-size:.62rem;letter-spacing:0}#cluster tr>*{padding-right:.3rem}"
+    "#cluster th{font-size:.62rem;letter-spacing:0}#cluster tr>*{padding-right:.3rem;padding-block:.2rem}"
     "#cluster tr>:nth-child(n+6){display:none}}\n";
 
 /* Replaces the content of each element of class "live" with that of a newly fetched page. */
@@ -145,6 +150,41 @@ static void write_head(const struct world *world, enum health_level level, FILE 
     fputs("@media(max-width:50rem){\n", out);
     write_grid_layout_css("details table", out);
     fprintf(out, "}\n%s</style>\n</head>\n", phone_css);
+}
+
+static void write_service_state(const char *subject, enum world_service_state state, FILE *out)
+{
+    static const struct {
+        const char *css_class, *predicate;
+    } states[] = {
+        [WORLD_SERVICE_UNKNOWN] = {"calm", "are untested"},
+        [WORLD_SERVICE_WORKS] = {"good", "work"},
+        [WORLD_SERVICE_UNRELIABLE] = {"fair", "may fail"},
+        [WORLD_SERVICE_REFUSED] = {"fair", "are refused"},
+        [WORLD_SERVICE_FAILS] = {"bad", "fail"},
+    };
+
+    fprintf(out, " <span class=\"%s\">%s %s</span>", states[state].css_class, subject,
+            states[state].predicate);
+}
+
+static void write_services(const struct world *world, struct monotime now, FILE *out)
+{
+    fputs("<section id=\"service\" class=\"live\" aria-label=\"Service\">", out);
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_registry *settings = &world->registries[i]->settings;
+        const struct world_service service =
+            world_service_evaluate(world, world->registries[i], now);
+        const char *address = url_split(settings->client_url).authority.start;
+
+        fputs("<p><b>", out);
+        html_write_escaped(address[0] != '\0' ? address : settings->params.name, out);
+        fputs("</b>", out);
+        write_service_state("Pulls", service.pulls, out);
+        write_service_state("Pushes", service.pushes, out);
+        fputs("</p>\n", out);
+    }
+    fputs("</section>\n", out);
 }
 
 static void write_verdict(const struct world *world, enum health_level level, FILE *out)
@@ -313,6 +353,7 @@ int status_page_write(const struct world *world, struct monotime now, int64_t wa
     fputs("<body>\n<main>\n<p id=\"stale\" class=\"bad\" role=\"alert\" hidden>"
           "reghad is unreachable. This page is out of date.</p>\n",
           out);
+    write_services(world, now, out);
     write_verdict(world, level, out);
     fputs("<section id=\"cluster\" class=\"live\" aria-label=\"Nodes\">\n", out);
     int r = show_write_html(&request, SHOW_TOPIC_CLUSTER, out);

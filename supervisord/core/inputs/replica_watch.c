@@ -180,6 +180,20 @@ static void evaluate_staleness(struct world *world, struct monotime now)
     replica->was_space_critical = false;
 }
 
+/* Garage's health check also fails on a server that is cut off from the others. */
+static bool has_own_fault(const struct world *world, struct monotime now)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+
+        if (probe->params.type == PROBE_TYPE_GARAGE && probe->outcome == PROBE_OUTCOME_FAILURE)
+            return true;
+    }
+    return world->replica.report.disk >= REPLICA_DISK_SUSPECT ||
+           world->garage.inspection.request_count == 1 ||
+           !garage_monitor_is_recent(world->replica.request.written_at, now);
+}
+
 static void evaluate_managed_server(struct world *world, struct monotime now)
 {
     struct world_replica *replica = &world->replica;
@@ -192,6 +206,10 @@ static void evaluate_managed_server(struct world *world, struct monotime now)
         replica->request.disrupted_at = now;
     replica->copies = replica_evaluate_copies(&report->progress, replica->request.disrupted_at);
     evaluate_staleness(world, now);
+    if (replica->copies == REPLICA_COPIES_COMPLETE)
+        replica->has_stayed_in_service = true;
+    else if (replica->copies == REPLICA_COPIES_MISSING_BLOCKS || has_own_fault(world, now))
+        replica->has_stayed_in_service = false;
     react_to_failed_disk(world, now);
     request_catch_up_for_waits(world);
 }

@@ -108,6 +108,11 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
                                                       const struct settings_registry *registry,
                                                       const struct probe_params *probe);
 
+/* Sets `client_url`. */
+void settings_client_path_derive(struct defaults_context *defaults,
+                                 struct settings_registry *registry,
+                                 const struct registry_config_info *info);
+
 #define BUCKET_READ_PROBE_NAME  "bucket"
 #define BUCKET_WRITE_PROBE_NAME "bucket-write"
 #define STORAGE_DIR_PROBE_NAME  "folder"

@@ -450,6 +450,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_probes_add_readiness_probe(defaults, registry, info,
                                         settings_storage_probes_generate(defaults, registry, info));
     settings_storage_probes_link_directory(defaults, registry, info);
+    settings_client_path_derive(defaults, registry, info);
     settings_lb_add_registry_port(defaults, registry, info);
 }
 

@@ -220,6 +220,7 @@ struct settings_registry {
     char public_name[PROBE_HOST_BYTES]; /* The DNS name at which clients log in, or "". */
     size_t trusted_proxy_count;
     struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
+    char client_url[PROBE_URL_BYTES]; /* The scheme, host and port that clients use, or "". */
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;

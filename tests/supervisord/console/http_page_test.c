@@ -208,6 +208,37 @@ static void test_escapes_html(void **state)
     free(response.body);
 }
 
+static void expect_service(const char *pulls, const char *pushes)
+{
+    struct http_page_response response = request_page("GET", "/", NULL);
+
+    assert_non_null(strstr(response.body, pulls));
+    assert_non_null(strstr(response.body, pushes));
+    free(response.body);
+}
+
+static void test_status_page_shows_whether_pulls_and_pushes_work(void **state)
+{
+    struct probe_state *probe = &fixture.probes.states[2];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    expect_service("Pulls work", "Pushes work");
+    fixture.registries[0].status.readonly = true;
+    expect_service("Pulls work", "Pushes are refused");
+    strcpy(probe->params.bucket.write_key, "probe");
+    probe->health = PROBE_HEALTH_DOWN;
+    expect_service("Pulls work", "Pushes fail");
+    fixture.registries[0].settings.is_behind_proxy = true;
+    expect_service("Pulls are untested", "Pushes fail");
+
+    world_fixture_init_healthy(&fixture);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    expect_service("Pulls fail", "Pushes fail");
+    world_fixture_set_vip_probe(&fixture, 2, PROBE_HEALTH_UP);
+    expect_service("Pulls may fail", "Pushes may fail");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +248,7 @@ int main(void)
         cmocka_unit_test(test_active_and_backup_reflect_vrrp_state),
         cmocka_unit_test(test_ready_and_health_status_codes),
         cmocka_unit_test(test_status_page_matches_golden_file),
+        cmocka_unit_test(test_status_page_shows_whether_pulls_and_pushes_work),
         cmocka_unit_test(test_escapes_html),
     };
 

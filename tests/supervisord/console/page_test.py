@@ -43,7 +43,8 @@ OVERVIEW = """
 const rows = [...document.querySelectorAll("#cluster tr:has(td)")];
 const isMarked = row => getComputedStyle(row).fontWeight >= 700 &&
   [...row.cells].some(cell => getComputedStyle(cell, "::before").content.includes("\\u2715"));
-return {verdict: document.body.innerText.trim().split("\\n")[0], nodes: rows.map(row => row.cells[0].textContent),
+return {start: document.body.innerText.trim().slice(0, 200), verdict: document.querySelector("h1").innerText,
+        nodes: rows.map(row => row.cells[0].textContent),
         marked: rows.filter(isMarked).map(row => row.cells[0].textContent),
         tallest_row: Math.max(...rows.map(row => row.offsetHeight)), rows_end: rows.at(-1).getBoundingClientRect().bottom,
         height: document.body.offsetHeight, open: document.querySelectorAll("details[open]").length};
@@ -112,7 +113,8 @@ def check_page(browser, url, verdict, marked, pictures=None):
         if pictures:
             pathlib.Path(f"{pictures}-{name}.png").write_bytes(base64.b64decode(browser.picture()))
         seen = browser.run(OVERVIEW)
-        checks = {"starts with the verdict": seen["verdict"] == verdict,
+        checks = {"starts with the service": re.match(r"\S+:5000\s+Pulls [a-z ]+\s+Pushes ", seen["start"]),
+                  "has the verdict": seen["verdict"] == verdict,
                   "has one line per node": seen["nodes"] == ["n1", "n2", "n3", "n4"] and seen["tallest_row"] < 40,
                   "shows the nodes without scrolling": seen["rows_end"] < SCREEN_HEIGHT,
                   "marks the failed nodes": seen["marked"] == marked,

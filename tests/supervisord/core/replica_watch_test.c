@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "supervisord/console/health/registry.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/world/redundancy.h"
@@ -139,6 +140,18 @@ static void test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed(vo
     poll_after(1);
     assert_int_equal(world->replica.copies, REPLICA_COPIES_SYNCING_METADATA);
     assert_false(world->replica.is_disrupted);
+}
+
+static void test_only_the_server_that_was_away_shows_healing(void **unused)
+{
+    (void)unused;
+    begin();
+    fixture.peers[0].status.replica.is_disrupted = true;
+    poll_after(1);
+    assert_int_equal(health_registry_summarize_storage(world), PEER_STATUS_STORAGE_UP);
+    poll_after(60);
+    poll_after(1);
+    assert_int_equal(health_registry_summarize_storage(world), PEER_STATUS_STORAGE_HEALING);
 }
 
 static void test_a_node_whose_server_is_stopped_may_be_repaired(void **unused)
@@ -277,6 +290,7 @@ int main(void)
         cmocka_unit_test(test_an_untested_disk_of_any_node_blocks_gc),
         cmocka_unit_test(test_an_existing_garage_needs_tests_only_after_one_has_passed),
         cmocka_unit_test(test_a_wait_on_any_node_gets_one_new_catch_up),
+        cmocka_unit_test(test_only_the_server_that_was_away_shows_healing),
         cmocka_unit_test(test_a_node_whose_server_is_stopped_may_be_repaired),
         cmocka_unit_test(test_a_disruption_that_only_a_peer_finds_counts_but_is_not_echoed),
         cmocka_unit_test(test_a_failed_server_stops_only_if_the_others_work),

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/world/service.h"
+
+#include "supervisord/world/readiness.h"
+#include "supervisord/world/vip_health.h"
+
+static bool is_probe_down(const struct world *world, const char *name)
+{
+    const struct probe_state *probe =
+        world->probes ? probe_set_find_state(world->probes, name) : NULL;
+
+    return probe && probe->health == PROBE_HEALTH_DOWN;
+}
+
+static bool is_active_here(const struct world_registry *registry)
+{
+    return !registry->tracked_router || registry->tracked_router->status.state == VRRP_ACTIVE;
+}
+
+/* Without another node that probes the VIP, only the local registry can be evaluated. */
+static enum world_service_state evaluate_local_pulls(const struct world *world,
+                                                     const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    if (!is_active_here(registry))
+        return world->node_count > 1 ? WORLD_SERVICE_UNKNOWN : WORLD_SERVICE_FAILS;
+    if (world_readiness_is_registry_slow(world, registry))
+        return WORLD_SERVICE_UNRELIABLE;
+    if (!world_readiness_is_registry_alive(registry) ||
+        is_probe_down(world, registry->settings.readiness_probe))
+        return WORLD_SERVICE_FAILS;
+    return world_readiness_has_passed_probe(world, registry) &&
+                   !(probe && probe->are_credentials_rejected)
+               ? WORLD_SERVICE_WORKS
+               : WORLD_SERVICE_UNKNOWN;
+}
+
+static enum world_service_state evaluate_pulls(const struct world *world,
+                                               const struct world_registry *registry,
+                                               struct monotime now)
+{
+    const int64_t expiry_s = world_readiness_get_certificate_expiry(world, registry);
+
+    if (expiry_s != 0 && expiry_s < world->wall_ns / NS_PER_S)
+        return WORLD_SERVICE_FAILS;
+    switch (world_vip_health_evaluate(world, registry, now, NULL)) {
+    case WORLD_VIP_REACHABLE:
+        return WORLD_SERVICE_WORKS;
+    case WORLD_VIP_PARTLY_REACHABLE:
+        return WORLD_SERVICE_UNRELIABLE;
+    case WORLD_VIP_UNREACHABLE:
+        return WORLD_SERVICE_FAILS;
+    case WORLD_VIP_HEALTH_UNKNOWN:
+        break;
+    }
+    return evaluate_local_pulls(world, registry);
+}
+
+/* The Active node's mode applies to all clients of the VIP. */
+static bool is_readonly(const struct world *world, const struct world_registry *registry)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_registry *report =
+            peer_status_registry(&node->status, registry->settings.params.name);
+        const bool is_active = is_active_here(registry)
+                                   ? node->is_local
+                                   : world_node_has_source_address(
+                                         node, &registry->tracked_router->status.active_address);
+
+        if (is_active && report)
+            return report->is_frozen || (report->flags & PEER_STATUS_REGISTRY_READONLY);
+    }
+    return registry->status.readonly;
+}
+
+/* Whether the probe is down on a node and up on none. A standby node runs no write probe. */
+static bool fails_in_cluster(const struct world *world, const struct probe_state *probe,
+                             struct monotime now)
+{
+    bool is_down = probe->health == PROBE_HEALTH_DOWN, is_up = probe->health == PROBE_HEALTH_UP;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *report =
+            peer_status_probe(&node->status, probe->params.name);
+
+        if (report && !node->is_local && world_node_has_recent_status(node, now)) {
+            is_down |= report->health == PROBE_HEALTH_DOWN;
+            is_up |= report->health == PROBE_HEALTH_UP;
+        }
+    }
+    return is_down && !is_up;
+}
+
+static bool is_storage_unwritable(const struct world *world,
+                                  const struct settings_registry *registry, struct monotime now)
+{
+    for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
+        const struct probe_state *probe = probe_set_get_state(world->probes, i);
+        const struct probe_params *params = &probe->params;
+        const bool tests_writes =
+            strcmp(params->name, registry->directory_probe_name) == 0 ||
+            (params->bucket.write_key[0] != '\0' &&
+             (params->registry_config_path[0] == '\0' ||
+              strcmp(params->registry_config_path, registry->params.config_path) == 0));
+
+        if (tests_writes && fails_in_cluster(world, probe, now))
+            return true;
+    }
+    return false;
+}
+
+struct world_service world_service_evaluate(const struct world *world,
+                                            const struct world_registry *registry,
+                                            struct monotime now)
+{
+    enum world_service_state pulls = evaluate_pulls(world, registry, now);
+
+    /* The probes bypass a reverse proxy, which all logins need. */
+    if (pulls == WORLD_SERVICE_WORKS && registry->settings.is_behind_proxy)
+        pulls = WORLD_SERVICE_UNKNOWN;
+    struct world_service service = {.pulls = pulls, .pushes = pulls};
+
+    if (pulls == WORLD_SERVICE_FAILS || is_storage_unwritable(world, &registry->settings, now))
+        service.pushes = WORLD_SERVICE_FAILS;
+    else if (registry->settings.is_pull_through_cache || is_readonly(world, registry))
+        service.pushes = WORLD_SERVICE_REFUSED;
+    return service;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* service - whether a registry's clients can pull and push, from the results of all nodes' probes. */
+#ifndef SUPERVISORD_WORLD_SERVICE_H
+#define SUPERVISORD_WORLD_SERVICE_H
+
+#include "supervisord/world/world.h"
+
+enum world_service_state {
+    WORLD_SERVICE_UNKNOWN,
+    WORLD_SERVICE_WORKS,
+    WORLD_SERVICE_UNRELIABLE, /* The nodes' results differ. */
+    WORLD_SERVICE_REFUSED,    /* The registry is read-only. */
+    WORLD_SERVICE_FAILS,
+};
+
+struct world_service {
+    enum world_service_state pulls, pushes;
+};
+
+struct world_service world_service_evaluate(const struct world *world,
+                                            const struct world_registry *registry,
+                                            struct monotime now);
+
+#endif
