@@ -5,12 +5,13 @@ set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.ser
   regha-orphan.service regha-drain.service regha-registry@.service
   regha-renew.service regha-renew.timer regha-sync.service regha-sync.path
   regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
-  regha-backup.service regha-backup.path)
+  regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
 install(PROGRAMS after-install garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
+install(FILES nginx/nginx.conf DESTINATION lib/regha)
 install(FILES sysusers.d/regha.conf DESTINATION /usr/lib/sysusers.d)
 install(FILES tmpfiles.d/regha.conf DESTINATION /usr/lib/tmpfiles.d)
 install(FILES sysctl.d/50-regha.conf DESTINATION /usr/lib/sysctl.d)

@@ -138,6 +138,14 @@ static void record_failure(struct probe_state *state, struct monotime started_at
         set_health(state, PROBE_HEALTH_DOWN, ended_at);
 }
 
+static void become_unknown(struct probe_state *state, struct monotime ended_at)
+{
+    state->first_failure_started_at = (struct monotime){0};
+    state->streak_length = 0;
+    state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
+    set_health(state, PROBE_HEALTH_UNKNOWN, ended_at);
+}
+
 /*
  * Handles an attempt that neither succeeded nor failed. If the probe is down and its server
  * repeatedly rejects the credentials or lacks the health endpoint, the health becomes unknown: the
@@ -148,10 +156,7 @@ static void record_inconclusive_attempt(struct probe_state *state, struct monoti
     if (state->health != PROBE_HEALTH_DOWN || state->reason == PROBE_REASON_OTHER ||
         state->consecutive_config_errors < state->params.fall)
         return;
-    state->first_failure_started_at = (struct monotime){0};
-    state->streak_length = 0;
-    state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
-    set_health(state, PROBE_HEALTH_UNKNOWN, ended_at);
+    become_unknown(state, ended_at);
 }
 
 /*
@@ -165,6 +170,12 @@ static bool is_in_grace_period(const struct probe_state *state, const struct pro
            !monotime_is_deadline_reached(state->grace_period_ends_at, started_at);
 }
 
+static bool is_out_of_reach(const struct probe_state *state, const struct probe_verdict *verdict)
+{
+    return state->params.may_be_out_of_reach && verdict->outcome == PROBE_OUTCOME_FAILURE &&
+           (state->last_success_started_at.ns == 0 || verdict->reason == PROBE_REASON_DNS_ERROR);
+}
+
 bool probe_health_record_attempt(struct probe_state *state, const struct probe_verdict *verdict,
                                  struct monotime started_at, struct monotime ended_at)
 {
@@ -173,6 +184,10 @@ bool probe_health_record_attempt(struct probe_state *state, const struct probe_v
     if (state->health == PROBE_HEALTH_NOT_APPLICABLE)
         return false;
     store_attempt_result(state, verdict, started_at, ended_at);
+    if (is_out_of_reach(state, verdict)) {
+        become_unknown(state, ended_at);
+        return state->health != old_health;
+    }
     if (verdict->outcome == PROBE_OUTCOME_UNKNOWN)
         record_inconclusive_attempt(state, ended_at);
     if (verdict->outcome == PROBE_OUTCOME_UNKNOWN || is_in_grace_period(state, verdict, started_at))

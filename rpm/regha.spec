@@ -70,6 +70,7 @@ fi
 %preun
 if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now regha-drain.service
+    systemctl disable --now regha-proxy.service
     systemctl disable --now reghad.service
 fi
 

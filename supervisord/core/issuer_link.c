@@ -227,6 +227,9 @@ static void list_trusted_proxies(const struct settings_registry *registry,
 {
     for (size_t i = 0; i < registry->trusted_proxy_count; i++)
         state->trusted_proxies[state->trusted_proxy_count++] = registry->trusted_proxies[i];
+    if (registry->has_node_proxy)
+        state->trusted_proxies[state->trusted_proxy_count++] =
+            address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
 }
 
 /*
@@ -279,6 +282,7 @@ static uint64_t hash_inputs(const struct world *world)
         if (buffer)
             hash = fnv64_add(hash, buffer->digest, strlen(buffer->digest));
         hash = fnv64_add_value(hash, registry->settings.issuer_port);
+        hash = fnv64_add_value(hash, registry->settings.has_node_proxy);
         hash = fnv64_add_value(hash, is_unconfirmed(registry));
     }
     return fnv64_add_value(hash, world->registry_count);

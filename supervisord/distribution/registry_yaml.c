@@ -481,7 +481,7 @@ static void extract_roles_file(struct extractor *extractor, const struct yaml_tr
     copy_path(ret_path, registry_option_get_string(options, name));
 }
 
-/* The registry ignores the options `htpasswd`, `signingkey` and `port`. */
+/* The registry ignores the options `htpasswd`, `signingkey`, `port` and `nodeproxy`. */
 static void extract_roles(struct extractor *extractor, const struct yaml_tree_node *options)
 {
     struct registry_config_info *info = &extractor->info;
@@ -492,8 +492,10 @@ static void extract_roles(struct extractor *extractor, const struct yaml_tree_no
     registry_cors_extract(&extractor->validator, info->cors_headers, sizeof(info->cors_headers));
     info->is_behind_proxy = yaml_tree_find(options, "port") != NULL;
     copy_path(info->token_realm, registry_option_get_string(options, "realm"));
+    info->has_node_proxy = registry_option_get_bool(options, "nodeproxy", false);
+    const char *path = url_split(info->token_realm).path_and_query;
     if (url_parse(info->token_realm, &realm) == URL_OK &&
-        strcmp(url_split(info->token_realm).path_and_query, ISSUER_TOKEN_PATH) == 0 &&
+        (strcmp(path, ISSUER_TOKEN_PATH) == 0 || strcmp(path, ISSUER_BROWSER_TOKEN_PATH) == 0) &&
         strcmp(registry_option_get_string(options, "service"), ISSUER_NAME) == 0 &&
         !registry_option_get_bool(options, "autoredirect", false))
         info->issuer_port = info->is_behind_proxy ? url_parse_port(port, strlen(port)) : realm.port;

@@ -98,9 +98,10 @@ struct registry_config_info {
     char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     char key_path[REGISTRY_PATH_BYTES];         /* Path in http.tls.key. */
     char htpasswd_path[REGISTRY_PATH_BYTES];    /* auth.htpasswd.path or auth.token.htpasswd. */
-    bool has_roles; /* The token server is regha-issuer. Only then are the next five members set. */
+    bool has_roles; /* The token server is regha-issuer. Only then are the next six members set. */
     uint16_t issuer_port;
     bool is_behind_proxy; /* auth.token.port is set, so the realm names a reverse proxy. */
+    bool has_node_proxy;  /* auth.token.nodeproxy: that proxy is regha-proxy.service. */
     char token_realm[REGISTRY_PATH_BYTES];
     char signing_key_path[REGISTRY_PATH_BYTES];          /* auth.token.signingkey. */
     char signing_certificates_path[REGISTRY_PATH_BYTES]; /* auth.token.rootcertbundle. */

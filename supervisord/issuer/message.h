@@ -39,7 +39,7 @@ struct issuer_desired_state {
     bool wants_counters;
     char cors_headers[ISSUER_CORS_HEADERS_BYTES]; /* Lines of the form "NAME:VALUE". */
     uint8_t trusted_proxy_count;
-    struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
+    struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX + 1]; /* One is the node's proxy. */
 };
 
 /* Carries a listening socket. The issuer's port 0 has none, and starts a new list of sockets. */

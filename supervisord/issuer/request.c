@@ -267,6 +267,15 @@ static enum MHD_Result answer_login(const struct request *request, enum issuer_o
                   "cannot check the password in time");
 }
 
+/* reghad's anonymous checks of the realm would look like clients that lack a login. */
+static bool is_realm_probe(const struct request *request)
+{
+    const char *agent =
+        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, "User-Agent");
+
+    return request->login.name[0] == '\0' && agent && string_has_prefix(agent, "regha/");
+}
+
 static enum MHD_Result handle_token_request(struct request *request)
 {
     const struct issuer_request_context *context = request->context;
@@ -278,7 +287,8 @@ static enum MHD_Result handle_token_request(struct request *request)
         return MHD_YES;
     }
     const enum issuer_outcome outcome = get_outcome(request);
-    issuer_statistics_count_outcome(context->shared.statistics, outcome);
+    if (!is_realm_probe(request))
+        issuer_statistics_count_outcome(context->shared.statistics, outcome);
     return answer_login(request, outcome);
 }
 
@@ -297,6 +307,8 @@ static enum MHD_Result handle_request(void *context, struct MHD_Connection *conn
 {
     struct request *request = *state;
     const bool is_get = strcmp(method, "GET") == 0;
+    const bool is_realm =
+        strcmp(url, ISSUER_TOKEN_PATH) == 0 || strcmp(url, ISSUER_BROWSER_TOKEN_PATH) == 0;
 
     (void)http_version;
     (void)body;
@@ -310,10 +322,10 @@ static enum MHD_Result handle_request(void *context, struct MHD_Connection *conn
     }
     if (is_get && strcmp(url, ISSUER_HEALTH_PATH) == 0)
         return report_health(request);
-    if (is_get && strcmp(url, ISSUER_TOKEN_PATH) == 0)
+    if (is_get && is_realm)
         return handle_token_request(request);
     /* A browser sends this CORS preflight before a request with a password. */
-    if (strcmp(method, "OPTIONS") == 0 && strcmp(url, ISSUER_TOKEN_PATH) == 0)
+    if (strcmp(method, "OPTIONS") == 0 && is_realm)
         return respond(request, MHD_HTTP_NO_CONTENT, (char[]){""});
     /* containerd begins with OAuth's POST, and falls back to GET after a 404. */
     return refuse(request, MHD_HTTP_NOT_FOUND, "UNSUPPORTED", "use GET " ISSUER_TOKEN_PATH);

@@ -269,7 +269,8 @@ void settings_write_firewall_ports(const struct settings *settings, FILE *out)
     for (size_t i = 0; i < settings->registry_count; i++)
         if (settings->registries[i].issuer_port != 0)
             fprintf(out, "TCP %-6u from clients, on every node: logins to registry \"%s\"\n",
-                    settings->registries[i].issuer_port, settings->registries[i].params.name);
+                    settings_get_login_port(&settings->registries[i]),
+                    settings->registries[i].params.name);
     for (size_t i = 0; i < settings->lb_port_count; i++)
         fprintf(out,
                 "TCP %-6u from clients to the IPv%d VIPs of \"%s\", on every node: "

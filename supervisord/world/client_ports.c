@@ -31,7 +31,7 @@ struct world_client_ports world_client_ports_list(const struct world *world,
     if (url_parse(probe->url, &url) == URL_OK && address_parse(url.host, &host) == 0 &&
         address_is_same(&host, &settings->vip))
         add_port(&ports, &settings->vip, url.port);
-    add_port(&ports, &settings->vip, settings->issuer_port);
+    add_port(&ports, &settings->vip, settings_get_login_port(settings));
     return ports;
 }
 

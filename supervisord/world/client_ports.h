@@ -15,7 +15,7 @@ struct world_client_port {
 
 struct world_client_ports {
     size_t count;
-    struct world_client_port items[2]; /* The ports of the registry and of regha-issuer. */
+    struct world_client_port items[2]; /* The registry's port and the port for logins. */
 };
 
 /* The list is empty if the registry has no probe of its VIP, or an operator has disabled it. */

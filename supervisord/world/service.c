@@ -4,12 +4,17 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
-static bool is_probe_down(const struct world *world, const char *name)
+static bool has_health(const struct world *world, const char *name, enum probe_health health)
 {
     const struct probe_state *probe =
         world->probes ? probe_set_find_state(world->probes, name) : NULL;
 
-    return probe && probe->health == PROBE_HEALTH_DOWN;
+    return probe && probe->health == health;
+}
+
+static bool is_probe_down(const struct world *world, const char *name)
+{
+    return has_health(world, name, PROBE_HEALTH_DOWN);
 }
 
 static bool is_active_here(const struct world_registry *registry)
@@ -28,7 +33,8 @@ static enum world_service_state evaluate_local_pulls(const struct world *world,
     if (world_readiness_is_registry_slow(world, registry))
         return WORLD_SERVICE_UNRELIABLE;
     if (!world_readiness_is_registry_alive(registry) ||
-        is_probe_down(world, registry->settings.readiness_probe))
+        is_probe_down(world, registry->settings.readiness_probe) ||
+        is_probe_down(world, registry->settings.proxy_probe_name))
         return WORLD_SERVICE_FAILS;
     return world_readiness_has_passed_probe(world, registry) &&
                    !(probe && probe->are_credentials_rejected)
@@ -42,7 +48,9 @@ static enum world_service_state evaluate_pulls(const struct world *world,
 {
     const int64_t expiry_s = world_readiness_get_certificate_expiry(world, registry);
 
-    if (expiry_s != 0 && expiry_s < world->wall_ns / NS_PER_S)
+    if (is_probe_down(world, registry->settings.public_probe_name) ||
+        is_probe_down(world, registry->settings.realm_probe_name) ||
+        (expiry_s != 0 && expiry_s < world->wall_ns / NS_PER_S))
         return WORLD_SERVICE_FAILS;
     switch (world_vip_health_evaluate(world, registry, now, NULL)) {
     case WORLD_VIP_REACHABLE:
@@ -112,14 +120,22 @@ static bool is_storage_unwritable(const struct world *world,
     return false;
 }
 
+/* The probes of the VIP bypass a proxy, which all logins need. Without one, the result is true. */
+static bool is_proxy_known_to_work(const struct world *world,
+                                   const struct settings_registry *registry)
+{
+    return !registry->is_behind_proxy ||
+           has_health(world, registry->realm_probe_name, PROBE_HEALTH_UP) ||
+           has_health(world, registry->proxy_probe_name, PROBE_HEALTH_UP);
+}
+
 struct world_service world_service_evaluate(const struct world *world,
                                             const struct world_registry *registry,
                                             struct monotime now)
 {
     enum world_service_state pulls = evaluate_pulls(world, registry, now);
 
-    /* The probes bypass a reverse proxy, which all logins need. */
-    if (pulls == WORLD_SERVICE_WORKS && registry->settings.is_behind_proxy)
+    if (pulls == WORLD_SERVICE_WORKS && !is_proxy_known_to_work(world, &registry->settings))
         pulls = WORLD_SERVICE_UNKNOWN;
     struct world_service service = {.pulls = pulls, .pushes = pulls};
 

@@ -139,10 +139,12 @@ class Command:
         fields = dict(re.findall(r'(\w+)="([^"]*)"', challenge))
         realm = urllib.parse.urlsplit(fields["realm"])
         query = urllib.parse.urlencode({"service": fields["service"], "scope": fields["scope"].split()}, doseq=True)
-        # This host cannot resolve a name in the realm. A realm without a port names a proxy, which is bypassed.
+        # This host cannot resolve a name in the realm. A realm without a port names a proxy, which only its own
+        # clients use.
         host = realm.netloc
         if not realm.hostname[0].isdigit():
-            host = f"{self._client.host.rpartition(':')[0]}:{realm.port or 5002}"
+            address, _, port = self._client.host.rpartition(":")
+            host = f"{address}:{realm.port or (443 if port == '443' else 5002)}"
         with contextlib.closing(self._client.connect(host)) as issuer:
             issuer.request("GET", f"{realm.path}?{query}", headers=authorization(self._client.login))
             response = issuer.getresponse()
@@ -150,9 +152,12 @@ class Command:
                 raise StatusError(response.status, "the token")
             self._headers["Authorization"] = "Bearer " + json.loads(response.read())["token"]
 
-    def _exchange(self, method, path, body, media_type):
+    def _reconnect_if_closed(self):
         if self._connection.sock is None:
             self._connection = self._client.connect(self._client.host)
+
+    def _exchange(self, method, path, body, media_type):
+        self._reconnect_if_closed()
         self._connection.request(method, path, body, self._headers | {"Content-Type": media_type})
         response = self._connection.getresponse()
         response.body = response.read()
@@ -176,6 +181,7 @@ class Command:
     def request_blob(self, blob_digest):
         """Like begin_download(), without the HEAD. It renews a token that expires while the request waits."""
         for _ in range(LOGINS_MAX):
+            self._reconnect_if_closed()
             self._connection.request("GET", f"{self._base}blobs/{blob_digest}", headers=self._headers)
             response = self._connection.getresponse()
             if response.status != 401:

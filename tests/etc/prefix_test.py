@@ -15,7 +15,7 @@ for prefix in ("/usr", "/usr/local"):
                        check=True, stdout=subprocess.DEVNULL, env={**os.environ, "DESTDIR": folder})
         units = list(pathlib.Path(folder, "usr/lib/systemd/system").iterdir())
         text = "".join(unit.read_text() for unit in units)
-    found = set(re.findall(r"[ +'=-](/\S*)/regha(?:d|ctl|-[a-z]+)\b", text)) - {"/run/regha"}
+    found = set(re.findall(r"[ +'=-](/\S*)/regha(?:d|ctl|-[a-z]+)\b", text)) - {"/run", "/run/regha"}
     wanted = {f"{prefix}/{place}" for place in ("bin", "sbin", "lib/regha")}
     if found != wanted:
         sys.exit(f"with the prefix {prefix} the {len(units)} units name {sorted(found)}")

@@ -57,6 +57,9 @@ regha_test(supervisord/admin/htpasswd admin)
 regha_test(supervisord/issuer/grant supervisord_issuer_pure)
 regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)
+add_test(NAME supervisord/issuer/browser COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/browser_test.py ${CMAKE_BINARY_DIR}/bin OwnPage.test_same_origin)
+set_tests_properties(supervisord/issuer/browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
 add_test(NAME supervisord/issuer/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/issuer/program_test.py ${CMAKE_BINARY_DIR}/bin Grants Logins)
 set_tests_properties(supervisord/issuer/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")

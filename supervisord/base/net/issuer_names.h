@@ -11,6 +11,12 @@
 #define ISSUER_HEALTH_PATH   "/health"
 #define ISSUER_HEALTH_STATUS 204
 
+/*
+ * A browser sends a password to all URLs in the realm's directory (RFC 7617 section 2.2), and forgets
+ * it when the registry rejects it. On the registry's origin, the realm needs a directory of its own.
+ */
+#define ISSUER_BROWSER_TOKEN_PATH "/auth" ISSUER_TOKEN_PATH
+
 #define ISSUER_TRUSTED_PROXIES_MAX 16
 
 #define ISSUER_TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */

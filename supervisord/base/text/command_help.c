@@ -91,7 +91,7 @@ const struct command_help command_help_entries[] = {
     {"user passwd", "NAME [--password-stdin]", "give a user a new password", "user passwd alice"},
     {"user remove", "NAME", "remove a user of the registry", "user remove alice"},
     {"user list", "", "list the users of the registry", NULL},
-    {"user enable-roles", "[--host NAME | --proxy URL] [--port PORT]",
+    {"user enable-roles", "[--host NAME | --proxy URL] [--node-proxy] [--port PORT]",
      "let users have the roles pull, push and admin", "user enable-roles --dry-run"},
     {"user rotate-key", "", "replace the key that signs the clients' tokens", NULL},
     {"certificate show", "", "show the registry's TLS certificate", NULL},

@@ -81,13 +81,64 @@ static void check_public_name(struct health_report *report, const struct world_r
     const bool is_other_host = registry->lookup.result == NAME_LOOKUP_OTHER_HOST;
 
     if (strcmp(registry->lookup.name, settings->public_name) != 0 ||
-        registry->lookup.result == NAME_LOOKUP_VIP || (is_other_host && settings->is_behind_proxy))
+        registry->lookup.result == NAME_LOOKUP_VIP ||
+        (is_other_host && settings->is_behind_proxy && !settings->has_node_proxy))
         return;
     health_report_set_current_object(report, "registry", settings->params.name);
     health_report_set_hint_detail(report, "%s", settings->public_name);
     health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_NAME_UNRESOLVED,
                             "clients log in at %s, which does not resolve%s on this node",
                             settings->public_name, is_other_host ? " to a VIP" : "");
+}
+
+static void check_public_url(struct health_report *report, const struct world_registry *registry,
+                             const struct probe_state *probe)
+{
+    const char *route = registry->settings.is_behind_proxy ? " through the proxy" : "";
+    const int64_t expiry_s = probe->certificate_expiry_s;
+
+    health_report_set_current_object(report, "probe", probe->params.name);
+    if (probe->health == PROBE_HEALTH_DOWN)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PUBLIC_URL_FAILING,
+                                "clients need %s, which fails%s: %s", probe->params.url, route,
+                                probe->text);
+    else if (probe->health == PROBE_HEALTH_UNKNOWN && probe->attempt_count >= probe->params.fall)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PUBLIC_URL_UNCHECKED,
+                                "clients need %s, which this node has not reached: %s",
+                                probe->params.url, probe->text);
+    else if (probe->health == PROBE_HEALTH_UP && registry->settings.is_behind_proxy &&
+             expiry_s != 0 && expiry_s < report->world->wall_ns / NS_PER_S)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PUBLIC_URL_FAILING,
+                                "clients need %s, but the proxy's certificate has expired",
+                                probe->params.url);
+}
+
+static void check_node_proxy(struct health_report *report, const struct probe_state *probe)
+{
+    health_report_set_current_object(report, "probe", probe->params.name);
+    if (probe->health == PROBE_HEALTH_DOWN)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PROXY_DOWN,
+                                "the proxy (nginx) on port %d fails: %s", NODE_PROXY_PORT,
+                                probe->text);
+}
+
+bool health_clients_report_probe(struct health_report *report, const struct probe_state *probe)
+{
+    const char *name = probe->params.name;
+
+    for (size_t i = 0; i < report->world->registry_count; i++) {
+        const struct world_registry *registry = report->world->registries[i];
+
+        if (strcmp(name, registry->settings.proxy_probe_name) == 0) {
+            check_node_proxy(report, probe);
+            return true;
+        }
+        if (settings_is_public_probe(&registry->settings, name)) {
+            check_public_url(report, registry, probe);
+            return true;
+        }
+    }
+    return false;
 }
 
 void health_clients_report_issues(struct health_report *report)

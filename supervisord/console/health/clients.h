@@ -12,4 +12,7 @@ void health_clients_report_issues(struct health_report *report);
 void health_clients_set_vip_object(struct health_report *report,
                                    const struct world_registry *registry);
 
+/* Reports a probe of the node's proxy, the public name or the realm. Returns false for any other. */
+bool health_clients_report_probe(struct health_report *report, const struct probe_state *probe);
+
 #endif

@@ -202,6 +202,12 @@
     CODE(NAME_UNRESOLVED, "name-unresolved",                                                       \
          "getent hosts {detail}, then correct DNS or /etc/hosts, or run reghactl setup "           \
          "--public-name NAME")                                                                     \
+    CODE(PUBLIC_URL_FAILING, "public-url-failing",                                                 \
+         "reghactl show probes {name}, then repair the proxy, the DNS record or the firewall")     \
+    CODE(PUBLIC_URL_UNCHECKED, "public-url-unchecked",                                             \
+         "reghactl show probes {name}, then try that URL from a client")                           \
+    CODE(PROXY_DOWN, "proxy-down",                                                                 \
+         "journalctl -u regha-proxy -u regha-issuer, then run systemctl restart regha-proxy")      \
     CODE(UPSTREAM_UNREACHABLE, "upstream-unreachable",                                             \
          "proxy.remoteurl in config.yml, then restore the connection to that registry")            \
     /* Registry configuration */                                                                   \

@@ -171,6 +171,8 @@ static void check_probe_health(struct health_report *report, const struct probe_
      */
     if (world_vip_health_find_probed_registry(report->world, probe->params.name))
         return;
+    if (health_clients_report_probe(report, probe))
+        return;
     if (is_upstream_probe(report->world, probe->params.name)) {
         check_upstream_health(report, probe);
         return;

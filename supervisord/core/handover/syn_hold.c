@@ -75,6 +75,15 @@ static void add_endpoints(struct net_syn_hold_desired_state *desired_state,
             (struct net_syn_hold_endpoint){params->addresses[i], port};
 }
 
+static void add_registry_endpoints(struct net_syn_hold_desired_state *desired_state,
+                                   const struct vrrp_params *params,
+                                   const struct settings_registry *registry)
+{
+    add_endpoints(desired_state, params, parse_listen_port(registry));
+    if (registry->has_node_proxy)
+        add_endpoints(desired_state, params, NODE_PROXY_PORT);
+}
+
 static void add_endpoints_of_restarting_registry(const struct world *world,
                                                  const struct world_registry *registry,
                                                  struct net_syn_hold_desired_state *desired_state)
@@ -82,8 +91,8 @@ static void add_endpoints_of_restarting_registry(const struct world *world,
     for (size_t i = 0; i < world->router_count; i++)
         if (is_registry_bound_to_router(registry, world->routers[i]) &&
             !should_drop_syns_for_handover(world->routers[i]))
-            add_endpoints(desired_state, &world->routers[i]->settings.params,
-                          parse_listen_port(&registry->settings));
+            add_registry_endpoints(desired_state, &world->routers[i]->settings.params,
+                                   &registry->settings);
 }
 
 /* The issuer's port is never load-balanced, so its connections always end with the handover. */
@@ -96,8 +105,8 @@ static void add_endpoints_of_moving_router(const struct world *world,
 
         if (!is_registry_bound_to_router(registry, router))
             continue;
-        add_endpoints(desired_state, &router->settings.params,
-                      find_port_for_syn_dropping(world, registry, router));
+        if (find_port_for_syn_dropping(world, registry, router) != 0)
+            add_registry_endpoints(desired_state, &router->settings.params, &registry->settings);
         add_endpoints(desired_state, &router->settings.params, registry->settings.issuer_port);
     }
 }

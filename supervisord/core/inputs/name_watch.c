@@ -30,6 +30,7 @@ static void handle_lookup_done(void *owner, int status, struct monotime now)
         memcpy(registry->lookup.name, core->looked_up_name, sizeof(registry->lookup.name));
         registry->lookup.result = status < 0 ? NAME_LOOKUP_FAILED : (enum name_lookup_result)status;
         registry->lookup.repeat_at = monotime_add(now, LOOKUP_INTERVAL_NS);
+        core->needs_reconcile = true;
     }
 }
 

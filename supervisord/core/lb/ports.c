@@ -40,6 +40,14 @@
 
 /* Building this node's report on a load-balanced port. */
 
+static bool is_probe_passing(const struct world *world, const char *name)
+{
+    const struct probe_state *probe = probe_set_find_state(world->probes, name);
+
+    return probe &&
+           (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE);
+}
+
 /*
  * Whether this node can accept connections on the load-balanced port. A health probe that an
  * operator has disabled is ignored.
@@ -47,13 +55,12 @@
 static bool can_accept_connections(const struct world *world, const struct world_lb_port *lb_port)
 {
     const struct world_registry *registry = lb_port->registry;
-    const struct probe_state *probe =
-        registry ? world_readiness_find_probe(world, registry)
-                 : probe_set_find_state(world->probes, lb_port->settings.probe);
 
+    if (lb_port->settings.probe[0] != '\0' && !is_probe_passing(world, lb_port->settings.probe))
+        return false;
     if (!registry)
-        return probe &&
-               (probe->health == PROBE_HEALTH_UP || probe->health == PROBE_HEALTH_NOT_APPLICABLE);
+        return lb_port->settings.probe[0] != '\0';
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
     if (!registry->should_run || !world_readiness_is_registry_alive(registry))
         return false;
     return world_readiness_is_registry_slow(world, registry) ||

@@ -99,7 +99,7 @@ static void check_target(const struct round *round, struct target *target,
     target->check.expects_listener = expects_listener(round, node);
     /* Nodes need the registry's port for the probe of the VIP, but they need no tokens. */
     target->check.may_be_closed_to_nodes =
-        round->port->number == round->registry->settings.issuer_port;
+        round->port->number == settings_get_login_port(&round->registry->settings);
     handshake_start(&target->handshake, address, round->port->number);
 }
 

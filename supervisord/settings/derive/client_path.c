@@ -1,9 +1,89 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * The probes of the path that clients take. They send no login, because the name may lead to a host
+ * whose certificate the nodes cannot verify.
+ */
 #include "supervisord/settings/derive/defaults.h"
 
 #include <string.h>
 
 #include "base/net/url.h"
+#include "base/strbuf.h"
+
+#define PROXY_PROBE_INTERVAL_NS  NS_PER_S
+#define PUBLIC_PROBE_INTERVAL_NS (10 * NS_PER_S)
+#define PUBLIC_PROBE_TIMEOUT_NS  (5 * NS_PER_S)
+
+/* A probe of the same name in regha.conf replaces the derived one. */
+static struct probe_params *add_probe(struct defaults_context *defaults,
+                                      const struct settings_registry *registry, const char *suffix,
+                                      struct probe_params *params)
+{
+    snprintf(params->name, sizeof(params->name), "%.24s-%.6s", registry->params.name, suffix);
+    struct probe_params *probe = settings_find_probe(defaults->settings, params->name);
+    if (probe && probe < defaults->settings->probes + defaults->configured_probe_count)
+        return probe;
+    probe = settings_probes_add_for_registry(defaults, registry, params);
+    defaults_record_origin(defaults, probe, "interval", "the probe's target");
+    defaults_record_origin(defaults, probe, "timeout", "the probe's target");
+    if (probe->expected.header[0] != '\0')
+        defaults_record_origin(defaults, probe, "header", "the probe's target");
+    return probe;
+}
+
+/* The request passes through nginx to the issuer, because the proxy's clients need both. */
+static void add_proxy_probe(struct defaults_context *defaults, struct settings_registry *registry)
+{
+    struct settings_router *router =
+        settings_find_router(defaults->settings, registry->router_name);
+    struct probe_params params = {.type = PROBE_TYPE_HTTP,
+                                  .url = NODE_PROXY_HEALTH_URL,
+                                  .status_range_count = 1,
+                                  .status_ranges = {{ISSUER_HEALTH_STATUS, ISSUER_HEALTH_STATUS}},
+                                  .interval_ns = PROXY_PROBE_INTERVAL_NS,
+                                  .timeout_ns = PROXY_PROBE_INTERVAL_NS};
+    const struct probe_params *probe = add_probe(defaults, registry, "proxy", &params);
+
+    memcpy(registry->proxy_probe_name, probe->name, PROBE_NAME_BYTES);
+    if (router)
+        settings_probes_require(defaults, router, probe->name);
+}
+
+/* An operator's probe may have the name by coincidence, and then keeps its own meaning. */
+static void add_public_probe(struct defaults_context *defaults,
+                             const struct settings_registry *registry, const char *suffix,
+                             struct probe_params *params, char ret_name[PROBE_NAME_BYTES])
+{
+    params->interval_ns = PUBLIC_PROBE_INTERVAL_NS;
+    params->timeout_ns = PUBLIC_PROBE_TIMEOUT_NS;
+    struct probe_params *probe = add_probe(defaults, registry, suffix, params);
+    if (strcmp(probe->url, params->url) != 0)
+        return;
+    probe->may_be_out_of_reach = true;
+    memcpy(ret_name, probe->name, PROBE_NAME_BYTES);
+}
+
+static void add_public_probes(struct defaults_context *defaults, struct settings_registry *registry,
+                              const struct registry_config_info *info)
+{
+    struct probe_params api = {.type = PROBE_TYPE_HTTP,
+                               .status_range_count = 2,
+                               .status_ranges = {{301, 301}, {401, 401}},
+                               .expected.header = "Docker-Distribution-Api-Version"};
+    struct probe_params realm = {.type = PROBE_TYPE_HTTP,
+                                 .status_range_count = 2,
+                                 .status_ranges = {{200, 200}, {401, 401}},
+                                 .expected.header = "Content-Type: application/json"};
+    /* The registry logs a warning for /v2/, but another host's proxy need not forward /v2. */
+    const char *path = registry->is_behind_proxy && !registry->has_node_proxy ? "/v2/" : "/v2";
+
+    if (!info->requires_client_certificate &&
+        strbuf_format_exact(api.url, sizeof(api.url), "%s%s%s", registry->client_url,
+                            info->url_prefix, path) == 0)
+        add_public_probe(defaults, registry, "public", &api, registry->public_probe_name);
+    if (strbuf_format_exact(realm.url, sizeof(realm.url), "%s", info->token_realm) == 0)
+        add_public_probe(defaults, registry, "realm", &realm, registry->realm_probe_name);
+}
 
 /* The host is "" if the registry has neither a name nor a VIP. */
 static struct url find_client_url(const struct settings *settings,
@@ -35,4 +115,8 @@ void settings_client_path_derive(struct defaults_context *defaults,
     if (url.host[0] != '\0')
         snprintf(registry->client_url, sizeof(registry->client_url), "%s://%s", url.scheme,
                  url_format_authority(url.host, has_default_port ? 0 : url.port).text);
+    if (registry->has_node_proxy && !settings_is_local_node_witness(defaults->settings))
+        add_proxy_probe(defaults, registry);
+    if (registry->is_behind_proxy || registry->public_name[0] != '\0')
+        add_public_probes(defaults, registry, info);
 }

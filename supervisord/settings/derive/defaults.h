@@ -108,7 +108,11 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
                                                       const struct settings_registry *registry,
                                                       const struct probe_params *probe);
 
-/* Sets `client_url`. */
+/* Makes the virtual router require the probe, even if regha.conf sets `requires`. */
+void settings_probes_require(struct defaults_context *defaults, struct settings_router *router,
+                             const char *name);
+
+/* Sets `client_url`, and adds the probes of the node's proxy, the public name and the realm. */
 void settings_client_path_derive(struct defaults_context *defaults,
                                  struct settings_registry *registry,
                                  const struct registry_config_info *info);

@@ -62,14 +62,28 @@ static const char *find_load_balancing_problem(const struct registry_config_info
 }
 
 static const char *add_registry_port(struct settings *settings,
-                                     const struct settings_registry *registry, uint16_t port)
+                                     const struct settings_registry *registry, uint16_t port,
+                                     const char *probe_name)
 {
     const struct settings_router *router = settings_find_router(settings, registry->router_name);
     struct settings_lb_port lb_port = {.port = port};
 
     memcpy(lb_port.registry, registry->params.name, sizeof(lb_port.registry));
+    snprintf(lb_port.probe, sizeof(lb_port.probe), "%s", probe_name);
     /* If the virtual router does not exist, validation reports that later. */
     return router ? add_lb_port(settings, router, &lb_port) : NULL;
+}
+
+/* The port belongs to the registry too, so that it follows the registry's health and drain. */
+static void add_proxy_port(struct defaults_context *defaults,
+                           const struct settings_registry *registry)
+{
+    const char *reason = add_registry_port(defaults->settings, registry, NODE_PROXY_PORT,
+                                           registry->proxy_probe_name);
+
+    if (reason)
+        report_config_error(defaults, registry->params.config_path,
+                            "the port of auth.token.nodeproxy cannot be load-balanced: %s", reason);
 }
 
 /*
@@ -101,7 +115,7 @@ void settings_lb_add_registry_port(struct defaults_context *defaults,
         (is_lb_explicit && !registry->is_load_balanced) || defaults->settings->node_count < 2)
         return;
     const char *reason = find_load_balancing_problem(info, is_lb_explicit);
-    reason = reason ? reason : add_registry_port(defaults->settings, registry, info->port);
+    reason = reason ? reason : add_registry_port(defaults->settings, registry, info->port, "");
     if (reason)
         report_config_warning(
             defaults, registry->params.config_path,
@@ -110,6 +124,8 @@ void settings_lb_add_registry_port(struct defaults_context *defaults,
             registry->params.config_path, reason);
     else if (info->has_inmemory_cache)
         disable_blob_descriptor_cache(defaults, registry);
+    if (!reason && registry->has_node_proxy)
+        add_proxy_port(defaults, registry);
     if (is_lb_explicit)
         return;
     registry->is_load_balanced = !reason;

@@ -173,8 +173,8 @@ static enum server_location classify_server_location(const struct defaults_conte
     return SERVER_ON_OTHER_HOST;
 }
 
-static void append_required_probe(struct defaults_context *defaults, struct settings_router *router,
-                                  const char *name)
+void settings_probes_require(struct defaults_context *defaults, struct settings_router *router,
+                             const char *name)
 {
     for (size_t i = 0; i < router->required_probe_count; i++)
         if (strcmp(router->required_probes[i], name) == 0)
@@ -201,7 +201,7 @@ static void add_required_probe(struct defaults_context *defaults, struct setting
                                const char *name)
 {
     if (!value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
-        append_required_probe(defaults, router, name);
+        settings_probes_require(defaults, router, name);
 }
 
 static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const char *host,
@@ -392,7 +392,7 @@ static void add_issuer_probe(const struct registry_probe_context *context)
              context->info->uses_tls ? "s" : "", context->registry->issuer_port);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
     if (router)
-        append_required_probe(context->defaults, router, added_probe->name);
+        settings_probes_require(context->defaults, router, added_probe->name);
 }
 
 /* The proxy's failure must not fail a node, so the probes log in at the issuer itself. */

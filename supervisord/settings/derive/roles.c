@@ -14,6 +14,22 @@
 
 #define NEEDS_ROLES_TEXT "has no effect without roles: run reghactl user enable-roles"
 
+static const char *find_node_proxy_problem(const struct registry_config_info *info)
+{
+    struct url url;
+
+    if (!info->uses_tls || info->requires_client_certificate)
+        return "auth.token.nodeproxy needs http.tls, without client certificates";
+    if (!info->is_behind_proxy || url_parse(info->token_realm, &url) != URL_OK ||
+        url.port != NODE_PROXY_PORT)
+        return "auth.token.nodeproxy needs auth.token.port and a realm on port 443";
+    if (info->port == NODE_PROXY_PORT || info->url_prefix[0] != '\0')
+        return "auth.token.nodeproxy needs a registry on another port than 443, without http.prefix";
+    if (url_parse(info->external_url, &url) == URL_OK && url.port != NODE_PROXY_PORT)
+        return "http.host must not direct uploads past the proxy on port 443: remove that key";
+    return NULL;
+}
+
 static const char *find_problem(const struct settings *settings,
                                 const struct settings_registry *registry,
                                 const struct registry_config_info *info)
@@ -42,7 +58,9 @@ static const char *find_problem(const struct settings *settings,
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         if (string_list_contains(registry->local_files, registry->local_files_bytes, paths[i]))
             return "local_files must not list the users, the signing key or the TLS files";
-    return NULL;
+    if (info->has_node_proxy && registry != settings->registries)
+        return "auth.token.nodeproxy must be removed, because only the first registry can have it";
+    return info->has_node_proxy ? find_node_proxy_problem(info) : NULL;
 }
 
 static void check_anonymous_access(struct defaults_context *defaults,
@@ -90,11 +108,13 @@ void settings_roles_derive(struct defaults_context *defaults, struct settings_re
     }
     registry->issuer_port = info->issuer_port;
     registry->is_behind_proxy = info->is_behind_proxy;
+    registry->has_node_proxy = info->has_node_proxy;
     if (url_parse(info->token_realm, &realm) != URL_OK)
         return;
     if (address_parse(realm.host, &address) < 0)
         snprintf(registry->public_name, sizeof(registry->public_name), "%s", realm.host);
-    else if (!info->is_behind_proxy && !defaults_find_router_by_vip(defaults, &address))
+    else if ((!info->is_behind_proxy || info->has_node_proxy) &&
+             !defaults_find_router_by_vip(defaults, &address))
         report_config_warning(defaults, path,
                               "%s sends clients to %s for their login, which is not a VIP: run "
                               "reghactl user enable-roles --host ADDRESS",

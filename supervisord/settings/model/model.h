@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "base/net/address.h"
 #include "base/net/issuer_names.h"
+#include "base/net/node_proxy.h"
 #include "probes/params.h"
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
@@ -79,10 +80,7 @@ struct settings_lb_port {
     char router[SETTINGS_NAME_BYTES];
     uint8_t family;
     uint16_t port;
-    /*
-     * Name of the registry that listens on the port. If "", the probe named in `probe` shows
-     * whether this node can take connections.
-     */
+    /* A node takes connections if this registry and this probe work. One of the names may be "". */
     char registry[SETTINGS_NAME_BYTES];
     char probe[PROBE_NAME_BYTES];
 };
@@ -217,10 +215,15 @@ struct settings_registry {
     int64_t token_lifetime_ns;
     uint16_t issuer_port;               /* 0 if the registry has no roles. */
     bool is_behind_proxy;               /* Clients log in through a reverse proxy. */
+    bool has_node_proxy;                /* That proxy runs on every node. */
     char public_name[PROBE_HOST_BYTES]; /* The DNS name at which clients log in, or "". */
     size_t trusted_proxy_count;
     struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
     char client_url[PROBE_URL_BYTES]; /* The scheme, host and port that clients use, or "". */
+    /* Names of the probes of the node's proxy, of `client_url` and of the realm, or "". */
+    char proxy_probe_name[PROBE_NAME_BYTES];
+    char public_probe_name[PROBE_NAME_BYTES];
+    char realm_probe_name[PROBE_NAME_BYTES];
     int64_t start_timeout_ns;
     unsigned publish_mode;
     int64_t bundle_quorum_wait_ns;
@@ -341,6 +344,20 @@ static inline struct probe_params *settings_find_probe(const struct settings *se
         if (strcmp(settings->probes[i].name, name) == 0)
             return &settings->probes[i];
     return NULL;
+}
+
+/* Whether the probe checks the registry's `client_url` or its realm. */
+static inline bool settings_is_public_probe(const struct settings_registry *registry,
+                                            const char *name)
+{
+    return strcmp(name, registry->public_probe_name) == 0 ||
+           strcmp(name, registry->realm_probe_name) == 0;
+}
+
+/* Returns the port of the nodes at which logins arrive, or 0 without roles. */
+static inline uint16_t settings_get_login_port(const struct settings_registry *registry)
+{
+    return registry->has_node_proxy ? NODE_PROXY_PORT : registry->issuer_port;
 }
 
 /* Returns this node, or NULL if it is not listed. */

@@ -30,6 +30,7 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
 #include "supervisord/tools/admin/tls/certificate_command.h"
+#include "supervisord/tools/admin/tls/proxy.h"
 #include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/backup/parser.h"
 
@@ -81,7 +82,7 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
 }
 
 /* reghactl does not offer the last commands: setup, systemd, regha-init and a recipe run them. */
-#define INTERNAL_COMMAND_COUNT 6
+#define INTERNAL_COMMAND_COUNT 7
 static const struct command {
     const char *name;
     admin_call_handler *run;
@@ -99,6 +100,7 @@ static const struct command {
     {"store", run_store},
     {"prepare", run_prepare},
     {"monitor", admin_monitor_run},
+    {"proxy", admin_proxy_run},
     {"find-snapshot", admin_lmdb_snapshot_find},
 };
 
@@ -113,7 +115,7 @@ static void print_usage(const struct command *only, FILE *out)
     }
     if (!only || only >= commands + ARRAY_SIZE(commands) - INTERNAL_COMMAND_COUNT)
         fputs(
-            "usage: regha-admin init | sync [--offline] | store | prepare | monitor | find-snapshot DIRECTORY (internal; see reghactl help)\n",
+            "usage: regha-admin init | sync [--offline] | store | prepare | monitor | proxy | find-snapshot DIRECTORY (internal; see reghactl help)\n",
             out);
     fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
 }

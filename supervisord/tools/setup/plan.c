@@ -29,6 +29,7 @@
 #define REGISTRY_UNIT SETUP_CONFIG_REGISTRY_UNIT
 #define REGHAD_UNIT   "reghad.service"
 #define DRAIN_UNIT    "regha-drain.service"
+#define PROXY_UNIT    "regha-proxy.service"
 
 #define PORT_LIMIT_SYSCTL "net.ipv4.ip_unprivileged_port_start"
 #define PORT_LIMIT_PATH   "/proc/sys/net/ipv4/ip_unprivileged_port_start"
@@ -138,6 +139,9 @@ static void plan_units(struct setup_plan *plan)
     plan->starts_reghad = !setup_command_check_unit_state("is-active", REGHAD_UNIT);
     plan->enables_drain_unit =
         !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) && !is_drain_unit_masked();
+    plan->enables_proxy_unit = plan->registry.has_node_proxy &&
+                               !settings_is_local_node_witness(plan->settings) &&
+                               !setup_command_check_unit_state("is-enabled", PROXY_UNIT);
 }
 
 static const struct setup_directory *get_directory(const struct setup_plan *plan)
@@ -259,7 +263,9 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     plan->tests_bucket =
         !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
     plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
-    setup_firewall_inspect(plan->settings, choices->answers.port, plan->registry.issuer_port,
+    setup_firewall_inspect(plan->settings, choices->answers.port,
+                           plan->registry.has_node_proxy ? NODE_PROXY_PORT
+                                                         : plan->registry.issuer_port,
                            &plan->firewall);
     plan->opens_firewall = plan->options->opens_firewall && plan->firewall.command_count > 0;
     plan->creates_shared_config =
@@ -284,7 +290,7 @@ bool setup_plan_has_changes(const struct setup_plan *plan)
            plan->creates_directory || plan->updates_drop_ins || plan->changes_files ||
            plan->lowers_port_limit || plan->opens_firewall || plan->creates_shared_config ||
            plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit ||
-           plan->choices->move_phase != SETUP_MOVE_PHASE_NONE;
+           plan->enables_proxy_unit || plan->choices->move_phase != SETUP_MOVE_PHASE_NONE;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -429,6 +435,8 @@ static void print_all_steps(const struct setup_plan *plan, FILE *out)
     if (plan->disables_registry_unit)
         fputs("  systemctl disable --now " REGISTRY_UNIT ", because regha starts the registry\n",
               out);
+    if (plan->enables_proxy_unit)
+        fputs("  systemctl enable --now " PROXY_UNIT ", the nginx on port 443\n", out);
     if (plan->starts_reghad)
         fputs("  systemctl enable --now " REGHAD_UNIT "\n", out);
     if (plan->enables_drain_unit)
@@ -532,6 +540,9 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
                 : 0;
     struct err cause;
 
+    /* systemd repeats the start until a joining node has the shared configuration. */
+    if (r == 0 && plan->enables_proxy_unit)
+        r = setup_command_run(err, "systemctl --quiet enable --now --no-block " PROXY_UNIT);
     if (r == 0 && plan->starts_reghad)
         r = setup_command_run(err, "systemctl --quiet enable --now " REGHAD_UNIT);
     if (r == 0 && plan->enables_drain_unit &&

@@ -36,7 +36,7 @@ struct setup_plan {
     bool opens_firewall;
     bool creates_shared_config;
     bool disables_registry_unit; /* The registry's own systemd service would occupy the port. */
-    bool starts_reghad, enables_drain_unit;
+    bool starts_reghad, enables_drain_unit, enables_proxy_unit;
 
     struct setup_password password; /* Of the user that was added; empty if none was. */
 };

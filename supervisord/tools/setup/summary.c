@@ -253,7 +253,7 @@ static void warn_about_tag_links(const struct setup_plan *plan)
 static void warn_about_name(const struct setup_plan *plan)
 {
     const char *name = plan->client_url.host;
-    const bool is_behind_proxy = plan->registry.is_behind_proxy;
+    const bool is_behind_proxy = plan->registry.is_behind_proxy && !plan->registry.has_node_proxy;
     struct address address;
 
     if (name[0] == '\0' || address_parse(name, &address) == 0)

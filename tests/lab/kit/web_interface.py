@@ -21,6 +21,7 @@ import guide
 
 JOXIT = os.environ.get("REGHA_JOXIT")
 MANUAL = guide.PAGE.with_name("regha-operate.7.md")
+INSTALLATION = guide.blocks("Serve a web interface", page=MANUAL)[0]
 FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
     --disable-component-update --disable-sync --no-proxy-server --ignore-certificate-errors --remote-debugging-pipe"""
 TIMEOUT_S = 120
@@ -30,29 +31,23 @@ RECORDER = """window.shown = new Set();
         .observe(document, {subtree: true, childList: true});"""
 
 
-def install(directory, is_joxit, registry_url):
-    page = directory / "index.html"
+def unpack(directory, is_joxit):
+    """Prepares `directory` for INSTALLATION."""
     if is_joxit:
-        shutil.copytree(f"{JOXIT}/dist", directory, dirs_exist_ok=True)
+        shutil.copytree(f"{JOXIT}/dist", directory / "dist", dirs_exist_ok=True)
     else:
-        shutil.copy(pathlib.Path(__file__).with_name("web_page.html"), page)
-    settings = {
-        "REGISTRY_URL": registry_url,
-        "SINGLE_REGISTRY": "true",
-        "DELETE_IMAGES": "true",
-        "ENABLE_VERSION_NOTIFICATION": "false",
-    }
-    page.write_text(re.sub(r"\$\{([A-Z_]+)\}", lambda match: settings.get(match[1], ""), page.read_text()))
+        (directory / "dist").mkdir(exist_ok=True)
+        shutil.copy(pathlib.Path(__file__).with_name("web_page.html"), directory / "dist/index.html")
 
 
 class Browser(contextlib.ExitStack):
     """Every name resolves to `address`. Without `login`, the user cancels the prompts."""
 
-    def __init__(self, address):
+    def __init__(self, address, prefix=()):
         super().__init__()
         self.login, self.prompt_count = None, 0
         self._ids, self._received, self._session = itertools.count(1), b"", {}
-        self._command = ["chromium", *FLAGS.split(), f"--host-resolver-rules=MAP * {address}"]
+        self._command = [*prefix, "chromium", *FLAGS.split(), f"--host-resolver-rules=MAP * {address}"]
 
     def start(self):
         profile = self.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))

@@ -455,6 +455,16 @@ static bool inject_probe_fault(int code)
         registry_probe->params.type = PROBE_TYPE_HARBOR;
         registry_probe->image_presence = PROBE_IMAGE_NOT_FOUND;
         return true;
+    case HEALTH_CODE_PUBLIC_URL_FAILING:
+    case HEALTH_CODE_PUBLIC_URL_UNCHECKED:
+        SET_TEXT(registry->settings.realm_probe_name, "minio-read");
+        storage_probe->health =
+            code == HEALTH_CODE_PUBLIC_URL_FAILING ? PROBE_HEALTH_DOWN : PROBE_HEALTH_UNKNOWN;
+        return true;
+    case HEALTH_CODE_PROXY_DOWN:
+        SET_TEXT(registry->settings.proxy_probe_name, "minio-read");
+        storage_probe->health = PROBE_HEALTH_DOWN;
+        return true;
     case HEALTH_CODE_PROBE_PULL_FAILED:
         registry_probe->pull_error = PROBE_PULL_ERROR_REDIRECT_FAILED;
         return true;

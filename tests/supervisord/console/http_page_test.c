@@ -231,6 +231,8 @@ static void test_status_page_shows_whether_pulls_and_pushes_work(void **state)
     expect_service("Pulls work", "Pushes fail");
     fixture.registries[0].settings.is_behind_proxy = true;
     expect_service("Pulls are untested", "Pushes fail");
+    strcpy(fixture.registries[0].settings.realm_probe_name, "minio-read");
+    expect_service("Pulls fail", "Pushes fail");
 
     world_fixture_init_healthy(&fixture);
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);

@@ -6,7 +6,6 @@ import contextlib
 import functools
 import http.server
 import os
-import pathlib
 import re
 import shutil
 import ssl
@@ -14,7 +13,7 @@ import sys
 import threading
 import unittest
 
-from loopback import CA, FILES, PASSWORD, VIP, Case, is_listening, main, shell
+from loopback import BIN, CA, FILES, PASSWORD, ROOT, VIP, Case, is_listening, main, shell
 
 # isort: split
 
@@ -24,9 +23,10 @@ import web_interface
 from machine import wait_for
 
 NAME = "registry.example.org"
+ORIGIN = f"https://{NAME}"
 NGINX = engines.UNPACKED / "usr/sbin/nginx"
-WEB_ROOT = pathlib.Path("/run/www")
-(HEADERS,) = guide.blocks("Allow a web interface", "yaml", page=web_interface.MANUAL)
+WEB_ROOT = "/run/www"  # Replaces /var/www/regha, which is not private to the test.
+(HEADERS,) = guide.blocks("Allow a page of another origin", "yaml", page=web_interface.MANUAL)
 (SERVER_BLOCK,) = guide.blocks("Reverse proxy", "nginx")
 
 
@@ -45,30 +45,43 @@ class OwnPage(Case):
     def setUp(self):
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 
-    def start(self, origin):
-        headers = HEADERS.replace("https://ui.example.org", origin)
-        self.configure(http="  headers:\n" + re.sub(r"(?m)^(?=.)", "    ", headers))
+    def start(self, configure_proxy, other_origin=None):
+        headers = HEADERS.replace("https://ui.example.org", other_origin) if other_origin else ""
+        self.configure(http="  headers:\n" + re.sub(r"(?m)^(?=.)", "    ", headers) if headers else "")
         self.admin = self.add_user("admin")
         self.add_user("reader", "--role pull --catalog")
         self.ctl(f"certificate install --own-ca --public-name {NAME}")
-        self.ctl(f"user enable-roles --proxy https://{NAME}")
+        config = self.directory / "nginx.conf"
+        config.write_text(configure_proxy())
         cors = "".join(f"{name}:{value}\n" for name, value in re.findall(r"(\S+): \['(.*)']", headers))
         self.start_issuer(anonymous="public/*", cors=cors)
         self.start_registry(self.version)
         self.tls.load_cert_chain(FILES / "tls.crt", FILES / "tls.key")
-        self.start_proxy()
-        WEB_ROOT.mkdir(exist_ok=True)
-        web_interface.install(WEB_ROOT, self.is_joxit, f"https://{NAME}")
+        self.spawn(NGINX, "-e", "stderr", "-g", "daemon off;", "-c", config)
+        wait_for("nginx", lambda: is_listening(443), 60)
+        self.install_interface(ORIGIN if other_origin else "")
         self.assertEqual([self.admin.push(name) for name in ("public/tool", "payroll")], [201, 201])
         self.browser = self.enterContext(web_interface.Browser(VIP)).start()
 
-    def start_proxy(self):
+    def configure_node_proxy(self):
+        self.ctl("user enable-roles --node-proxy --force")
+        self.ctl("key create /etc/regha/cluster.key")
+        self.addCleanup(shell, "rm -rf /var/lib/regha* /run/regha/applied.conf")
+        shell(f"mkdir -p /run/regha/proxy /run/regha-proxy; {BIN}/regha-admin init; {BIN}/regha-admin proxy")
+        return (ROOT / "etc/nginx/nginx.conf").read_text().replace("/var/www/regha", WEB_ROOT)
+
+    def configure_reverse_proxy(self):
+        self.ctl(f"user enable-roles --proxy {ORIGIN}")
         shell(f"""mkdir -p /var/lib/nginx; cd {self.directory}
             cp {FILES}/tls.crt fullchain.pem; cp {FILES}/tls.key privkey.pem; cp {CA} regha-ca.crt""")
-        config = self.directory / "nginx.conf"
-        config.write_text(f"events {{}} http {{ access_log off; {SERVER_BLOCK} }}")
-        self.spawn(NGINX, "-e", "stderr", "-g", "daemon off;", "-c", config)
-        wait_for("nginx", lambda: is_listening(443), 60)
+        return f"events {{}} http {{ access_log off; {SERVER_BLOCK} }}"
+
+    def install_interface(self, registry_url):
+        web_interface.unpack(self.directory, self.is_joxit)
+        page = self.directory / "dist/index.html"
+        if registry_url:
+            page.write_text(page.read_text().replace("${REGISTRY_URL}", registry_url))
+        shell(f"cd {self.directory}; " + web_interface.INSTALLATION.replace("/var/www/regha", WEB_ROOT))
 
     def serve_elsewhere(self):
         handler = functools.partial(QuietHandler, directory=WEB_ROOT)
@@ -84,19 +97,28 @@ class OwnPage(Case):
         self.browser.find_and_delete(origin, "payroll")
         self.assertEqual((self.browser.prompt_count, self.admin.pull("payroll")), (1, 404))
 
-    def test_only_the_named_origin_uses_the_login(self):
+    def check_that_only_the_named_origin_uses_the_login(self, configure_proxy):
         allowed, other = self.serve_elsewhere(), self.serve_elsewhere()
-        self.start(allowed)
+        self.start(configure_proxy, allowed)
         self.check_one_login(allowed)
         self.browser.open(other, "An error")
         self.assertNotIn("public", self.browser.text())
 
+    def test_same_origin(self):
+        self.start(self.configure_node_proxy)
+        self.check_one_login(ORIGIN)
+
+    def test_other_origin_with_the_node_proxy(self):
+        self.check_that_only_the_named_origin_uses_the_login(self.configure_node_proxy)
+
+    def test_other_origin_with_a_reverse_proxy(self):
+        self.check_that_only_the_named_origin_uses_the_login(self.configure_reverse_proxy)
+
     def test_reader_follows_a_link_but_cannot_delete(self):
-        origin = self.serve_elsewhere()
-        self.start(origin)
+        self.start(self.configure_node_proxy)
         self.browser.login = ("reader", PASSWORD)
-        self.browser.open(f"{origin}/#!/taglist/payroll", "latest")
-        self.browser.find_and_delete(origin, "payroll", result="UNAUTHORIZED")
+        self.browser.open(f"{ORIGIN}/#!/taglist/payroll", "latest")
+        self.browser.find_and_delete(ORIGIN, "payroll", result="UNAUTHORIZED")
         self.assertEqual((self.browser.prompt_count, self.admin.pull("payroll")), (1, 200))
 
 

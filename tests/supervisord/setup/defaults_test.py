@@ -138,7 +138,8 @@ def paste_all(node, markdown):
 
 def recommended_settings_survive_each_recipe(node):
     sections = paste_all(node, "".join(guide.read_text() for guide in recipes.GUIDES))
-    assert {"Keep only the newest tags", "Add a witness", "Allow a web interface", "Without multicast"} <= set(sections)
+    expected = {"Keep only the newest tags", "Add a witness", "Allow a page of another origin", "Without multicast"}
+    assert expected <= set(sections)
 
 
 def harmful_recipes_are_found(node):

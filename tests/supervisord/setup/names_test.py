@@ -155,6 +155,22 @@ def constraints_bind_the_key_of_the_ca(node):
     verify("DNS:example.org", fails=True)
 
 
+def the_node_proxy_survives_other_changes(node):
+    node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
+    node.refuses(f"user enable-roles --node-proxy --proxy https://{NAME}", "cannot be combined")
+    assert "TCP port 443" in node.ctl("user enable-roles --node-proxy --force")
+    node.ctl("certificate renew")
+    output = node.ctl("setup")
+    assert f"USER {NAME}\n" in output and "BEGIN CERTIFICATE" in output, output
+    assert node.realm() == f"https://{NAME}/auth/token"
+    node.shell("reghad -t --dump >/run/dump.conf; reghad -t -c /run/dump.conf")
+    node.shell(f"sed -i '/^http:/a\\  host: https://{NAME}:5000' {CONFIG}")
+    assert "past the proxy" in node.shell("reghad -t", fails=True)
+    node.shell(f"sed -i '/^  host:/d' {CONFIG}")
+    node.ctl(f"user enable-roles --host {NAME}")
+    assert node.realm() == f"https://{NAME}:5002/token" and "nodeproxy" not in node.read(CONFIG)
+
+
 def the_realm_can_name_a_proxy(node):
     node.ctl(FIRST_SETUP)
     for wrong in (NAME, f"https://{NAME}/v2", "https://localhost", f"tcp://{NAME}:1", f"https://me@{NAME}"):
@@ -200,6 +216,7 @@ CASES = (
     a_wildcard_gets_its_name,
     a_wildcard_replaces_the_own_ca_and_back,
     constraints_bind_the_key_of_the_ca,
+    the_node_proxy_survives_other_changes,
     the_realm_can_name_a_proxy,
     a_terminal_asks_for_the_name,
 )

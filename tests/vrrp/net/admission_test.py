@@ -24,6 +24,7 @@ UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
 UNIT_BASE_MIB, LIMIT = 128, 10
 MESSAGE = bytes(200)
 HTTP2_PING = bytes(39)
+NODE_PROXY_REGISTRY_ADDRESS = "127.0.4.43"
 
 
 def expect(what, condition):
@@ -118,6 +119,23 @@ def unanswered_request_is_charged(connections):
     expect_full_allowance()
 
 
+def node_proxy_is_not_charged_again(connections):
+    expect_full_allowance()
+    for address in (NODE_PROXY_REGISTRY_ADDRESS, "127.0.0.1"):
+        for _ in range(LIMIT // 2):
+            client = socket.socket()
+            connections.callback(abort, client)
+            client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
+            client.connect((address, PORT))
+            client.sendall(MESSAGE)
+            assert NODE_PROXY_REGISTRY_ADDRESS not in nft("list set inet regha_admit active_ipv4")
+            stall_download(connections.accept())
+    exchange(connections.send_syn(), connections.accept())  # A node without clients counts nothing.
+    expect("the local downloads", lambda: "127.0.0.1" in nft("list set inet regha_admit transfers_ipv4"))
+    expect_allowance(LIMIT // 2)
+    assert NODE_PROXY_REGISTRY_ADDRESS not in nft("list set inet regha_admit transfers_ipv4")
+
+
 def saved_table_can_be_loaded(connections):
     client = connections.send_syn()
     server = connections.accept()
@@ -201,6 +219,7 @@ def main():
     ipv4, ipv6 = ADDRESSES
     for vip, case in (
         (ipv4, unanswered_request_is_charged),
+        (ipv4, node_proxy_is_not_charged_again),
         (ipv4, saved_table_can_be_loaded),
         (ipv6, idle_connections_cost_nothing),
         (ipv4, idle_connections_take_turns_to_download),

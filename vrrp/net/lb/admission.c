@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/node_proxy.h"
 #include "base/store_kind.h"
 #include "vrrp/net/netlink/sockets.h"
 
@@ -44,12 +45,21 @@ static bool is_limited_port(const struct net_lb_admission *admission, uint16_t n
     return false;
 }
 
+static bool is_from_node_proxy(const struct net_socket *socket)
+{
+    char text[ADDRESS_TEXT_BYTES];
+
+    address_format_host(&socket->local_address, text);
+    return strcmp(text, NODE_PROXY_REGISTRY_ADDRESS) == 0;
+}
+
 static void count_transfer(void *owner, const struct net_socket *socket)
 {
     struct busy_connections *busy = owner;
 
     if (!is_limited_port(busy->admission, socket->local_port) ||
-        !net_lb_capacity_has_transfer(&socket->statistics, socket->unacked_bytes))
+        !net_lb_capacity_has_transfer(&socket->statistics, socket->unacked_bytes) ||
+        is_from_node_proxy(socket))
         return;
     busy->transfer_count++;
     if (busy->listed_count < LISTED_TRANSFERS_MAX)

@@ -12,7 +12,8 @@
  * A connection in one of the first two sets is busy, and its packets pass. A SYN or a request on
  * any other connection uses up one unit of the allowance, or is dropped if none is left. The nodes
  * and the clients of a node's own address are exempt, because the probes would report a fault.
- * They still count as busy.
+ * They still count as busy. The node proxy's connections to the registry do not, because each one
+ * continues a connection that counts on the proxy's port.
  *
  * The table has `flags owner`, so it cannot outlive this process and lock the clients out.
  */

@@ -458,16 +458,16 @@ int admin_certificate_print_instructions(const struct admin_target *target, cons
     if (r < 0)
         return r;
     const struct url url = select_client_url(target, &files);
-    const bool is_name_of_vip = vip && !target->info.is_behind_proxy && url.host[0] != '\0' &&
-                                address_parse(url.host, &address) < 0;
+    const bool is_on_nodes = !target->info.is_behind_proxy || target->info.has_node_proxy;
+    const bool is_name_of_vip =
+        vip && is_on_nodes && url.host[0] != '\0' && address_parse(url.host, &address) < 0;
     const struct admin_client_registry registry = {
         .host = url.host[0] != '\0' ? url.host : "HOST",
         .address = is_name_of_vip ? address_format_host(vip, vip_text) : NULL,
         .port = url.port,
         .uses_tls = strcmp(url.scheme, "https") == 0,
-        /* The clients of a proxy see only its certificate. */
-        .ca_certificate =
-            files.is_from_own_ca && !target->info.is_behind_proxy ? files.ca.certificate : NULL,
+        /* The clients of another host's proxy see only its certificate. */
+        .ca_certificate = files.is_from_own_ca && is_on_nodes ? files.ca.certificate : NULL,
         .next_ca_certificate = files.next_ca,
         .requires_login = target->info.auth_backend[0] != '\0',
         .user = user};

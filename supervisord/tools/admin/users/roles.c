@@ -15,6 +15,7 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/keys/signing_key.h"
 #include "supervisord/tools/admin/tls/ca.h"
+#include "supervisord/tools/admin/tls/proxy.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/login.h"
 
@@ -49,10 +50,11 @@ static uint16_t select_port(const struct admin_target *target)
     return target->info.issuer_port != 0 ? target->info.issuer_port : port;
 }
 
-/* The values of auth.token.realm and auth.token.port. */
+/* The values of auth.token.realm, auth.token.port and auth.token.nodeproxy. */
 struct realm_keys {
     char url[REGISTRY_PATH_BYTES];
     char port[sizeof("65535")]; /* "" without a proxy. */
+    bool has_node_proxy;
 };
 
 static int select_host(const struct admin_target *target, const char *requested,
@@ -94,9 +96,15 @@ static int format_realm(const struct admin_target *target, const struct admin_ro
                         struct realm_keys *ret_keys, struct err *err)
 {
     const struct registry_config_info *info = &target->info;
-    const bool uses_proxy = realm->proxy_url || (info->is_behind_proxy && !realm->host);
+    const bool keeps_route = !realm->host && !realm->proxy_url && !realm->uses_node_proxy;
+    const bool uses_node_proxy = realm->uses_node_proxy || (keeps_route && info->has_node_proxy);
+    const bool uses_proxy =
+        realm->proxy_url || (keeps_route && info->is_behind_proxy && !uses_node_proxy);
+    const bool has_browser_path =
+        uses_node_proxy || (keeps_route && strcmp(url_split(info->token_realm).path_and_query,
+                                                  ISSUER_BROWSER_TOKEN_PATH) == 0);
     const uint16_t port = realm->port != 0 ? realm->port : select_port(target);
-    struct url url = {.port = port};
+    struct url url = {.port = uses_node_proxy ? 0 : port};
 
     if (info->uses_tls && !admin_change_get(target->change, info->certificate_path))
         return err_set(err, EPERM,
@@ -107,10 +115,12 @@ static int format_realm(const struct admin_target *target, const struct admin_ro
                              : select_host(target, realm->host, url.host, err);
     if (r < 0)
         return r;
-    snprintf(ret_keys->url, sizeof(ret_keys->url), "%s://%s" ISSUER_TOKEN_PATH, url.scheme,
-             url_format_authority(url.host, url.port).text);
+    snprintf(ret_keys->url, sizeof(ret_keys->url), "%s://%s%s", url.scheme,
+             url_format_authority(url.host, url.port).text,
+             has_browser_path ? ISSUER_BROWSER_TOKEN_PATH : ISSUER_TOKEN_PATH);
+    ret_keys->has_node_proxy = uses_node_proxy;
     ret_keys->port[0] = '\0';
-    if (uses_proxy)
+    if (uses_proxy || uses_node_proxy)
         snprintf(ret_keys->port, sizeof(ret_keys->port), "%u", port);
     return 0;
 }
@@ -120,6 +130,9 @@ static int store_realm(struct admin_target *target, const struct realm_keys *rea
     const struct admin_target_key keys[] = {{.path = "auth.token.realm", .value = realm->url},
                                             {.path = "auth.token.port",
                                              .value = realm->port[0] != '\0' ? realm->port : NULL,
+                                             .is_yaml = true},
+                                            {.path = "auth.token.nodeproxy",
+                                             .value = realm->has_node_proxy ? "true" : NULL,
                                              .is_yaml = true},
                                             {.path = NULL}};
 
@@ -205,10 +218,12 @@ int admin_roles_set(struct admin_target *target, const struct admin_roles_realm 
 
     if (realm->port != 0 && realm->port != info->issuer_port && is_port_used(target, realm->port))
         return err_set(err, EINVAL, "port %u is in use", realm->port);
+    if (realm->uses_node_proxy && !info->has_node_proxy && admin_proxy_check_nodes(target, err) < 0)
+        return -EPERM;
     if (info->has_roles)
         return set_realm(target, realm, err);
-    if (!realm->host && !realm->proxy_url && url_parse(info->external_url, &external) == URL_OK &&
-        external.port != info->port)
+    if (!realm->host && !realm->proxy_url && !realm->uses_node_proxy &&
+        url_parse(info->external_url, &external) == URL_OK && external.port != info->port)
         return err_set(
             err, EPERM,
             "http.host names a proxy, but clients must reach the issuer's port too: run "

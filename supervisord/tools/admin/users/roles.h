@@ -20,6 +20,7 @@
 struct admin_roles_realm {
     const char *host;      /* Clients connect to the issuer itself. */
     const char *proxy_url; /* Or they connect to this reverse proxy. */
+    bool uses_node_proxy;  /* Or they connect to the proxy on every node, at `host`. */
     uint16_t port;         /* The issuer listens here. */
 };
 

@@ -335,10 +335,10 @@ static int run_enable_roles(struct admin_target *target, const void *argument, s
     if (r < 0)
         return r;
     fprintf(call->out,
-            info->is_behind_proxy
+            info->is_behind_proxy && !info->has_node_proxy
                 ? "The proxy must reach TCP port %u, because clients log in at %s\n"
                 : "Clients must reach TCP port %u, because they log in at %s\n",
-            info->issuer_port, info->token_realm);
+            info->has_node_proxy ? NODE_PROXY_PORT : info->issuer_port, info->token_realm);
     if (replaces_login)
         fputs("Note: " ADMIN_ROLES_INTERRUPTION_TEXT "\n", call->out);
     if (call->json)
@@ -362,6 +362,9 @@ static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, s
     realm->host = admin_target_take_value(argc, argv, "--host");
     realm->port = port ? url_parse_port(port, strlen(port)) : 0;
     realm->proxy_url = admin_target_take_value(argc, argv, "--proxy");
+    realm->uses_node_proxy = admin_target_take_flag(argc, argv, "--node-proxy");
+    if (realm->uses_node_proxy && realm->proxy_url)
+        return err_set(err, EINVAL, "--node-proxy cannot be combined with --proxy");
     if (realm->host && realm->proxy_url)
         return err_set(err, EINVAL, "--host cannot be combined with --proxy");
     return !port || realm->port >= IPPORT_RESERVED

@@ -150,6 +150,8 @@ int setup_reset_stop(const struct setup_reset *reset, struct err *err)
     int r = stop_unit("reghad.service", err);
     if (r == 0)
         r = stop_unit("regha-drain.service", err);
+    if (r == 0 && setup_command_check_unit_state("is-enabled", "regha-proxy.service"))
+        r = stop_unit("regha-proxy.service", err);
     /* The registries outlive a reghad that has failed. */
     if (r == 0)
         r = setup_command_run(err, "systemctl --quiet stop regha-*.path regha-*.service");

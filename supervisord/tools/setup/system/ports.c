@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/net/port_owner.h"
 #include "base/strbuf.h"
@@ -10,6 +11,7 @@
 #include "supervisord/tools/setup/config.h"
 
 #define DESCRIPTION_BYTES 192
+#define NGINX_PATH        "/usr/sbin/nginx" /* As in regha-proxy.service. */
 
 static bool is_replaced_by_setup(const struct port_owner *owner)
 {
@@ -49,6 +51,16 @@ int setup_ports_check_registry(const struct settings *settings,
                       "or give the cluster another port with `reghactl setup --port`", err);
 }
 
+static int check_node_proxy(struct err *err)
+{
+    if (access(NGINX_PATH, X_OK) < 0)
+        return err_set(err, ENOENT,
+                       "this cluster serves port %d with nginx on every node, but " NGINX_PATH
+                       " is missing; install nginx",
+                       NODE_PROXY_PORT);
+    return check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
+}
+
 int setup_ports_check_node(const struct settings *settings,
                            const struct registry_config_info *registry, struct err *err)
 {
@@ -60,6 +72,8 @@ int setup_ports_check_node(const struct settings *settings,
         address_format_host(&settings->nodes[settings->self_index].address, own_address);
     if (r == 0 && !settings_is_local_node_witness(settings))
         r = check_port("", registry->issuer_port, "because clients log in at that port", err);
+    if (r == 0 && registry->has_node_proxy && !settings_is_local_node_witness(settings))
+        r = check_node_proxy(err);
     if (r == 0)
         r = check_port(own_address, settings->cluster.port,
                        "because the nodes connect to that port (cluster.port)", err);

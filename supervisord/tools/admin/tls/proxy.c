@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/tls/proxy.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/net/curl_options.h"
+#include "base/net/url.h"
+#include "base/os/privileges.h"
+#include "supervisord/settings/model/router_family.h"
+#include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/stage.h"
+
+#define PROXY_USER      "regha-proxy"
+#define PROXY_DIR       "/run/regha/proxy"
+#define CHECK_TIMEOUT_S 10L
+#define REQUIREMENTS_TEXT                                                                          \
+    "the proxy needs TLS, roles and a shared configuration: run reghactl setup --recommended"
+
+static int update_file(const struct admin_call *call, const char *path, const char *text,
+                       struct err *err)
+{
+    const struct admin_file file = {.path = path, .data = text, .length = strlen(text)};
+    struct file_replace_params params = {
+        .path = path, .mode = 0640, .flags = FILE_REPLACE_SET_OWNER | FILE_REPLACE_IGNORE_UMASK};
+    uid_t uid;
+    int r = privileges_lookup_user(PROXY_USER, &uid, &params.group, err);
+
+    if (r < 0 || admin_disk_has_file(&file))
+        return r;
+    r = file_replace(AT_FDCWD, &params, text, file.length);
+    if (r < 0)
+        return err_set(err, -r, "cannot write %s: %s", path, strerror(-r));
+    fprintf(call->out, "%s\n", path);
+    return 0;
+}
+
+/* One file has the certificate and the key, so that nginx never reads half of a renewal. */
+static int update_certificate(const struct admin_call *call, const struct admin_snapshot *files,
+                              const struct registry_config_info *info, struct err *err)
+{
+    const struct admin_file *certificate = admin_snapshot_find(files, info->certificate_path);
+    const struct admin_file *key = admin_snapshot_find(files, info->key_path);
+    char *text;
+
+    if (!certificate || !key)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    if (asprintf(&text, "%s\n%s", certificate->data, key->data) < 0)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = update_file(call, PROXY_DIR "/tls.pem", text, err);
+    explicit_bzero(text, strlen(text));
+    free(text);
+    return r;
+}
+
+static int update_upstreams(const struct admin_call *call, const struct registry_config_info *info,
+                            struct err *err)
+{
+    const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
+                             strcmp(info->host, "::") == 0;
+    const char *host = is_wildcard ? NODE_PROXY_REGISTRY_ADDRESS : info->host;
+    char text[256];
+
+    snprintf(text, sizeof(text),
+             "upstream registry { server %s; }\nupstream issuer { server 127.0.0.1:%u; }\n",
+             url_format_authority(host, info->port).text, info->issuer_port);
+    return update_file(call, PROXY_DIR "/upstreams.conf", text, err);
+}
+
+/* nginx does not start if it is to listen on IPv6 and the kernel lacks that. */
+static int update_ipv6_listener(const struct admin_call *call, const struct settings *settings,
+                                struct err *err)
+{
+    bool has_ipv6 = false;
+
+    for (size_t i = 0; i < settings->router_count; i++)
+        has_ipv6 |= router_family_count_addresses(&settings->routers[i].params, AF_INET6) > 0;
+    for (size_t i = 0; i < settings->node_count; i++)
+        has_ipv6 |= settings->nodes[i].address.family == AF_INET6;
+    return update_file(call, PROXY_DIR "/ipv6.conf",
+                       has_ipv6 ? "listen [::]:443 ssl backlog=4096;\n" : "\n", err);
+}
+
+int admin_proxy_run(struct admin_call *call, int argc, char **argv, struct err *err)
+{
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    struct registry_config_info info;
+
+    (void)argv;
+    if (argc > 0 || call->is_dry_run)
+        return ADMIN_CALL_USAGE_ERROR;
+    int r = admin_state_load(stderr, &state, err);
+    if (r < 0)
+        return r;
+    if (!state->settings || state->settings->registry_count == 0)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    const struct admin_snapshot *files = admin_generation_get_active(&state->generation);
+    r = admin_stage_parse_registry(files, &state->settings->registries[0].params, &info, err);
+    if (r < 0)
+        return r;
+    if (info.issuer_port == 0)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    r = update_certificate(call, files, &info, err);
+    if (r == 0)
+        r = update_upstreams(call, &info, err);
+    return r < 0 ? r : update_ipv6_listener(call, state->settings, err);
+}
+
+/* The expected response has no body, so any body ends the transfer. */
+static size_t refuse_body(const char *bytes, size_t size, size_t count, void *owner)
+{
+    (void)bytes;
+    (void)size;
+    (void)count;
+    (void)owner;
+    return 0;
+}
+
+/*
+ * Returns the HTTP status, or 0 without a response. The request has no secret, and the certificate
+ * need not contain the node's address, so it is not verified.
+ */
+static long request_health(const struct address *address)
+{
+    char host[ADDRESS_TEXT_BYTES], url[PROBE_URL_BYTES];
+    CURL *curl = curl_easy_init();
+    long status = 0;
+
+    if (!curl)
+        return 0;
+    snprintf(url, sizeof(url), "https://%s%s",
+             url_format_authority(address_format_host(address, host), NODE_PROXY_PORT).text,
+             url_split(NODE_PROXY_HEALTH_URL).path_and_query);
+    curl_easy_setopt(curl, CURLOPT_URL, url);
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, CHECK_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, refuse_body);
+    (void)curl_easy_perform(curl);
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_cleanup(curl);
+    return status;
+}
+
+static int check_node(const struct settings_node *node, struct err *err)
+{
+    const long status = request_health(&node->address);
+
+    if (status == 0)
+        return err_set(err, EPERM,
+                       "node %s does not answer HTTPS on port %d: open that port, and run "
+                       "systemctl enable --now regha-proxy there; --force overrides this",
+                       node->name, NODE_PROXY_PORT);
+    if (status != ISSUER_HEALTH_STATUS)
+        return err_set(err, EPERM,
+                       "node %s answers with status %ld on port %d: check that regha-proxy has "
+                       "that port and that regha-issuer runs; --force overrides this",
+                       node->name, status, NODE_PROXY_PORT);
+    return 0;
+}
+
+int admin_proxy_check_nodes(const struct admin_target *target, struct err *err)
+{
+    const struct settings *settings = target->settings;
+    int r = 0;
+
+    if (target->change->call->is_forced)
+        return 0;
+    if (!target->change->is_shared || !target->info.has_roles || !target->info.uses_tls)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    for (size_t i = 0; r == 0 && i < settings->node_count; i++)
+        if (!settings->nodes[i].is_witness)
+            r = check_node(&settings->nodes[i], err);
+    return r;
+}
