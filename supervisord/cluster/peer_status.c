@@ -45,7 +45,7 @@ enum tag {
     TLV_REGISTRY_STATUS = 4,
     /*
      * Hash of the probe's name (4 bytes), health (1), time since the last success (4), time since
-     * the failures began (4), has_image (1, only if set).
+     * the failures began (4), image_presence (1, only if known).
      */
     TLV_PROBE_RESULT = 5,
     /* Bitmap with one bit per VRID: the handover of that virtual router is forced. */
@@ -317,8 +317,8 @@ static void encode_probe_result(struct tlv_writer *writer, const struct peer_sta
     tlv_put_number(writer, probe->health, 1);
     tlv_put_age(writer, probe->last_success_age_ns);
     tlv_put_age(writer, probe->failure_streak_age_ns);
-    if (probe->has_image)
-        tlv_put_number(writer, true, 1);
+    if (probe->image_presence != PROBE_IMAGE_UNKNOWN)
+        tlv_put_number(writer, probe->image_presence, 1);
     append_tlv(writer, TLV_PROBE_RESULT);
 }
 
@@ -605,7 +605,7 @@ static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
     probe->health = (uint8_t)tlv_get_number(tlv, 1);
     probe->last_success_age_ns = tlv_get_age(tlv);
     probe->failure_streak_age_ns = tlv_get_age(tlv);
-    probe->has_image = tlv_get_number(tlv, 1) != 0;
+    probe->image_presence = (uint8_t)tlv_get_number(tlv, 1);
 }
 
 static void parse_image_pull_error(struct tlv *tlv, struct peer_status *status)

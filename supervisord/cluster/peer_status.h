@@ -95,7 +95,7 @@ struct peer_status_probe {
      * from a later version.
      */
     uint8_t image_pull_error;
-    bool has_image; /* The last attempt of a harbor probe has read its image. */
+    uint8_t image_presence; /* An enum probe_image_presence, from a harbor probe's last attempt. */
 };
 
 struct peer_status_router {

@@ -174,7 +174,8 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
             .last_success_age_ns = compute_age_ns(state->last_success_started_at, now),
             .failure_streak_age_ns = compute_age_ns(state->first_failure_started_at, now),
             .image_pull_error = (uint8_t)state->pull_error,
-            .has_image = compares_image && state->image_presence == PROBE_IMAGE_FOUND,
+            .image_presence =
+                (uint8_t)(compares_image ? state->image_presence : PROBE_IMAGE_UNKNOWN),
         };
     }
 }

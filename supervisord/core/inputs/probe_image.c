@@ -71,24 +71,32 @@ void probe_image_handle_probe_result(struct core *core, struct monotime now)
     }
 }
 
-/* A read that may have begun before a deletion of the image does not count. */
-static bool has_peer_read_missing_image(const struct world *world, const struct probe_state *probe,
-                                        struct monotime now)
+/*
+ * Returns what the peers prove about an image that this node misses. A read that may have begun
+ * before a deletion proves nothing, and neither does a peer that is failing itself.
+ */
+static enum probe_image_presence find_presence_on_peers(const struct world *world,
+                                                        const struct probe_state *probe,
+                                                        struct monotime now)
 {
+    enum probe_image_presence presence = PROBE_IMAGE_UNKNOWN;
+
     for (size_t i = 0; i < world->node_count; i++) {
         const struct world_node *node = world->nodes[i];
         const struct peer_status_probe *report =
             peer_status_probe(&node->status, probe->params.name);
 
-        if (node->is_local || !world_node_has_recent_status(node, now) || !report ||
-            !report->has_image)
+        if (node->is_local || !world_node_has_recent_status(node, now) || !report)
             continue;
         const struct monotime read_at =
             monotime_add(node->status_received_at, -report->last_success_age_ns);
-        if (storage_policy_is_peer_success_newer(read_at, probe->image_missing_since))
-            return true;
+        if (report->image_presence == PROBE_IMAGE_FOUND &&
+            storage_policy_is_peer_success_newer(read_at, probe->image_missing_since))
+            return PROBE_IMAGE_FOUND;
+        if (report->image_presence == PROBE_IMAGE_NOT_FOUND && report->health != PROBE_HEALTH_DOWN)
+            presence = PROBE_IMAGE_NOT_FOUND;
     }
-    return false;
+    return presence;
 }
 
 void probe_image_update_expectations(const struct world *world, struct monotime now)
@@ -96,8 +104,14 @@ void probe_image_update_expectations(const struct world *world, struct monotime 
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
 
-        if (probe_params_reads_harbor_image(&probe->params))
-            probe_set_update_image_expectation(world->probes, i,
-                                               has_peer_read_missing_image(world, probe, now));
+        if (!probe_params_reads_harbor_image(&probe->params))
+            continue;
+        if (probe->image_missing_since.ns == 0) {
+            probe_set_update_image_expectation(world->probes, i, false);
+            continue;
+        }
+        const enum probe_image_presence presence = find_presence_on_peers(world, probe, now);
+        if (presence != PROBE_IMAGE_UNKNOWN)
+            probe_set_update_image_expectation(world->probes, i, presence == PROBE_IMAGE_FOUND);
     }
 }

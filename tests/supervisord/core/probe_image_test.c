@@ -25,12 +25,12 @@ void __wrap_probe_set_update_image_expectation(struct probe_set *set, size_t pro
     is_image_expected = is_expected;
 }
 
-static void receive_heartbeat(bool has_image, int64_t age_s)
+static void receive_heartbeat(uint8_t presence, int64_t age_s)
 {
     const struct peer_status status = {.probe_count = 1,
                                        .probes = {{.name_hash = peer_status_hash_name("harbor"),
                                                    .last_success_age_ns = age_s * NS_PER_S,
-                                                   .has_image = has_image}}};
+                                                   .image_presence = presence}}};
     uint8_t bytes[512];
 
     assert_true(peer_status_decode(bytes, peer_status_encode(&status, bytes, sizeof(bytes)),
@@ -65,7 +65,7 @@ static void begin(void)
                                           .rise = 2,
                                           .fall = 3};
     read_manifest(200);
-    receive_heartbeat(true, 0);
+    receive_heartbeat(PROBE_IMAGE_FOUND, 0);
 }
 
 static void test_fails_while_a_peer_keeps_reading_the_image(void **unused)
@@ -74,7 +74,7 @@ static void test_fails_while_a_peer_keeps_reading_the_image(void **unused)
     begin();
     for (int second = 0; second < 8; second++) {
         read_manifest(404);
-        receive_heartbeat(true, 1);
+        receive_heartbeat(PROBE_IMAGE_FOUND, 1);
     }
     assert_int_equal(probe->health, PROBE_HEALTH_DOWN);
     read_manifest(200);
@@ -89,13 +89,33 @@ static void test_a_deletion_fails_no_attempt_even_if_a_peer_reports_it_late(void
     for (int second = 0; second < 20; second++) {
         read_manifest(404);
         assert_int_equal(probe->outcome, PROBE_OUTCOME_SUCCESS);
-        receive_heartbeat(second < 10, second < 10 ? second : 0);
+        receive_heartbeat(second < 10 ? PROBE_IMAGE_FOUND : PROBE_IMAGE_NOT_FOUND,
+                          second < 10 ? second : 0);
     }
+}
+
+static enum probe_health miss_image_while_peer_reports(uint8_t presence)
+{
+    for (int second = 0; second < 8; second++) {
+        read_manifest(404);
+        receive_heartbeat(presence, 0);
+    }
+    return probe->health;
+}
+
+static void test_stays_down_until_a_peer_misses_the_image_too(void **unused)
+{
+    (void)unused;
+    begin();
+    assert_int_equal(miss_image_while_peer_reports(PROBE_IMAGE_FOUND), PROBE_HEALTH_DOWN);
+    assert_int_equal(miss_image_while_peer_reports(PROBE_IMAGE_UNKNOWN), PROBE_HEALTH_DOWN);
+    assert_int_equal(miss_image_while_peer_reports(PROBE_IMAGE_NOT_FOUND), PROBE_HEALTH_UP);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_stays_down_until_a_peer_misses_the_image_too),
         cmocka_unit_test(test_fails_while_a_peer_keeps_reading_the_image),
         cmocka_unit_test(test_a_deletion_fails_no_attempt_even_if_a_peer_reports_it_late),
     };
