@@ -465,6 +465,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     append_tlv_if(&writer, TLV_PUSH_TOKENS, status->has_push_tokens);
     tlv_put_number(&writer, status->settings_hash, 4);
     append_tlv(&writer, TLV_SETTINGS_HASH);
+    if (status->supports_node_proxy)
+        tlv_put_number(&writer, true, 1);
     append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
     encode_advert_sources(&writer, status);
     encode_times(&writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
@@ -594,6 +596,12 @@ static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
     pause->duration_ms = tlv_get_number(tlv, 4);
     if (pause->pause_id == 0) /* There is no pause, so the other fields have no meaning. */
         *pause = (struct peer_status_gc_pause){.pause_id = 0};
+}
+
+static void parse_proxy_support(struct tlv *tlv, struct peer_status *status)
+{
+    status->supports_proxy = true;
+    status->supports_node_proxy = tlv_get_number(tlv, 1) != 0;
 }
 
 static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
@@ -761,7 +769,7 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
     if (tag == TLV_NODE_STATUS)
         parse_node_status(tlv, status);
     else if (tag == TLV_SUPPORTS_PROXY)
-        status->supports_proxy = true;
+        parse_proxy_support(tlv, status);
     else if (tag == TLV_REGHA_VERSION)
         tlv_get_text(tlv, status->version, sizeof(status->version));
     else if (tag == TLV_VRIDS_ELIGIBLE_FOR_ACTIVE)

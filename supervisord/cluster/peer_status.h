@@ -250,7 +250,8 @@ struct peer_status {
     /* The mode that an operator has set on the node, such as maintenance (enum operator_mode). */
     uint8_t operator_mode;
     bool is_paused;
-    bool supports_proxy; /* An older release ignores auth.token.port in config.yml. */
+    bool supports_proxy;      /* An older release ignores auth.token.port in config.yml. */
+    bool supports_node_proxy; /* An older release rejects that proxy's realm. */
     /* The node has just started and cannot report its load-balanced ports yet. */
     bool lb_ports_not_ready;
     /* The node understands several roles per user, the catalog grant and anonymous patterns. */

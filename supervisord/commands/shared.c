@@ -230,6 +230,16 @@ static bool can_use_proxy(const struct world *world)
     return true;
 }
 
+static bool can_use_node_proxy(const struct world *world)
+{
+    if (world->registry_count > 0 && world->registries[0]->settings.has_node_proxy)
+        return true;
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->status.supports_node_proxy)
+            return false;
+    return true;
+}
+
 /* `seconds` is the caller's time since 1970. */
 static bool is_outvoted(const struct world *world, const char *seconds)
 {
@@ -253,6 +263,32 @@ static int print_writer(struct command_call *call, const char *registry_name)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "there is no such registry");
     const struct world_node *node = freeze_find_writer(core, registry, call->now);
     return command_call_finish(call, WORLD_COMMAND_DONE, "%s", node ? node->settings.name : "-");
+}
+
+static int run_shared_config_action(struct command_call *call, const char *action,
+                                    const char *argument)
+{
+    struct bundle_replication *replication = call->context->core->bundles;
+
+    if (!replication->shared.agreement)
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "reghad has not loaded a shared configuration");
+    if (strcmp(action, "status") == 0)
+        return write_status(call, replication, argument);
+    if (strcmp(action, "offer") == 0)
+        return begin_offer(call, argument);
+    if (strcmp(action, "installed") == 0) {
+        bundle_shared_set_installed(replication, argument);
+    } else if (strcmp(action, "failed") == 0) {
+        return record_failure(call, argument);
+    } else if (strcmp(action, "publish") == 0) {
+        bundle_shared_publish(replication, call->uid);
+        bundle_shared_write_outcome(replication, call->out);
+    } else {
+        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
+                                   "unknown action for reghactl bundle admin");
+    }
+    return WORLD_COMMAND_DONE;
 }
 
 int command_shared_run(struct command_call *call)
@@ -292,25 +328,9 @@ int command_shared_run(struct command_call *call)
                                    find_node_without_extended_grants(replication->world));
     if (strcmp(action, "supports-proxy") == 0)
         return answer(call, can_use_proxy(replication->world));
+    if (strcmp(action, "supports-node-proxy") == 0)
+        return answer(call, can_use_node_proxy(replication->world));
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
-    if (!replication->shared.agreement)
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "reghad has not loaded a shared configuration");
-    if (strcmp(action, "status") == 0)
-        return write_status(call, replication, argument);
-    if (strcmp(action, "offer") == 0)
-        return begin_offer(call, argument);
-    if (strcmp(action, "installed") == 0) {
-        bundle_shared_set_installed(replication, argument);
-    } else if (strcmp(action, "failed") == 0) {
-        return record_failure(call, argument);
-    } else if (strcmp(action, "publish") == 0) {
-        bundle_shared_publish(replication, call->uid);
-        bundle_shared_write_outcome(replication, call->out);
-    } else {
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "unknown action for reghactl bundle admin");
-    }
-    return WORLD_COMMAND_DONE;
+    return run_shared_config_action(call, action, argument);
 }

@@ -75,12 +75,13 @@ def test_two_releases_form_one_cluster(cluster, current):
     return f"{traffic.count} images pushed and pulled without a failure"
 
 
-def test_older_node_blocks_a_proxy(cluster):
-    """It would listen on the port in the realm."""
-    if "--proxy" in cluster.active().shell("reghactl help user enable-roles"):
-        pytest.skip("the former release supports a proxy")
+@pytest.mark.parametrize("option", ["--proxy https://registry.example.org", "--node-proxy --force"])
+def test_older_node_blocks_a_proxy(cluster, option):
+    """It would listen on the port in the realm, or reject the realm."""
+    if option.split()[0] in cluster.active().shell("reghactl help user enable-roles"):
+        pytest.skip("the former release supports this proxy")
     (node,) = (node for node in cluster.members if running_version(node) != running_version(cluster.active()))
-    status, output = node.try_shell("reghactl user enable-roles --proxy https://registry.example.org")
+    status, output = node.try_shell(f"reghactl user enable-roles {option}")
     assert status == 6 and "older release" in output
 
 

@@ -89,7 +89,7 @@ static void all_fields_round_trip(void **unused)
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;
     status.has_push_tokens = true;
-    status.supports_proxy = true;
+    status.supports_proxy = status.supports_node_proxy = true;
     status.disk = (struct peer_status_disk){UINT64_C(5) << 40, 0};
     status.replica = (struct peer_status_replica){.disk = 3,
                                                   .copies = 2,

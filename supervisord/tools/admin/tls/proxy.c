@@ -12,6 +12,7 @@
 #include "base/net/url.h"
 #include "base/os/privileges.h"
 #include "supervisord/settings/model/router_family.h"
+#include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 
@@ -165,15 +166,29 @@ static int check_node(const struct settings_node *node, struct err *err)
     return 0;
 }
 
+/* A reverse proxy forwards only the path of its own realm, so all logins would fail there. */
+static int check_name(const struct admin_target *target, struct err *err)
+{
+    struct url realm;
+
+    if (!target->info.is_behind_proxy || url_parse(target->info.token_realm, &realm) != URL_OK ||
+        name_lookup_run(target->settings, realm.host) != NAME_LOOKUP_OTHER_HOST)
+        return 0;
+    return err_set(
+        err, EPERM,
+        "%s still leads to the reverse proxy: point that name at the VIP first; --force overrides this",
+        realm.host);
+}
+
 int admin_proxy_check_nodes(const struct admin_target *target, struct err *err)
 {
     const struct settings *settings = target->settings;
-    int r = 0;
 
     if (target->change->call->is_forced)
         return 0;
     if (!target->change->is_shared || !target->info.has_roles || !target->info.uses_tls)
         return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    int r = check_name(target, err);
     for (size_t i = 0; r == 0 && i < settings->node_count; i++)
         if (!settings->nodes[i].is_witness)
             r = check_node(&settings->nodes[i], err);
