@@ -30,8 +30,10 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->image_missing_since = (struct monotime){0};
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
     state->read_access = state->write_access = PROBE_STORAGE_ACCESS_UNKNOWN;
-    /* Results from before the probe was stopped do not count. */
-    state->last_success_started_at = state->first_failure_started_at = (struct monotime){0};
+    /* Results from before the probe was stopped do not count, except to show reachability. */
+    state->first_failure_started_at = (struct monotime){0};
+    if (!state->params.may_be_out_of_reach)
+        state->last_success_started_at = (struct monotime){0};
     set_health(state, is_applicable ? PROBE_HEALTH_UNKNOWN : PROBE_HEALTH_NOT_APPLICABLE, now);
 }
 

@@ -112,7 +112,7 @@ enum tag {
     TLV_HEALTH_ISSUE = 33,
     TLV_STORE_DISK = 34,     /* Used and free bytes (8 each). */
     TLV_PUSH_TOKENS = 44,    /* No value. Present while a token of the node permits pushes. */
-    TLV_SUPPORTS_PROXY = 48, /* No value. */
+    TLV_SUPPORTS_PROXY = 48, /* supports_node_proxy (1 byte, only if set). */
     /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_GC_TIMES = 49,
     TLV_BACKUP_TIMES = 50,      /* Like TLV_GC_TIMES. */

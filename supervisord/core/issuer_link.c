@@ -228,8 +228,8 @@ static void list_trusted_proxies(const struct settings_registry *registry,
     for (size_t i = 0; i < registry->trusted_proxy_count; i++)
         state->trusted_proxies[state->trusted_proxy_count++] = registry->trusted_proxies[i];
     if (registry->has_node_proxy)
-        state->trusted_proxies[state->trusted_proxy_count++] =
-            address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});
+        (void)address_parse(NODE_PROXY_ADDRESS,
+                            &state->trusted_proxies[state->trusted_proxy_count++]);
 }
 
 /*

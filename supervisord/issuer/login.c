@@ -7,6 +7,7 @@
 
 #include <sodium.h>
 
+#include "base/net/node_proxy.h"
 #include "base/os/system.h"
 
 /* A bucket holds this many failures, and loses one in each interval. */
@@ -89,7 +90,10 @@ static enum issuer_login_result verify_password(const struct issuer_login *login
 /* A probe retries every 20 ms, and gets its new password shortly before the issuer does. */
 static bool is_local_probe(const struct issuer_login *login)
 {
-    return address_is_loopback(&login->address) && strcmp(login->name, HTPASSWD_PROBE_USER) == 0;
+    char text[ADDRESS_TEXT_BYTES];
+
+    return address_is_loopback(&login->address) && strcmp(login->name, HTPASSWD_PROBE_USER) == 0 &&
+           strcmp(address_format_host(&login->address, text), NODE_PROXY_ADDRESS) != 0;
 }
 
 static void log_failure(const struct issuer_login *login, struct log_limit *limit,

@@ -5,9 +5,11 @@ The web interface is Joxit's if REGHA_JOXIT names its source directory.
 """
 
 import contextlib
+import functools
 import re
 import shutil
 import ssl
+import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -39,9 +41,15 @@ FAULTS = {
 pytestmark = pytest.mark.long
 
 
+@functools.cache
+def find_nginx():
+    from_lab("engines.unpack('nginx', 'nginx')", "engines")
+    return from_lab("str(engines.UNPACKED)", "engines") + "/usr/sbin/nginx"
+
+
 def install_nginx(node):
     """The machines have no package source, so nginx's program is copied in place of the first two commands."""
-    shutil.copy(from_lab("str(engines.UNPACKED)", "engines") + "/usr/sbin/nginx", node.path("/usr/sbin"))
+    shutil.copy(find_nginx(), node.path("/usr/sbin"))
 
 
 def install_proxy(node):
@@ -52,7 +60,7 @@ def install_proxy(node):
 
 @pytest.fixture(scope="module")
 def cluster(open_cluster):
-    from_lab("engines.unpack('nginx', 'nginx')", "engines")
+    find_nginx()
     with open_cluster() as cluster:
         node = cluster.create("--public-name", NAME).members[0]
         keys = 'anonymous_repositories = ( "public/*" ); trusted_proxies = ( "10.0.0.208/30" );'
@@ -165,11 +173,14 @@ def test_renewal_reaches_every_nginx(cluster):
         with contextlib.closing(unverified.connect(f"{node.address}:{port}")) as connection:
             return connection.sock.getpeercert(binary_form=True)
 
-    former = certificate(cluster.members[0], 443)
+    former, mistyped = certificate(cluster.members[0], 443), cluster.members[2]
+    mistyped.shell("mkdir -p /etc/nginx/regha.d; echo 'typo;' >/etc/nginx/regha.d/site.conf")
     with under_load(cluster):
         cluster.members[1].shell("reghactl certificate renew --force")
+        wait_for("the note", lambda: "has not loaded the registry's current certificate" in health(mistyped), 60, 1)
+        mistyped.shell("rm /etc/nginx/regha.d/site.conf")
     for node in cluster.members:
-        assert former != certificate(node, 443) == certificate(node, 5000)
+        wait_for("the reload", lambda node=node: former != certificate(node, 443) == certificate(node, 5000), 90, 1)
 
 
 def test_drain_waits_for_uploads(cluster):
@@ -290,3 +301,36 @@ def test_return_to_the_former_ports(cluster):
         cluster.members[0].shell(f"reghactl user enable-roles --host {NAME}")
         cluster.on_all(lambda node: node.shell("systemctl disable --now regha-proxy"))
     assert page_start(cluster.members[0]) == f"{NAME}:5000 Pulls work Pushes work"
+
+
+@contextlib.contextmanager
+def reverse_proxy(cluster, directory):
+    """The guide's nginx for another host, at CLIENT_ADDRESS."""
+    node = cluster.members[0]
+    (directory / "regha-ca.crt").write_text(node.run("reghactl", "certificate", "ca"))
+    shutil.copy(node.path("/etc/docker/registry/tls.crt"), directory / "fullchain.pem")
+    shutil.copy(node.path("/etc/docker/registry/tls.key"), directory / "privkey.pem")
+    paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "scgi", "uwsgi"))
+    (server,) = guide.blocks("Reverse proxy", "nginx", "10.0.0.")
+    config = directory / "nginx.conf"
+    config.write_text(f"daemon off; pid pid; events {{}} http {{ access_log off; {paths} {server} }}")
+    words = ["ip", "netns", "exec", cluster.lan.name, find_nginx(), "-e", "stderr", "-p", directory, "-c", config]
+    with subprocess.Popen(words) as process:
+        try:
+            yield
+        finally:
+            process.terminate()
+
+
+def test_health_names_a_stopped_reverse_proxy(cluster, tmp_path):
+    node = cluster.members[0]
+    node.write("/etc/hosts", node.read("/etc/hosts").replace(VIP, CLIENT_ADDRESS))
+    with reverse_proxy(cluster, tmp_path):
+        node.shell(f"reghactl user enable-roles --proxy {ORIGIN}")
+        wait_for("the probe", lambda: page_start(node) == f"{NAME} Pulls work Pushes work", 120, 1)
+        status, output = node.try_shell(ON_ONE_NODE)
+        assert status == 6 and "still leads to the reverse proxy" in output, output
+        active = cluster.active()
+    wait_for("the issue", lambda: re.search("degraded.*/token, which fails through the proxy", health(node)), 60, 1)
+    assert cluster.active() is active
+    cluster.pull("public/tool", "latest")

@@ -284,7 +284,8 @@ static void test_history_wraps_and_keeps_abilities(void **unused)
 
 static void test_target_that_may_be_out_of_reach_fails_only_after_a_success(void **unused)
 {
-    static const char results[] = "FFFFSFFFNFFF", healths[] = "----UUUD---D"; /* N: a DNS error. */
+    /* N is a DNS error, and R a failure after a reset. */
+    static const char results[] = "FFFFSFFFNFFFRFF", healths[] = "----UUUD---D--D";
     struct probe_state state = {.params = {.rise = 2, .fall = 3, .may_be_out_of_reach = true}};
     const struct monotime now = {START_NS};
 
@@ -293,6 +294,8 @@ static void test_target_that_may_be_out_of_reach_fails_only_after_a_success(void
     for (size_t i = 0; results[i] != '\0'; i++) {
         struct probe_verdict verdict = verdict_of(results[i] == 'S' ? 'S' : 'F');
 
+        if (results[i] == 'R')
+            probe_health_reset(&state, true, now);
         if (results[i] == 'N')
             verdict.reason = PROBE_REASON_DNS_ERROR;
         (void)probe_health_record_attempt(&state, &verdict, now, now);

@@ -9,9 +9,9 @@
 #define NODE_PROXY_HEALTH_URL "https://127.0.0.1/auth/health"
 
 /*
- * nginx connects to the registry at a loopback address of its own. regha-net thereby recognizes the
- * transfers that it has already charged to the proxy's port.
+ * nginx reaches the registry at this address, so that regha-net does not charge a transfer twice.
+ * It reaches the issuer from this address, so that its clients do not count as local ones.
  */
-#define NODE_PROXY_REGISTRY_ADDRESS "127.0.4.43"
+#define NODE_PROXY_ADDRESS "127.0.4.43"
 
 #endif

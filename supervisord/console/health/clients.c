@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/certificate.h"
 #include "base/strbuf.h"
 #include "supervisord/world/client_ports.h"
+#include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
 void health_clients_set_vip_object(struct health_report *report,
@@ -113,13 +115,23 @@ static void check_public_url(struct health_report *report, const struct world_re
                                 probe->params.url);
 }
 
-static void check_node_proxy(struct health_report *report, const struct probe_state *probe)
+static void check_node_proxy(struct health_report *report, const struct world_registry *registry,
+                             const struct probe_state *probe)
 {
+    const int64_t expiry_s = probe->certificate_expiry_s;
+    const bool expires_soon =
+        expiry_s - report->world->wall_ns / NS_PER_S < CERTIFICATE_EXPIRY_WARNING_S;
+
     health_report_set_current_object(report, "probe", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PROXY_DOWN,
                                 "the proxy (nginx) on port %d fails: %s", NODE_PROXY_PORT,
                                 probe->text);
+    else if (expiry_s != 0 &&
+             expiry_s < world_readiness_get_certificate_expiry(report->world, registry))
+        health_report_add_issue(
+            report, expires_soon ? HEALTH_DEGRADED : HEALTH_NOTICE, HEALTH_CODE_PROXY_DOWN,
+            "the proxy (nginx) has not loaded the registry's current certificate");
 }
 
 bool health_clients_report_probe(struct health_report *report, const struct probe_state *probe)
@@ -130,7 +142,7 @@ bool health_clients_report_probe(struct health_report *report, const struct prob
         const struct world_registry *registry = report->world->registries[i];
 
         if (strcmp(name, registry->settings.proxy_probe_name) == 0) {
-            check_node_proxy(report, probe);
+            check_node_proxy(report, registry, probe);
             return true;
         }
         if (settings_is_public_probe(&registry->settings, name)) {

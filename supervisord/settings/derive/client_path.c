@@ -31,6 +31,11 @@ static struct probe_params *add_probe(struct defaults_context *defaults,
     return probe;
 }
 
+static bool makes_same_check(const struct probe_params *a, const struct probe_params *b)
+{
+    return strcmp(a->url, b->url) == 0 && strcmp(a->expected.header, b->expected.header) == 0;
+}
+
 /* The request passes through nginx to the issuer, because the proxy's clients need both. */
 static void add_proxy_probe(struct defaults_context *defaults, struct settings_registry *registry)
 {
@@ -44,6 +49,9 @@ static void add_proxy_probe(struct defaults_context *defaults, struct settings_r
                                   .timeout_ns = PROXY_PROBE_INTERVAL_NS};
     const struct probe_params *probe = add_probe(defaults, registry, "proxy", &params);
 
+    if (!makes_same_check(probe, &params))
+        report_config_error(defaults, probe->name,
+                            "must be changed, because the probe of the node proxy has this name");
     memcpy(registry->proxy_probe_name, probe->name, PROBE_NAME_BYTES);
     if (router)
         settings_probes_require(defaults, router, probe->name);
@@ -57,7 +65,7 @@ static void add_public_probe(struct defaults_context *defaults,
     params->interval_ns = PUBLIC_PROBE_INTERVAL_NS;
     params->timeout_ns = PUBLIC_PROBE_TIMEOUT_NS;
     struct probe_params *probe = add_probe(defaults, registry, suffix, params);
-    if (strcmp(probe->url, params->url) != 0)
+    if (!makes_same_check(probe, params))
         return;
     probe->may_be_out_of_reach = true;
     memcpy(ret_name, probe->name, PROBE_NAME_BYTES);

@@ -20,7 +20,7 @@ struct dir {
     mode_t mode;
 };
 
-/* Must match etc/tmpfiles.d/regha.conf and the units' StateDirectory=. */
+/* Must match etc/tmpfiles.d/regha.conf, except for the proxy, and the units' StateDirectory=. */
 static const struct dir dirs[] = {
     {PROCESS_RUNTIME_DIR, NULL, 0755},
     {PROCESS_RUNTIME_DIR "/reghad", PROCESS_REGHAD_USER, 0755},

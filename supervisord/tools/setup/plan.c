@@ -141,7 +141,8 @@ static void plan_units(struct setup_plan *plan)
         !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) && !is_drain_unit_masked();
     plan->enables_proxy_unit = plan->registry.has_node_proxy &&
                                !settings_is_local_node_witness(plan->settings) &&
-                               !setup_command_check_unit_state("is-enabled", PROXY_UNIT);
+                               !(setup_command_check_unit_state("is-enabled", PROXY_UNIT) &&
+                                 setup_command_check_unit_state("is-active", PROXY_UNIT));
 }
 
 static const struct setup_directory *get_directory(const struct setup_plan *plan)

@@ -28,7 +28,10 @@ def unpack(package, program):
     say(f"fetching {package}, once")
     UNPACKED.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run(["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package], cwd=folder, check=True)
+        download = ["apt-get", "download", "-qq", "-o", "APT::Sandbox::User=root", package]
+        if subprocess.run(download, cwd=folder, check=False).returncode != 0:
+            subprocess.run(["apt-get", "update", "-qq"], check=True)
+            subprocess.run(download, cwd=folder, check=True)
         subprocess.run(["dpkg-deb", "-x", *os.listdir(folder), UNPACKED], cwd=folder, check=True)
 
 

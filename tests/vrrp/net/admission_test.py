@@ -24,7 +24,7 @@ UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
 UNIT_BASE_MIB, LIMIT = 128, 10
 MESSAGE = bytes(200)
 HTTP2_PING = bytes(39)
-NODE_PROXY_REGISTRY_ADDRESS = "127.0.4.43"
+NODE_PROXY_ADDRESS = "127.0.4.43"
 
 
 def expect(what, condition):
@@ -121,19 +121,19 @@ def unanswered_request_is_charged(connections):
 
 def node_proxy_is_not_charged_again(connections):
     expect_full_allowance()
-    for address in (NODE_PROXY_REGISTRY_ADDRESS, "127.0.0.1"):
+    for address in (NODE_PROXY_ADDRESS, "127.0.0.1"):
         for _ in range(LIMIT // 2):
             client = socket.socket()
             connections.callback(abort, client)
             client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
             client.connect((address, PORT))
             client.sendall(MESSAGE)
-            assert NODE_PROXY_REGISTRY_ADDRESS not in nft("list set inet regha_admit active_ipv4")
+            assert NODE_PROXY_ADDRESS not in nft("list set inet regha_admit active_ipv4")
             stall_download(connections.accept())
     exchange(connections.send_syn(), connections.accept())  # A node without clients counts nothing.
     expect("the local downloads", lambda: "127.0.0.1" in nft("list set inet regha_admit transfers_ipv4"))
     expect_allowance(LIMIT // 2)
-    assert NODE_PROXY_REGISTRY_ADDRESS not in nft("list set inet regha_admit transfers_ipv4")
+    assert NODE_PROXY_ADDRESS not in nft("list set inet regha_admit transfers_ipv4")
 
 
 def saved_table_can_be_loaded(connections):

@@ -50,7 +50,7 @@ static bool is_from_node_proxy(const struct net_socket *socket)
     char text[ADDRESS_TEXT_BYTES];
 
     address_format_host(&socket->local_address, text);
-    return strcmp(text, NODE_PROXY_REGISTRY_ADDRESS) == 0;
+    return strcmp(text, NODE_PROXY_ADDRESS) == 0;
 }
 
 static void count_transfer(void *owner, const struct net_socket *socket)

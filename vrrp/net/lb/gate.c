@@ -131,8 +131,8 @@ char *net_lb_gate_format_table(const struct net_lb_port_binding *port_bindings, 
     if (!net_string_builder_begin(&text))
         return NULL;
     fputs(table_commands, text.file);
-    fputs(RULE "request ip daddr " NODE_PROXY_REGISTRY_ADDRESS " accept\n", text.file);
-    fputs(RULE "response ip saddr " NODE_PROXY_REGISTRY_ADDRESS " accept\n", text.file);
+    fputs(RULE "request ip daddr " NODE_PROXY_ADDRESS " accept\n", text.file);
+    fputs(RULE "response ip saddr " NODE_PROXY_ADDRESS " accept\n", text.file);
     for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
         write_set(text.file, &families[i], "active", "; flags dynamic,timeout");
         write_set(text.file, &families[i], "transfers", "");

@@ -63,7 +63,7 @@ static int update_upstreams(const struct admin_call *call, const struct registry
 {
     const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
                              strcmp(info->host, "::") == 0;
-    const char *host = is_wildcard ? NODE_PROXY_REGISTRY_ADDRESS : info->host;
+    const char *host = is_wildcard ? NODE_PROXY_ADDRESS : info->host;
     char text[256];
 
     snprintf(text, sizeof(text),
