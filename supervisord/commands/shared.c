@@ -218,6 +218,15 @@ static const char *find_node_without_extended_grants(const struct world *world)
     return "-";
 }
 
+/* A node that has sent no heartbeat yet has an empty version. */
+static bool are_all_nodes_at_least(const struct world *world, const char *version)
+{
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && strverscmp(world->nodes[i]->status.version, version) < 0)
+            return false;
+    return true;
+}
+
 /* Once a proxy is in use, a node that is down must not block further changes. */
 static bool can_use_proxy(const struct world *world)
 {
@@ -332,5 +341,7 @@ int command_shared_run(struct command_call *call)
         return answer(call, can_use_node_proxy(replication->world));
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
+    if (strcmp(action, "at-least") == 0)
+        return answer(call, are_all_nodes_at_least(replication->world, argument));
     return run_shared_config_action(call, action, argument);
 }

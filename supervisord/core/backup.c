@@ -9,13 +9,20 @@
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/world/readiness.h"
 
+/* A time in the future would hide the lag of all later snapshots. */
+static int64_t ignore_if_future(const struct world *world, int64_t time_ns)
+{
+    return backup_schedule_is_in_future(time_ns, world->wall_ns) ? 0 : time_ns;
+}
+
 static void collect_results(const struct world *world, struct world_registry *registry,
                             struct monotime now)
 {
     const char *name = registry->settings.params.name;
     const struct backup_report report =
         backup_report_load(name, registry->settings.backup.is_followed);
-    int64_t followed_ns = MAX(registry->followed_wall_ns, report.followed_wall_ns);
+    int64_t followed_ns = MAX(ignore_if_future(world, registry->followed_wall_ns),
+                              ignore_if_future(world, report.followed_wall_ns));
 
     backup_schedule_record_success(&registry->backup, report.success_wall_ns, world->wall_ns);
     for (size_t i = 0; i < world->node_count; i++) {
@@ -26,14 +33,16 @@ static void collect_results(const struct world *world, struct world_registry *re
             continue;
         backup_schedule_record_success(&registry->backup, status->backup_success_s * NS_PER_S,
                                        world->wall_ns);
-        followed_ns = MAX(followed_ns, status->followed_s * NS_PER_S);
+        followed_ns = MAX(followed_ns, ignore_if_future(world, status->followed_s * NS_PER_S));
     }
     registry->followed_wall_ns = registry->settings.backup.is_followed ? followed_ns : 0;
     /* The nodes exchange whole seconds, so a peer's success in the same second counts as later. */
     const bool is_superseded = registry->backup.success_wall_ns > report.success_wall_ns &&
                                registry->backup.success_wall_ns + NS_PER_S > report.failure_wall_ns;
-    if (!is_superseded)
-        registry->backup_failure = report.failure;
+    if (is_superseded)
+        return;
+    registry->backup_failure = report.failure;
+    registry->backup_findings = report.findings;
 }
 
 /* After a boot, the storage is probably down until the registry is ready. */
@@ -50,6 +59,7 @@ void core_backup_poll(struct world *world, struct monotime now)
         const struct settings_backup *settings = &registry->settings.backup;
 
         registry->backup_failure.text[0] = '\0';
+        registry->backup_findings = (struct backup_findings){.is_misdated = false};
         if (settings->location[0] == '\0' && settings->interval_ns == 0) {
             registry->backup = (struct backup_schedule){.success_wall_ns = 0};
             registry->followed_wall_ns = 0;

@@ -5,10 +5,16 @@
 #include "base/macro.h"
 
 #define FIRST_RETRY_DELAY_NS (30 * NS_PER_S)
+#define CLOCK_SKEW_MAX_NS    (15 * NS_PER_MINUTE)
 
 int64_t backup_schedule_get_last_time(int64_t interval_ns, int64_t offset_ns, int64_t wall_ns)
 {
     return wall_ns - (wall_ns - offset_ns) % interval_ns;
+}
+
+bool backup_schedule_is_in_future(int64_t time_ns, int64_t wall_ns)
+{
+    return time_ns > wall_ns + CLOCK_SKEW_MAX_NS;
 }
 
 void backup_schedule_record_success(struct backup_schedule *schedule, int64_t success_wall_ns,

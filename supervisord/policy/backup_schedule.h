@@ -30,6 +30,9 @@ struct backup_schedule_inputs {
 /* Returns the last scheduled time up to `wall_ns`. `interval_ns` must not be 0. */
 int64_t backup_schedule_get_last_time(int64_t interval_ns, int64_t offset_ns, int64_t wall_ns);
 
+/* Whether a time is further ahead than the clocks of two sites normally differ. */
+bool backup_schedule_is_in_future(int64_t time_ns, int64_t wall_ns);
+
 /* Takes note of any node's success. A time in the future would suspend the schedule, and is ignored. */
 void backup_schedule_record_success(struct backup_schedule *schedule, int64_t success_wall_ns,
                                     int64_t wall_ns);

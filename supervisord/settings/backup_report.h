@@ -12,12 +12,18 @@
 
 #include "base/err.h"
 
+/* What the last run has found in the backup. */
+struct backup_findings {
+    bool is_misdated; /* The name of the newest snapshot is in the future. */
+};
+
 struct backup_report {
     int64_t success_wall_ns; /* Start of the last backup that succeeded; 0 if unknown. */
     int64_t failure_wall_ns; /* End of the last backup, if that failed; otherwise 0. */
     struct err failure;
     bool is_of_second_site;   /* The times are those of a copy from the backup. */
     int64_t followed_wall_ns; /* Time of the snapshot that a second site has copied, or 0. */
+    struct backup_findings findings;
 };
 
 /* Returns 0 or a negative errno. */

@@ -19,6 +19,7 @@
 #include "supervisord/policy/backup_schedule.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
+#include "supervisord/settings/backup_report.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/settings/settings.h"
@@ -173,6 +174,7 @@ struct world_registry {
     struct backup_schedule backup;
     int64_t followed_wall_ns;  /* Time of the snapshot that a second site serves; 0 if unknown. */
     struct err backup_failure; /* On this node; empty if any node has succeeded since. */
+    struct backup_findings backup_findings; /* Zero if another node has succeeded since. */
     /* The current process or a draining one may have an in-memory blob descriptor cache. */
     bool may_use_cache, is_cache_use_known;
     int64_t cache_user_pid;     /* The latest process that was seen with that cache. */

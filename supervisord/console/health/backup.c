@@ -23,6 +23,14 @@ static void report_lag(const struct health_report *report, const struct world_re
                                 "this second site's lag is %s, which exceeds backup.max_lag", lag);
 }
 
+static void report_findings(const struct health_report *report,
+                            const struct backup_findings *findings)
+{
+    if (findings->is_misdated)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_MISDATED,
+                                "the newest snapshot is dated in the future");
+}
+
 void health_backup_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
@@ -36,6 +44,7 @@ void health_backup_report_issues(struct health_report *report)
                                     "pushes are refused until the move to another store ends");
         if (registry->settings.backup.is_followed)
             report_lag(report, registry);
+        report_findings(report, &registry->backup_findings);
         if (registry->backup_failure.text[0] != '\0')
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_FAILED,
                                     "the last %s failed: %s", job, registry->backup_failure.text);

@@ -454,6 +454,21 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_lb_add_registry_port(defaults, registry, info);
 }
 
+/* An explicit backup.keep limits the backup's size, so no rule by age is added to it. */
+static void derive_backup(const struct value_origin_table *origins, struct settings_backup *backup)
+{
+    static const struct backup_retention_rules default_rules = {
+        14, {[BACKUP_PERIOD_DAY] = 14, [BACKUP_PERIOD_WEEK] = 4, [BACKUP_PERIOD_MONTH] = 3}};
+    struct backup_retention_rules *rules = &backup->retention;
+
+    if (value_origin_is_set_in_file(origins, &rules->newest_count))
+        return;
+    rules->newest_count = default_rules.newest_count;
+    for (size_t i = 0; i < BACKUP_PERIOD_COUNT; i++)
+        if (!value_origin_is_set_in_file(origins, &rules->period_counts[i]))
+            rules->period_counts[i] = default_rules.period_counts[i];
+}
+
 /* Setup writes gc.daily_at, so that an operator's script can still add gc.every and gc.offset. */
 static void derive_schedules(struct defaults_context *defaults, struct settings_registry *registry)
 {
@@ -478,6 +493,7 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_router(defaults, registry);
     set_default_user(defaults, registry);
     derive_schedules(defaults, registry);
+    derive_backup(defaults->settings->origins, &registry->backup);
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);

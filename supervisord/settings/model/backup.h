@@ -5,14 +5,15 @@
 
 #include <stdint.h>
 
-#define SETTINGS_BACKUP_DEFAULT_KEEP          14
+#include "supervisord/policy/backup_retention.h"
+
 #define SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS 48
 
 struct settings_backup {
     char location[256];  /* See tools/backup/location.h; "" if the registry has no backup. */
     int64_t interval_ns; /* 0 means only on command. */
     int64_t schedule_offset_ns;
-    uint32_t keep_count; /* 0 selects SETTINGS_BACKUP_DEFAULT_KEEP. */
+    struct backup_retention_rules retention;
     /* This is a second site: it copies the newest snapshot at `location` instead of writing one. */
     bool is_followed;
     int64_t max_lag_ns; /* 0 selects SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS. */

@@ -36,8 +36,8 @@ static struct backup_key get_key(const struct backup_archive_snapshot *snapshot)
 
 static struct backup_archive_snapshot name_snapshot(time_t time_s, uint64_t list_bytes)
 {
-    struct backup_archive_snapshot snapshot = {.time_ns = time_s * NS_PER_S,
-                                               .list_bytes = list_bytes};
+    struct backup_archive_snapshot snapshot = {
+        .time_ns = time_s * NS_PER_S, .list_bytes = list_bytes, .written_ns = time_s * NS_PER_S};
     struct tm fields = {0};
 
     gmtime_r(&time_s, &fields);
@@ -214,15 +214,19 @@ static int read_list(const struct backup_archive *archive,
     return r < 0 ? r : backup_snapshot_parse(text, length, inventory);
 }
 
-int backup_archive_load(const struct backup_archive *archive, size_t index,
+int backup_archive_load(struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory)
 {
-    const struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
+    struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
 
     backup_inventory_fini(inventory);
     const int r = read_list(archive, snapshot, inventory);
     if (r < 0)
         backup_inventory_fini(inventory);
+    snapshot->is_unreadable = r == -EBADMSG || r == -EPROTONOSUPPORT;
+    snapshot->is_incomplete = inventory->damaged_count > 0;
+    if (inventory->written_ns != 0)
+        snapshot->written_ns = inventory->written_ns;
     if (r == -EBADMSG)
         return err_set(archive->job->err, -r, "%s in %s is damaged; delete it",
                        get_key(snapshot).text, get_name(archive));
@@ -232,12 +236,27 @@ int backup_archive_load(const struct backup_archive *archive, size_t index,
     return r == -ENOMEM ? backup_job_fail_no_memory(archive->job) : r;
 }
 
+int backup_archive_delete(struct backup_archive *archive, size_t index)
+{
+    struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
+    const int r = archive->job->is_dry_run ? 0
+                                           : store_run_request(get_store(archive), STORE_DELETE,
+                                                               get_key(snapshot).text, NULL);
+
+    if (r < 0)
+        return r;
+    archive->count--;
+    memmove(snapshot, snapshot + 1, (archive->count - index) * sizeof(*snapshot));
+    return 0;
+}
+
 int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
 {
     CLEANUP(cleanup_free_string) char *text = NULL;
     struct backup_job *job = archive->job;
     size_t length;
 
+    job->inventory.written_ns = time_ns;
     if (backup_snapshot_format(&job->inventory, &text, &length) < 0)
         return backup_job_fail_no_memory(job);
     if (length > BACKUP_SNAPSHOT_BYTES_MAX)

@@ -10,9 +10,12 @@
 
 struct backup_archive_snapshot {
     char name[BACKUP_ARCHIVE_NAME_BYTES];
-    int64_t time_ns;
+    int64_t time_ns; /* Of the name. Names only increase, even if the clock is set back. */
     uint64_t list_bytes;
-    bool is_kept, is_pinned; /* Set by backup_upkeep_prune(). */
+    /* Updated by backup_archive_load(). */
+    int64_t written_ns; /* `time_ns`, unless the list has a time. */
+    bool is_incomplete, is_unreadable;
+    bool is_kept, is_pinned; /* Set by backup_prune_run(). */
 };
 
 /* To initialize it, zero it and set `job` and `side`. */
@@ -39,11 +42,14 @@ int backup_archive_find(const struct backup_archive *archive, const char *prefix
                         size_t *ret_index);
 
 /* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged. */
-int backup_archive_load(const struct backup_archive *archive, size_t index,
+int backup_archive_load(struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory);
 
 /* Lists the snapshots again, and fails if `name` is no longer among them. */
 int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name);
+
+/* Deletes a list unless this is a dry run, and removes it from `snapshots`. */
+int backup_archive_delete(struct backup_archive *archive, size_t index);
 
 /* Commits the job's complete names as the newest snapshot. */
 int backup_archive_save(struct backup_archive *archive, int64_t time_ns);

@@ -10,7 +10,7 @@
 #include "supervisord/tools/backup/scan.h"
 
 /* The previous snapshot spares the reads of all known tags and manifests. */
-static int load_previous_snapshot(const struct backup_archive *archive)
+static int load_previous_snapshot(struct backup_archive *archive)
 {
     struct backup_inventory *inventory = &archive->job->inventory;
     int r = -EBADMSG;

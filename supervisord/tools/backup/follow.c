@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/wall_clock.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/pin.h"
 
@@ -76,12 +77,14 @@ static int claim_target(struct backup_mirror *mirror, const struct backup_follow
     return mirror->is_claimed ? 0 : backup_mirror_write_marker(mirror);
 }
 
-static int copy_snapshot(struct backup_archive *archive, const char *name)
+static int copy_snapshot(struct backup_archive *archive, struct backup_follow *follow)
 {
     struct backup_job *job = archive->job;
+    const char *name = follow->snapshot.name;
 
     backup_pin_snapshot(job, name);
     int r = backup_archive_load(archive, 0, &job->inventory);
+    follow->snapshot.written_ns = archive->snapshots[0].written_ns;
     if (r == 0)
         r = backup_copy_images(job);
     if ((r == -EBADMSG || (r == 0 && backup_copy_has_damage(job))) &&
@@ -91,6 +94,17 @@ static int copy_snapshot(struct backup_archive *archive, const char *name)
         return r;
     backup_copy_report_damage(job);
     return backup_mirror_write_names(job);
+}
+
+static int correct_future_time(struct backup_archive *archive, struct backup_follow *follow)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory inventory = {.arena = NULL};
+    const int r = follow->snapshot.time_ns > wall_clock_ns()
+                      ? backup_archive_load(archive, 0, &inventory)
+                      : 0;
+
+    follow->snapshot.written_ns = archive->snapshots[0].written_ns;
+    return r;
 }
 
 int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
@@ -108,12 +122,12 @@ int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
     follow->was_current =
         follow->trusts_marker && strcmp(mirror.snapshot, follow->snapshot.name) == 0;
     if (follow->was_current)
-        return 0;
+        return correct_future_time(&archive, follow);
     r = lock_target(job);
     if (r == 0)
         r = claim_target(&mirror, follow);
     if (r == 0)
-        r = copy_snapshot(&archive, follow->snapshot.name);
+        r = copy_snapshot(&archive, follow);
     if (r < 0 || job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return r;
     memcpy(mirror.snapshot, follow->snapshot.name, sizeof(mirror.snapshot));

@@ -42,6 +42,7 @@ struct backup_blob {
         uint64_t size_bytes;
     } in[BACKUP_SIDE_COUNT];
     uint64_t walk_number;
+    size_t snapshot_count; /* See survey.h. */
     bool is_manifest;
     bool is_parsed;   /* `parts` is valid. */
     bool is_partial;  /* The source lacked an optional part. */
@@ -85,6 +86,7 @@ struct backup_inventory {
     struct backup_names former_names; /* Of the previous snapshot or scan. */
     const char *configuration;        /* Sealed, in Base64; may be NULL. */
     uint64_t damaged_count; /* The names that a snapshot lacks, or has in an earlier version. */
+    int64_t written_ns;     /* The start of the backup, by the clock of its node. */
 };
 
 void backup_inventory_fini(struct backup_inventory *inventory); /* Leaves it empty. */

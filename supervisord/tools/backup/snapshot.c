@@ -64,7 +64,8 @@ int backup_snapshot_format(struct backup_inventory *inventory, char **ret_text, 
 
     if (!out)
         return -ENOMEM;
-    fprintf(out, HEADER "\ndamaged %" PRIu64 "\n", inventory->damaged_count);
+    fprintf(out, HEADER "\ndamaged %" PRIu64 " %" PRId64 "\n", inventory->damaged_count,
+            inventory->written_ns);
     if (inventory->configuration)
         fprintf(out, "configuration %s\n", inventory->configuration);
     backup_inventory_want_images(inventory, BACKUP_NAME_COMPLETE);
@@ -91,6 +92,16 @@ static int parse_number(const char *text, uint64_t *ret_number)
     return errno == 0 && text[strspn(text, "0123456789")] == '\0' ? 0 : -EBADMSG;
 }
 
+static int parse_time(const char *text, int64_t *ret_ns)
+{
+    uint64_t time_ns;
+
+    if (parse_number(text, &time_ns) < 0 || time_ns > INT64_MAX)
+        return -EBADMSG;
+    *ret_ns = (int64_t)time_ns;
+    return 0;
+}
+
 static int parse_digest(const struct parser *parser, const char *text,
                         struct backup_blob **ret_blob)
 {
@@ -113,6 +124,8 @@ static int parse_digest_and_size(const struct parser *parser, struct backup_blob
 
 static int parse_damaged(struct parser *parser)
 {
+    if (parser->fields[1] && parse_time(parser->fields[1], &parser->inventory->written_ns) < 0)
+        return -EBADMSG;
     return parse_number(parser->fields[0], &parser->inventory->damaged_count);
 }
 
@@ -189,16 +202,16 @@ static int parse_revision(struct parser *parser)
 
 static int parse_tag(struct parser *parser)
 {
-    uint64_t pushed_ns;
+    int64_t pushed_ns;
 
     if (!store_key_is_valid_name(parser->fields[0], parser->fields[1]) ||
-        parse_number(parser->fields[3], &pushed_ns) < 0 || pushed_ns > INT64_MAX)
+        parse_time(parser->fields[3], &pushed_ns) < 0)
         return -EBADMSG;
     struct backup_name *name =
         backup_inventory_add_name(parser->inventory, parser->fields[0], parser->fields[1]);
     if (!name)
         return -ENOMEM;
-    name->pushed_ns = (int64_t)pushed_ns;
+    name->pushed_ns = pushed_ns;
     const int r = parse_number(parser->fields[4], &name->stamp);
     return r < 0 ? r : parse_digest(parser, parser->fields[2], &name->manifest);
 }

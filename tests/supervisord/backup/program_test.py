@@ -124,6 +124,19 @@ class Case(unittest.TestCase):
     def list_path(self, name):
         return self.archive.tree / "regha/snapshots" / name
 
+    def rewrite_list(self, name, edit, new_name=None):
+        """Edits a list, and corrects its checksum."""
+        body = edit(self.archive.get(f"regha/snapshots/{name}").decode().rpartition("end ")[0])
+        self.archive.remove(f"regha/snapshots/{name}")
+        self.archive.put(f"regha/snapshots/{new_name or name}", f"{body}end {hashlib.sha256(body.encode()).hexdigest()}\n")
+
+    def redate(self, name, new_name):
+        """Makes it a list of release 0.3.0, whose only time is its name."""
+        self.rewrite_list(name, lambda text: re.sub(r"(?m)^(damaged \d+) .*", r"\1", text), new_name)
+
+    def configure_backup(self, keys):
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("every =", f"{keys} every =", 1))
+
     def keep(self, count):
         REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?every =", f"keep = {count}; every =", REGHA_CONF.read_text()))
 
@@ -338,12 +351,41 @@ class Directories(Copies, Case):
         push(self.store, "v1")
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
         self.store.put(tag_key("v2"), "")
-        name = self.refuses("damaged", "backup", "--if-due")["snapshot"]
+        incomplete = self.refuses("damaged", "backup", "--if-due")["snapshot"]
         self.store.remove(tag_key("v2"))
-        self.list_path(admin("backup", "--if-due")["snapshot"]).rename(self.list_path(name))
+        name = admin("backup", "--if-due")["snapshot"]
+        self.list_path(incomplete).unlink()
         self.assertFalse(admin("backup", "--if-due")["changed"])
-        self.list_path(name).rename(self.list_path("20200101T000000Z"))
+        self.redate(name, "20200101T000000Z")
         self.assertTrue(admin("backup", "--if-due")["changed"])
+
+    def test_short_interval_keeps_the_earlier_days(self):
+        days = {}
+        for day in ("20200114", "20200115", "20200116"):
+            days[day] = {"latest": push(self.store, "latest")[0]}
+            self.redate(admin("backup")["snapshot"], f"{day}T000000Z")
+            delete(self.store, "latest")
+        push(self.store, "latest")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "5m"))
+        self.assertIn("will reach back about 90 days", admin("apply", "--dry-run")["output"])
+        self.assertTrue(any("pruned" in admin("backup") for _ in range(17)))
+        for day, tags in days.items():
+            self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", day)), tags)
+        self.configure_backup("keep_daily = 0;")
+        self.assertEqual(admin("backup", "prune")["pruned"][-2:], ["20200116T000000Z", "20200115T000000Z"])
+        self.keep(14)
+        self.assertIn("will reach back about 65 minutes", admin("apply", "--dry-run")["output"])
+        admin("backup", "prune")
+        self.assertEqual(len(admin("backup", "list")["snapshots"]), 14)
+        self.assertEqual(len(self.archive.keys()), 3)
+
+    def test_snapshot_in_the_future_is_reported_and_keeps_the_schedule(self):
+        push(self.store, "v1")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
+        self.redate(admin("backup")["snapshot"], "20990101T000000Z")
+        self.assertIn("20990101T000001Z is dated in the future", admin("backup", "--if-due")["output"])
+        self.assertFalse(admin("backup", "--if-due")["changed"])
+        self.assertLessEqual(admin("backup", "list")["snapshots"][0]["written"], time.time())
 
 
 class Guards(Case):
@@ -676,6 +718,14 @@ class SecondSite(Case):
         self.assertEqual(content(self.mirror), content(self.store))
         self.assertFalse(admin("backup")["changed"])
         self.assertEqual(admin("backup", "--if-due")["output"], "")
+
+    def test_snapshot_in_the_future_does_not_hide_the_lag(self):
+        self.redate(admin("backup")["snapshot"], "20990101T000000Z")
+        for _ in ("copied", "current"):
+            self.refuses("is dated in the future", "backup", "--if-due")
+        self.back_up()
+        for _ in ("copied", "current"):
+            self.assertEqual(admin("backup", "--if-due")["snapshot"], "20990101T000001Z")
 
     def test_probe_image_is_no_content(self):
         one_node.use_storage((store := self.new_store()).yaml)

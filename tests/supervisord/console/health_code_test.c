@@ -586,6 +586,9 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};
         return true;
+    case HEALTH_CODE_BACKUP_MISDATED:
+        registry->backup_findings.is_misdated = true;
+        return true;
     case HEALTH_CODE_MOVE_UNFINISHED:
         registry->settings.is_readonly_for_move = true;
         return true;

@@ -8,22 +8,18 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "base/wall_clock.h"
 #include "supervisord/policy/backup_schedule.h"
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/tools/admin/backup/init.h"
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/create.h"
-#include "supervisord/tools/backup/upkeep.h"
+#include "supervisord/tools/backup/prune.h"
+#include "supervisord/tools/backup/survey.h"
 #include "supervisord/world/gc.h"
-
-static size_t get_keep_count(const struct admin_backup_task *task)
-{
-    const uint32_t count = task->store.registry->backup.keep_count;
-
-    return count > 0 ? count : SETTINGS_BACKUP_DEFAULT_KEEP;
-}
 
 static int open_for_changes(struct admin_backup_task *task, struct backup_archive *archive)
 {
@@ -40,8 +36,10 @@ static int prune_archive(struct admin_backup_task *task, struct backup_archive *
 {
     const struct backup_job *job = &task->job;
     char size[WORLD_GC_SIZE_BYTES];
-    const int r = backup_upkeep_prune(archive, get_keep_count(task));
+    int r = backup_survey_run(archive);
 
+    if (r == 0)
+        r = backup_prune_run(archive, &task->store.registry->backup.retention);
     task->call->is_changed |=
         job->freed_bytes > 0 || job->outcome_counts[BACKUP_OUTCOME_PRUNED] > 0;
     admin_backup_task_add_number(task, "freed_bytes", job->freed_bytes);
@@ -110,8 +108,8 @@ static bool is_from_this_interval(const struct admin_backup_task *task,
     const struct settings_backup *settings = &task->store.registry->backup;
     const int64_t now_ns = wall_clock_ns();
 
-    return index < archive->count && archive->snapshots[index].time_ns <= now_ns &&
-           archive->snapshots[index].time_ns >=
+    return index < archive->count && archive->snapshots[index].written_ns <= now_ns &&
+           archive->snapshots[index].written_ns >=
                backup_schedule_get_last_time(settings->interval_ns, settings->schedule_offset_ns,
                                              now_ns);
 }
@@ -122,14 +120,32 @@ static bool is_from_this_interval(const struct admin_backup_task *task,
  */
 static int write_snapshot_if_due(struct admin_backup_task *task, struct backup_archive *archive)
 {
+    int r = 0;
+
+    /* Only the lists have the times. The newest is loaded last, and stays in the inventory. */
+    for (size_t i = MIN(archive->count, (size_t)2); i > 0; i--) {
+        r = backup_archive_load(archive, i - 1, &task->job.inventory);
+        if (r < 0 && !archive->snapshots[i - 1].is_unreadable)
+            return r;
+    }
     if (!is_from_this_interval(task, archive, 0))
         return write_snapshot(task, archive);
-    const int r = backup_archive_load(archive, 0, &task->job.inventory);
-    if ((r == -EBADMSG || task->job.inventory.damaged_count > 0) &&
+    if ((r == -EBADMSG || archive->snapshots[0].is_incomplete) &&
         !is_from_this_interval(task, archive, 1))
         return write_snapshot(task, archive);
-    task->snapshot_time_ns = archive->snapshots[0].time_ns;
+    task->snapshot_time_ns = archive->snapshots[0].written_ns;
     return r;
+}
+
+static void note_future_name(struct admin_backup_task *task,
+                             const struct backup_archive_snapshot *newest)
+{
+    task->findings.is_misdated = backup_schedule_is_in_future(newest->time_ns, wall_clock_ns());
+    if (task->findings.is_misdated)
+        admin_backup_task_print(
+            task,
+            "Warning: snapshot %s is dated in the future; see backup-misdated in regha-troubleshoot(7)",
+            newest->name);
 }
 
 static int back_up(struct admin_backup_task *task)
@@ -142,7 +158,9 @@ static int back_up(struct admin_backup_task *task)
         r = task->is_scheduled ? write_snapshot_if_due(task, &archive)
                                : write_snapshot(task, &archive);
     const bool is_incomplete = task->job.inventory.damaged_count > 0;
-    if (r == 0 && archive.count > get_keep_count(task))
+    if (archive.count > 0)
+        note_future_name(task, &archive.snapshots[0]);
+    if (r == 0 && archive.count > task->store.registry->backup.retention.newest_count)
         r = prune_archive(task, &archive);
     if (r == 0 && is_incomplete)
         return err_set(
@@ -155,6 +173,8 @@ static int back_up_and_report(struct admin_backup_task *task)
 {
     const struct settings_registry *registry = task->store.registry;
     const bool is_second_site = registry->backup.is_followed || task->begins_following;
+
+    task->findings = (struct backup_findings){.is_misdated = false};
     const int r =
         is_second_site ? admin_site_update(task) : admin_backup_task_run(task, "backup", back_up);
     struct backup_report report = backup_report_load(registry->params.name, is_second_site);
@@ -171,6 +191,7 @@ static int back_up_and_report(struct admin_backup_task *task)
         report.failure_wall_ns = wall_clock_ns();
         report.failure = *task->err;
     }
+    report.findings = task->findings;
     report.is_of_second_site = is_second_site;
     (void)backup_report_save(registry->params.name, &report); /* Else the backup becomes overdue. */
     return r;
@@ -200,7 +221,7 @@ static int check(struct admin_backup_task *task)
     int r = open_for_changes(task, &archive);
 
     if (r == 0)
-        r = backup_upkeep_check(&archive);
+        r = backup_check_all(&archive);
     task->call->is_changed = task->job.freed_bytes > 0;
     if (r < 0)
         return r;
@@ -213,7 +234,8 @@ static int check(struct admin_backup_task *task)
     return 0;
 }
 
-static void print_snapshot(struct admin_backup_task *task, const char *name, const char *state,
+static void print_snapshot(struct admin_backup_task *task,
+                           const struct backup_archive_snapshot *snapshot, const char *state,
                            struct json_object *list)
 {
     const struct backup_inventory *inventory = &task->job.inventory;
@@ -224,13 +246,14 @@ static void print_snapshot(struct admin_backup_task *task, const char *name, con
 
     for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
         size_bytes += blob->size_bytes;
-    admin_backup_task_print(task, "%-16s  %7" PRIu64 "  %10s  %s", name, tag_count,
+    admin_backup_task_print(task, "%-16s  %7" PRIu64 "  %10s  %s", snapshot->name, tag_count,
                             world_gc_format_size(size_bytes, size), state);
     if (!row)
         return;
-    json_object_object_add(row, "name", json_object_new_string(name));
+    json_object_object_add(row, "name", json_object_new_string(snapshot->name));
     json_object_object_add(row, "tags", json_object_new_int64((int64_t)tag_count));
     json_object_object_add(row, "bytes", json_object_new_int64((int64_t)size_bytes));
+    json_object_object_add(row, "written", json_object_new_int64(snapshot->written_ns / NS_PER_S));
     json_object_object_add(row, "state", json_object_new_string(state));
     json_object_array_add(list, row);
 }
@@ -254,7 +277,7 @@ static int list_snapshots(struct admin_backup_task *task)
         if (r < 0 && r != -EBADMSG && r != -EPROTONOSUPPORT)
             return r;
         const char *state = task->job.inventory.damaged_count > 0 ? "incomplete" : "complete";
-        print_snapshot(task, archive.snapshots[i].name, r < 0 ? "unreadable" : state, list);
+        print_snapshot(task, &archive.snapshots[i], r < 0 ? "unreadable" : state, list);
     }
     return 0;
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/wall_clock.h"
+#include "supervisord/policy/backup_schedule.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -95,7 +96,12 @@ static int copy_newest_snapshot(struct admin_backup_task *task)
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return err_set(task->err, EIO, "%s is damaged; run reghactl backup check at the main site",
                        task->backup.name);
-    task->followed_time_ns = follow.snapshot.time_ns;
+    if (backup_schedule_is_in_future(follow.snapshot.written_ns, wall_clock_ns()))
+        return err_set(
+            task->err, ERANGE,
+            "the copied snapshot %s is dated in the future, so the lag is unknown; check the clocks of both sites",
+            follow.snapshot.name);
+    task->followed_time_ns = follow.snapshot.written_ns;
     admin_backup_task_add_string(task, "snapshot", follow.snapshot.name);
     if (!follow.was_current)
         admin_backup_task_print(task, "%s snapshot %s, with %s of new data",

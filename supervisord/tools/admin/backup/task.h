@@ -7,6 +7,7 @@
 #ifndef SUPERVISORD_ADMIN_BACKUP_TASK_H
 #define SUPERVISORD_ADMIN_BACKUP_TASK_H
 
+#include "supervisord/settings/backup_report.h"
 #include "supervisord/tools/admin/backup/recovery.h"
 #include "supervisord/tools/admin/backup/space.h"
 #include "supervisord/tools/admin/change/change.h"
@@ -33,6 +34,7 @@ struct admin_backup_task {
     char lock_holder[SETTINGS_NAME_BYTES + 32];
     int64_t snapshot_time_ns; /* When a successful backup, or copy to a second site, began. */
     int64_t followed_time_ns; /* Of the snapshot that a second site has copied. */
+    struct backup_findings findings;
     unsigned progress_count;
     bool has_progress_line;
 };

@@ -11,6 +11,7 @@
 #include "supervisord/cluster/retired.h"
 #include "supervisord/tools/admin/change/local.h"
 #include "supervisord/tools/admin/config/audit.h"
+#include "supervisord/tools/admin/config/backup_reach.h"
 #include "supervisord/tools/admin/config/clients.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/protections.h"
@@ -342,8 +343,12 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = admin_clients_check_proxy(settings, err);
     if (r < 0)
         return r;
-    if (change->has_local_edits)
-        admin_protections_warn_about_losses(settings, change->is_shared ? change->settings : NULL);
+    if (change->has_local_edits) {
+        const struct settings *former = change->is_shared ? change->settings : NULL;
+
+        admin_protections_warn_about_losses(settings, former);
+        admin_backup_reach_print(settings, former, call->out);
+    }
     if (change->is_shared)
         return commit_shared(change, settings, err);
     const struct admin_local_change local = {call, &change->base, &change->files, settings};

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/backup/prune.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/backup/pin.h"
+#include "supervisord/tools/backup/survey.h"
+#include "supervisord/tools/store/multipart.h"
+
+/* An unreadable list counts as complete, because it may be readable again later. */
+static int select_kept_snapshots(struct backup_archive *archive,
+                                 const struct backup_retention_rules *rules)
+{
+    struct backup_retention_snapshot *candidates = calloc(archive->count, sizeof(*candidates));
+
+    if (!candidates)
+        return backup_job_fail_no_memory(archive->job);
+    for (size_t i = 0; i < archive->count; i++) {
+        candidates[i].written_ns = archive->snapshots[i].written_ns;
+        candidates[i].is_complete = !archive->snapshots[i].is_incomplete;
+    }
+    backup_retention_select(rules, candidates, archive->count);
+    for (size_t i = 0; i < archive->count; i++)
+        archive->snapshots[i].is_kept = candidates[i].is_kept;
+    free(candidates);
+    return 0;
+}
+
+static int keep_pinned_snapshots(struct backup_archive *archive)
+{
+    bool has_unkept_pin;
+    const int r = backup_pin_read_all(archive, &has_unkept_pin);
+
+    for (size_t i = 0; r == 0 && i < archive->count; i++) {
+        struct backup_archive_snapshot *snapshot = &archive->snapshots[i];
+
+        if (snapshot->is_kept || !snapshot->is_pinned)
+            continue;
+        snapshot->is_kept = true;
+        backup_job_report(archive->job, BACKUP_OUTCOME_SKIPPED, snapshot->name,
+                          "it is being restored");
+    }
+    return r;
+}
+
+/* The blobs of an unreadable list would seem unused. Another load gives the cause. */
+static int check_kept_lists(struct backup_archive *archive)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory inventory = {.arena = NULL};
+
+    for (size_t i = 0; i < archive->count; i++) {
+        if (!archive->snapshots[i].is_kept || !archive->snapshots[i].is_unreadable)
+            continue;
+        const int r = backup_archive_load(archive, i, &inventory);
+        return r < 0 ? r
+                     : err_set(archive->job->err, EIO, "snapshot %s is readable only at times",
+                               archive->snapshots[i].name);
+    }
+    return 0;
+}
+
+static int delete_lists(struct backup_archive *archive)
+{
+    for (size_t i = 0; i < archive->count;) {
+        const struct backup_archive_snapshot snapshot = archive->snapshots[i];
+
+        if (snapshot.is_kept) {
+            i++;
+            continue;
+        }
+        int r = backup_survey_subtract(archive, i);
+        if (r == 0)
+            r = backup_archive_delete(archive, i);
+        if (r < 0)
+            return r;
+        backup_job_report(archive->job, BACKUP_OUTCOME_PRUNED, snapshot.name, "");
+    }
+    return backup_job_flush(archive->job);
+}
+
+static bool is_used(const struct backup_job *job, const char *digest)
+{
+    const struct backup_blob *blob = backup_inventory_find_blob(&job->inventory, digest);
+
+    return blob && blob->snapshot_count > 0;
+}
+
+static bool is_unfinished_upload(const char *key)
+{
+    const char *suffix = strrchr(key, '.');
+    char blob_key[STORE_KEY_BYTES];
+
+    if (!suffix || strcmp(suffix, STORE_UPLOAD_SUFFIX) != 0)
+        return false;
+    snprintf(blob_key, sizeof(blob_key), "%.*s", (int)(suffix - key), key);
+    return store_key_parse(blob_key).kind == STORE_KEY_BLOB_DATA;
+}
+
+static int delete_if_unused(void *owner, const struct store_request *request,
+                            const struct store_listing_entry *entry)
+{
+    struct backup_job *job = owner;
+    const struct store_parsed_key parsed = store_key_parse(entry->key);
+    const bool is_unused = parsed.kind == STORE_KEY_BLOB_DATA ? !is_used(job, parsed.digest)
+                                                              : is_unfinished_upload(entry->key);
+
+    (void)request;
+    if (!is_unused)
+        return 0;
+    job->freed_bytes += entry->size_bytes;
+    return job->is_dry_run
+               ? 0
+               : store_enqueue(job->stores[BACKUP_TARGET], STORE_DELETE, NULL, "%s", entry->key);
+}
+
+static int abort_upload(void *owner, struct store_listing_entry *entry)
+{
+    const struct store_multipart_upload upload = {.key = entry->key, .id = entry->upload_id};
+
+    return store_key_parse(entry->key).kind == STORE_KEY_BLOB_DATA
+               ? store_multipart_abort(owner, &upload)
+               : 0;
+}
+
+/* A killed backup leaves them. The access key may lack the permission, which only costs space. */
+static void abort_multipart_uploads(struct backup_job *job)
+{
+    struct store_multipart_client lister = {
+        .http = {.store = job->stores[BACKUP_TARGET],
+                 .config = &job->locations[BACKUP_TARGET]->storage.s3}};
+    struct store_multipart_client aborter = lister;
+
+    if (store_multipart_list(&lister, "", abort_upload, &aborter) < 0)
+        backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unfinished uploads", job->err->text);
+    store_http_fini(&lister.http);
+    store_http_fini(&aborter.http);
+}
+
+int backup_prune_run(struct backup_archive *archive, const struct backup_retention_rules *rules)
+{
+    struct backup_job *job = archive->job;
+    const struct store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
+    struct store *store = job->stores[BACKUP_TARGET];
+    bool has_unkept_pin = false;
+    int r = select_kept_snapshots(archive, rules);
+
+    if (r == 0)
+        r = keep_pinned_snapshots(archive);
+    if (r == 0)
+        r = check_kept_lists(archive);
+    if (r < 0)
+        return err_set(job->err, -r, "nothing was pruned: %s", job->err->text);
+    r = delete_lists(archive);
+    if (r == 0)
+        r = backup_pin_read_all(archive, &has_unkept_pin);
+    if (r == 0 && has_unkept_pin)
+        backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unused blobs",
+                          "a pruned snapshot is being restored");
+    else if (r == 0)
+        r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
+    if (r == 0 && store->bucket && !job->is_dry_run)
+        abort_multipart_uploads(job);
+    return r;
+}
