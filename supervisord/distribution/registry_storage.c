@@ -330,6 +330,8 @@ static void extract_storage_for_version(const struct registry_validator *validat
     } else if (is_s3_driver(driver)) {
         storage->driver = REGISTRY_STORAGE_S3;
         extract_s3(&context, &storage->s3);
+        storage->declines_path_style =
+            !registry_option_get_bool(context.options, "forcepathstyle", true);
     } else {
         set_inaccessible_reason(&context, "the registry's storage is neither s3 nor filesystem");
     }

@@ -47,6 +47,8 @@ struct registry_storage {
     enum registry_storage_cache cache;
     struct registry_storage_redis redis;
     bool is_pull_through_cache;
+    bool
+        declines_path_style; /* `forcepathstyle: false` is explicit. Distribution 2.8 ignores it. */
     /* Distribution 2.8 also serves a manifest that is linked only below _layers. */
     bool may_serve_layer_as_manifest;
     int64_t upload_max_age_ns; /* storage.maintenance.uploadpurging.age, or its default. */

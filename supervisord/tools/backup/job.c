@@ -10,11 +10,14 @@
 #define LOCK_LIFETIME_NS    (60 * NS_PER_S)
 #define RENEWAL_INTERVAL_NS (5 * NS_PER_S)
 #define PIN_INTERVAL_NS     NS_PER_MINUTE
+#define SHORT_OUTAGE_NS     (5 * NS_PER_S)
+#define PIN_TIMEOUT_NS      (10 * NS_PER_S)
 /* A prune must take the lock as soon as it has made room, because another command then can. */
 #define FULL_BACKUP_RETRY_NS (100 * NS_PER_MS)
 
 /* A backup can be on any S3 product, and its readers write their pins without the lock. */
 static const struct store_policy archive_policy = {
+    .tolerated_outage_ns = SHORT_OUTAGE_NS,
     .allows_replication = true,
     .allows_unlocked_writes = true,
     .avoids_conditional_writes = true,
@@ -64,6 +67,16 @@ void backup_job_pin(struct backup_job *job, const char *key)
         job->pin_key[0] = '\0';
 }
 
+/* The pin outlasts several failures, so the transfers need not wait for the end of an outage. */
+static void renew_pin(struct backup_job *job)
+{
+    struct store *source = job->stores[BACKUP_SOURCE];
+
+    source->deadline = monotime_add(monotime_now(), PIN_TIMEOUT_NS);
+    (void)write_pin(job);
+    source->deadline = MONOTIME_NEVER;
+}
+
 static int run_periodic_tasks(void *owner)
 {
     struct backup_job *job = owner;
@@ -74,8 +87,13 @@ static int run_periodic_tasks(void *owner)
         job->callbacks.on_progress(job->callbacks.owner, job);
     }
     if (job->pin_key[0] != '\0' && monotime_is_deadline_reached(job->next_pin_at, now))
-        (void)write_pin(job); /* The pin outlasts several failures. */
-    return monotime_is_deadline_reached(job->next_renewal_at, now) ? renew_locks(job) : 0;
+        renew_pin(job);
+    if (!monotime_is_deadline_reached(job->next_renewal_at, now))
+        return 0;
+    const int r = renew_locks(job);
+    if (job->stores[BACKUP_SOURCE] && monotime_since(now, monotime_now()) > SHORT_OUTAGE_NS)
+        job->stores[BACKUP_SOURCE]->resumed_at = monotime_now();
+    return r;
 }
 
 int backup_job_open(struct backup_job *job, enum backup_side side,
@@ -90,6 +108,8 @@ int backup_job_open(struct backup_job *job, enum backup_side side,
     struct store *store = job->stores[side];
     if (job->is_archive[side])
         store->policy = archive_policy;
+    if (job->is_archive[side] && job->tolerated_outage_ns > 0)
+        store->policy.tolerated_outage_ns = job->tolerated_outage_ns;
     store->on_progress = run_periodic_tasks;
     store->owner = job;
     r = store->driver->detect_properties(store);
@@ -104,6 +124,7 @@ void backup_job_fini(struct backup_job *job)
     backup_parser_stop(job->parser);
     job->parser = NULL;
     if (job->pin_key[0] != '\0') {
+        job->stores[BACKUP_SOURCE]->policy.tolerated_outage_ns = 0; /* The pin also expires. */
         store_discard_queue(job->stores[BACKUP_SOURCE]);
         (void)store_run_request(job->stores[BACKUP_SOURCE], STORE_DELETE, job->pin_key, NULL);
     }
@@ -123,7 +144,8 @@ int backup_job_lock(struct backup_job *job, enum backup_side side)
     if (job->is_dry_run)
         return 0;
     const int r = store->driver->acquire_lock(store, job->lock_holder,
-                                              LOCK_LIFETIME_NS + job->longest_pause_ns);
+                                              LOCK_LIFETIME_NS + job->longest_pause_ns +
+                                                  store->policy.tolerated_outage_ns);
     if (r == -EBUSY || r == -EAGAIN)
         return err_set(job->err, EBUSY, "%s has the lock on %s",
                        job->is_archive[side] ? "another backup command"

@@ -39,8 +39,9 @@ struct backup_job_callbacks {
 struct backup_job {
     struct err *err;
     struct backup_job_callbacks callbacks;
-    const char *lock_holder;  /* No other running process may have the same name. */
-    int64_t longest_pause_ns; /* The locks must last this long without a request. */
+    const char *lock_holder;     /* No other running process may have the same name. */
+    int64_t longest_pause_ns;    /* The locks must last this long without a request. */
+    int64_t tolerated_outage_ns; /* Of a backup's bucket; 0 selects a few seconds. */
     bool is_dry_run, is_confirmed;
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 

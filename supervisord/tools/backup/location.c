@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/tools/store/bucket.h"
@@ -68,12 +69,48 @@ static int read_storage(const char *path, struct registry_storage *ret_storage, 
                  : 0;
 }
 
+static int read_variable(const char *name, const char *other_name, char *ret_value,
+                         size_t size_bytes, struct err *err)
+{
+    const char *value = getenv(name);
+
+    if (!value || value[0] == '\0')
+        value = getenv(other_name);
+    return strbuf_format_exact(ret_value, size_bytes, "%s", value ? value : "") < 0
+               ? err_set(err, ENAMETOOLONG, "the variable %s is too long", name)
+               : 0;
+}
+
+static bool has_numeric_host(const char *endpoint)
+{
+    const struct url_parts url = url_split(endpoint);
+
+    return url.has_brackets || strspn(url.host.start, "0123456789.") >= url.host.length;
+}
+
+/* Only the proxy comes from the environment, because REGISTRY_* could select another bucket. */
+static int set_route_to_bucket(struct registry_storage *storage, struct err *err)
+{
+    struct s3_config *s3 = &storage->s3;
+    int r = read_variable("HTTP_PROXY", "http_proxy", s3->http_proxy, sizeof(s3->http_proxy), err);
+
+    if (r == 0)
+        r = read_variable("HTTPS_PROXY", "https_proxy", s3->https_proxy, sizeof(s3->https_proxy),
+                          err);
+    if (r == 0)
+        r = read_variable("NO_PROXY", "no_proxy", s3->no_proxy, sizeof(s3->no_proxy), err);
+    s3->use_virtual_hosted_style |= storage->declines_path_style && !has_numeric_host(s3->endpoint);
+    return r;
+}
+
 int backup_location_from_path(const char *path, struct backup_location *ret_location,
                               struct err *err)
 {
     struct registry_storage storage = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
     int r = read_storage(path, &storage, err);
 
+    if (r == 0 && storage.driver == REGISTRY_STORAGE_S3)
+        r = set_route_to_bucket(&storage, err);
     if (r == 0)
         r = backup_location_from_storage(&storage, ret_location, err);
     if (r == 0 && backup_location_is_directory(ret_location))

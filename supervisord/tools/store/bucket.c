@@ -19,6 +19,7 @@
 #define RANGE_HEADER_BYTES        64
 #define POLL_TIMEOUT_MS           100
 #define RETRY_TIMEOUT_NS          (90 * NS_PER_S) /* Leaves room for MinIO's Retry-After of 60 s. */
+#define DAMAGE_ATTEMPTS_MIN       8               /* They take about 5 s. */
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
@@ -30,6 +31,7 @@ struct request_slot {
     struct store_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
     unsigned attempt_count;
+    unsigned lone_failure_count; /* Failed reads in a row after which the bucket has answered. */
     struct monotime first_attempt_at;
     struct monotime retry_at; /* 0 unless the request is waiting to be repeated. */
 };
@@ -154,7 +156,7 @@ static void release_slot(struct request_slot *slot)
     slot->cursor.token[0] = '\0';
     slot->has_entries = false;
     slot->retry_at.ns = 0;
-    slot->attempt_count = 0;
+    slot->attempt_count = slot->lone_failure_count = 0;
 }
 
 static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
@@ -231,6 +233,8 @@ static int handle_read_error(struct request_slot *slot)
     const struct store_http_response *response = &slot->http.response;
     struct store_read_failure failure = {.kind = classify_read_failure(response)};
 
+    if (slot->bucket->store.policy.tolerated_outage_ns > 0 && slot->lone_failure_count == 0)
+        failure.kind = STORE_FAILURE_OTHER;
     if (response->status != 0)
         snprintf(failure.reason, sizeof(failure.reason), "status %ld", response->status);
     else
@@ -302,14 +306,56 @@ static bool is_definitive_storage_response(const struct request_slot *slot)
     return strstr(response->body, "<Code>") && !slot->bucket->store.kind->failed_writes_may_persist;
 }
 
+static bool is_bucket_answering(struct bucket *bucket)
+{
+    const struct store_http_request request = {.key = STORE_LOCK_KEY, .is_single_attempt = true};
+    struct store_http_client *http = &bucket->cleanup_http;
+
+    return store_http_perform(http, &request) == 0 &&
+           (http->response.status == 200 || store_http_is_not_found(http));
+}
+
+/*
+ * Damage and an outage cause the same errors. An object is damaged if its read fails between two
+ * requests that the bucket answers. Only the first such object gets the whole time of an outage.
+ */
+static struct monotime distinguish_damage(struct request_slot *slot, struct monotime retry_at)
+{
+    const bool is_read =
+        slot->request->verb == STORE_READ || store_get_range_length(slot->request) > 0;
+    const bool has_waited =
+        retry_at.ns == MONOTIME_NEVER.ns || slot->lone_failure_count > 0 ||
+        (slot->bucket->store.has_read_error && slot->attempt_count >= DAMAGE_ATTEMPTS_MIN);
+
+    if (!is_read || !has_waited ||
+        classify_read_failure(&slot->http.response) == STORE_FAILURE_OTHER)
+        return retry_at;
+    if (!is_bucket_answering(slot->bucket)) {
+        slot->lone_failure_count = 0;
+        return retry_at;
+    }
+    return ++slot->lone_failure_count == 1 ? monotime_now() : MONOTIME_NEVER;
+}
+
 static int finish_request_in_slot(struct request_slot *slot)
 {
     const struct store_handlers *handlers = slot->bucket->handlers;
+    const struct store *store = &slot->bucket->store;
+    const bool tolerates_outage = store->policy.tolerated_outage_ns > 0;
 
-    if (slot->request->verb == STORE_DELETE && !is_definitive_storage_response(slot))
+    /* A repeated DELETE stays in `unanswered_delete_count`, so the lock is left to expire. */
+    if (slot->request->verb == STORE_DELETE && !is_definitive_storage_response(slot) &&
+        !tolerates_outage)
         return store_http_set_error(&slot->http, slot->request->key, "deleted");
-    const struct monotime retry_at = store_http_get_retry_time(
+    if (slot->http.response.status == 0 && slot->attempt_count == 1 &&
+        slot->first_attempt_at.ns < store->resumed_at.ns) {
+        slot->attempt_count = 0;
+        return send_request_in_slot(slot);
+    }
+    struct monotime retry_at = store_http_get_retry_time(
         &slot->http, slot->attempt_count, monotime_add(slot->first_attempt_at, RETRY_TIMEOUT_NS));
+    if (tolerates_outage)
+        retry_at = distinguish_damage(slot, retry_at);
     if (retry_at.ns != MONOTIME_NEVER.ns && !(handlers && handlers->is_single_attempt)) {
         slot->retry_at = retry_at;
         return 0;
@@ -833,6 +879,7 @@ static void close_bucket(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
 
+    store->policy.tolerated_outage_ns = 0;
     store->deadline = monotime_add(monotime_now(), UNLOCK_TIMEOUT_NS);
     if (store->unanswered_delete_count == 0) {
         store_lock_release(&bucket->lock);

@@ -50,7 +50,19 @@ int store_copy_begin_upload(struct store_http_client *http, struct store_upload 
                                                .query_parameter = {"uploads", ""}, .body = ""};
     const int r = send_request(http, &request);
 
+    upload->begun_s = http->response.date_header_s;
     return r < 0 ? r : read_element(http, "UploadId", upload->id, sizeof(upload->id));
+}
+
+/* An earlier attempt may have completed the upload, and only its response was lost. */
+static bool is_already_completed(struct store_http_client *http, const struct store_upload *upload)
+{
+    const struct store_http_request request = {"HEAD", .key = upload->key};
+
+    /* Amazon S3 dates the object from the start of the upload, just before that response. */
+    return http->store->policy.tolerated_outage_ns > 0 && http->response.status == 404 &&
+           store_http_perform(http, &request) == 0 && http->response.status == 200 &&
+           http->response.last_modified_s >= upload->begun_s - 1;
 }
 
 int store_copy_complete_upload(struct store_http_client *http, const struct store_upload *upload,
@@ -70,7 +82,8 @@ int store_copy_complete_upload(struct store_http_client *http, const struct stor
     const struct store_http_request request = {
         "POST", upload->key, .query_parameter = {"uploadId", upload->id}, .body = body,
         .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
-    return send_request(http, &request);
+    const int r = send_request(http, &request);
+    return r < 0 && is_already_completed(http, upload) ? 0 : r;
 }
 
 void store_copy_abort_upload(struct store_http_client *http, const struct store_upload *upload)

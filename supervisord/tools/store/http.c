@@ -16,7 +16,7 @@
 #define REQUEST_TIMEOUT_NS   (30 * NS_PER_S)
 #define DATA_BYTES_PER_S_MIN (16 * 1024) /* Extends the timeout of a request with much data. */
 #define RECEIVE_BUFFER_BYTES (256L * 1024)
-#define ATTEMPTS_MAX         4 /* Unless the storage is throttling. */
+#define ATTEMPTS_MAX         4 /* Unless the storage is throttling, or outages are tolerated. */
 /* The lock is not renewed during a blocking request, so this is less than its shortest lifetime. */
 #define BLOCKING_RETRY_TIMEOUT_NS (10 * NS_PER_S)
 /* Longest validity of a presigned request that AWS Signature Version 4 allows. */
@@ -262,23 +262,70 @@ static bool is_transient_error(const struct store_http_client *http)
     return response->status == 409 || (response->status >= 500 && response->status != 501);
 }
 
-struct monotime store_http_get_retry_time(const struct store_http_client *http,
-                                          unsigned attempt_count, struct monotime give_up_at)
+/* Waiting does not correct a certificate, or a response that is too large. */
+static bool may_be_outage(const struct store_http_client *http)
+{
+    const struct store_http_response *response = &http->response;
+    const CURLcode code = response->curl_result;
+
+    if (response->status == 0)
+        return code != CURLE_PEER_FAILED_VERIFICATION && code != CURLE_SSL_CACERT_BADFILE &&
+               code != CURLE_WRITE_ERROR;
+    return is_transient_error(http) || response->status == 408 ||
+           (response->status == 400 && s3_response_has_code(response->body, "RequestTimeout"));
+}
+
+/* Returns true if the request waits for the end of an outage. */
+static bool track_outage(struct store_http_client *http, unsigned attempt_count,
+                         struct monotime retry_at)
+{
+    struct store *store = http->store;
+
+    if (attempt_count == 1)
+        http->first_failure_at = monotime_now();
+    if (!may_be_outage(http)) {
+        store->availability = STORE_AVAILABLE;
+        return false;
+    }
+    if (monotime_since(http->first_failure_at, retry_at) > store->policy.tolerated_outage_ns)
+        store->availability = STORE_UNAVAILABLE;
+    else if (store->availability == STORE_AVAILABLE && attempt_count >= ATTEMPTS_MAX)
+        store->availability = STORE_FAILING;
+    return store->availability != STORE_UNAVAILABLE;
+}
+
+struct monotime store_http_get_retry_time(struct store_http_client *http, unsigned attempt_count,
+                                          struct monotime give_up_at)
 {
     const bool is_throttled = http->response.limit == S3_RESPONSE_THROTTLED;
+    const unsigned attempts_max = is_throttled ? S3_RESPONSE_THROTTLED_ATTEMPTS_MAX : ATTEMPTS_MAX;
     curl_off_t retry_after_s = 0;
 
-    if (!is_transient_error(http) ||
-        attempt_count >= (is_throttled ? S3_RESPONSE_THROTTLED_ATTEMPTS_MAX : ATTEMPTS_MAX))
-        return MONOTIME_NEVER;
     if (is_throttled)
         curl_easy_getinfo(http->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     const struct monotime retry_at =
         monotime_add(monotime_now(), s3_response_get_retry_delay_ns(attempt_count, retry_after_s,
                                                                     randombytes_random()));
-    return monotime_is_deadline_reached(monotime_min(give_up_at, http->store->deadline), retry_at)
-               ? MONOTIME_NEVER
-               : retry_at;
+    if (monotime_is_deadline_reached(http->store->deadline, retry_at))
+        return MONOTIME_NEVER;
+    if (http->store->policy.tolerated_outage_ns > 0)
+        return track_outage(http, attempt_count, retry_at) ? retry_at : MONOTIME_NEVER;
+    if (!is_transient_error(http) || attempt_count >= attempts_max)
+        return MONOTIME_NEVER;
+    return monotime_is_deadline_reached(give_up_at, retry_at) ? MONOTIME_NEVER : retry_at;
+}
+
+/* A tolerated outage can outlast the caller's lock on another store, which on_progress() renews. */
+static int wait_for_retry(struct store *store, struct monotime retry_at)
+{
+    int r = 0;
+
+    while (r == 0 && !monotime_is_deadline_reached(retry_at, monotime_now())) {
+        store_sleep_until(monotime_min(retry_at, monotime_add(monotime_now(), NS_PER_S)));
+        if (store->policy.tolerated_outage_ns > 0)
+            r = store->on_progress(store->owner);
+    }
+    return r;
 }
 
 int store_http_perform(struct store_http_client *http, const struct store_http_request *request)
@@ -287,8 +334,10 @@ int store_http_perform(struct store_http_client *http, const struct store_http_r
     const struct monotime give_up_at = monotime_add(send_at, BLOCKING_RETRY_TIMEOUT_NS);
 
     for (unsigned count = 1; send_at.ns != MONOTIME_NEVER.ns; count++) {
-        store_sleep_until(send_at);
-        const int r = store_http_prepare(http, request);
+        int r = wait_for_retry(http->store, send_at);
+
+        if (r == 0)
+            r = store_http_prepare(http, request);
         if (r < 0)
             return r;
         http->store->request_count++;
@@ -296,6 +345,8 @@ int store_http_perform(struct store_http_client *http, const struct store_http_r
         if (http->response.progress_error < 0)
             return http->response.progress_error;
         send_at = store_http_get_retry_time(http, count, give_up_at);
+        if (request->is_single_attempt)
+            break;
     }
     if (http->response.status != 0 && !is_transient_error(http))
         return 0;

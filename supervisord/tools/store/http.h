@@ -41,6 +41,7 @@ struct store_http_client {
     CURL *curl;
     struct curl_slist *headers;
     struct store_http_response response;
+    struct monotime first_failure_at; /* Of the current request. */
 };
 
 enum store_http_listing_kind {
@@ -71,7 +72,7 @@ struct store_http_request {
     const char *body; /* Must stay valid until the response has arrived. */
     /* The storage must reject this request if it arrives after `store->storage_deadline_ns`. */
     bool expires_at_storage_deadline;
-    bool is_unsigned;
+    bool is_unsigned, is_single_attempt;
     char *buffer;      /* If set, it receives the body of a successful response. */
     size_t data_bytes; /* The size of `buffer`, or of a binary `body`. */
 };
@@ -85,10 +86,10 @@ void store_http_finish(struct store_http_client *http, CURLcode code);
 
 /*
  * Returns the time at which to repeat the last request, or MONOTIME_NEVER if its result is final.
- * No retry starts after `give_up_at` or `store->deadline`.
+ * No retry starts after `store->deadline`, nor after `give_up_at` unless the policy tolerates outages.
  */
-struct monotime store_http_get_retry_time(const struct store_http_client *http,
-                                          unsigned attempt_count, struct monotime give_up_at);
+struct monotime store_http_get_retry_time(struct store_http_client *http, unsigned attempt_count,
+                                          struct monotime give_up_at);
 
 /*
  * Sends a request and retries transient errors. Returns 0 if a final response arrived, even one

@@ -61,6 +61,7 @@ struct store_upload {
     char key[STORE_KEY_BYTES];
     int fd; /* Only in a directory; the other members only in a bucket. */
     char id[STORE_UPLOAD_ID_BYTES];
+    int64_t begun_s; /* By the storage's clock. */
     size_t part_count;
     char etags[][STORE_HEADER_VALUE_BYTES];
 };
@@ -127,10 +128,21 @@ struct store_handlers {
 
 /* What the caller allows. All zero is right for a registry's storage. */
 struct store_policy {
+    /*
+     * Unless it is 0, a request to a bucket is repeated for this long, also after a timeout. A failed read
+     * then counts as damage only if the bucket answers other requests.
+     */
+    int64_t tolerated_outage_ns;
     bool allows_replication; /* No registry writes to a replica of the bucket. */
     bool allows_unlocked_writes;
     bool avoids_conditional_writes; /* A bucket's lock is always that of listing_lock.h. */
     const char *read_only_message; /* Optional: the error if a directory's lock fails with EROFS. */
+};
+
+enum store_availability {
+    STORE_AVAILABLE,
+    STORE_FAILING,
+    STORE_UNAVAILABLE, /* The tolerated outage has passed, so the cleanup does not wait again. */
 };
 
 struct store;
@@ -187,6 +199,9 @@ struct store {
     uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
+    enum store_availability availability;
+    /* The end of a long block in on_progress(). Transfers that it has broken start again. */
+    struct monotime resumed_at;
     bool has_read_object, has_read_error;
     unsigned outage_score; /* Grows with failed reads, and returns to 0 after a successful one. */
     /* Delete requests without a final response, which the storage may still execute. */

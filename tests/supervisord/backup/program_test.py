@@ -24,6 +24,7 @@ from one_node import CONFIG_YML, REGHA_CONF, shell
 import intercept
 import pretended
 import real
+import unreliable
 
 # isort: split
 import guide
@@ -907,6 +908,94 @@ class Buckets(MovesFromBuckets, InBuckets):
         self.refuses("/wrong has no backup", "backup")
         path.write_text(path.read_text().replace("secretkey: ", "secretkey: x"))
         self.refuses("403 SignatureDoesNotMatch", "backup")
+
+
+class BehindProxy(InBuckets):
+    """The backup's bucket is behind a proxy that injects faults."""
+
+    kinds = ("garage", "garage")
+
+    def new_archive(self):
+        archive, path = super().new_archive()
+        self.proxy = self.serve_hook(intercept.Proxy(("127.0.0.1", 0), unreliable.Handler), lambda *_: None)
+        self.proxy.store, self.proxy.choose_fault = archive, lambda *_: None
+        path.write_text(path.read_text().replace(f":{archive.minio.port}", f":{self.proxy.server_address[1]}"))
+        return archive, path
+
+    @contextlib.contextmanager
+    def outage(self, fault, seconds, trigger):
+        """All requests fail for a time, from the first one that matches `trigger`."""
+
+        def choose_fault(method, target):
+            if not ends and re.match(trigger, f"{method} {target}"):
+                ends.append(time.monotonic() + seconds)
+                return fault
+            return fault if ends and time.monotonic() < ends[0] else None
+
+        ends, self.proxy.choose_fault = [], choose_fault
+        yield
+        self.assertTrue(ends)
+
+    def check_outage_is_survived(self, fault, seconds, size=32):
+        push(self.store, "latest", size=size)
+        tags = pullable_tags(self.store)
+        with self.outage(fault, seconds, "PUT .*/data"):
+            admin("backup")
+        self.lose_store()
+        with self.outage(fault, seconds, "GET .*/data"):
+            self.restore()
+        self.assertEqual(pullable_tags(self.store), tags)
+
+
+class RemoteTarget(BehindProxy):
+    def test_brief_outages(self):
+        for fault in (unreliable.INTERNAL_ERROR, unreliable.CUT):
+            self.check_outage_is_survived(fault, 0.5)
+        self.check_outage_is_survived(unreliable.REQUEST_TIMEOUT, 0)
+
+    def test_lost_responses(self):
+        self.keep(1)
+        push(self.store, "v1", size=11 * MIB)
+        for trigger in ("POST .*uploadId", "DELETE .*/snapshots/"):
+            with self.outage(unreliable.LOST_RESPONSE, 0, trigger):
+                admin("backup")
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
+
+    def test_only_an_object_that_fails_alone_is_damaged(self):
+        brief = {"status": 1, "environment": {"REGHACTL_TIMEOUT": "300ms"}}
+        intact, layer = push(self.store, "intact")[0], push(self.store, "damaged")[1]
+        admin("backup")
+        self.lose_store()
+        with self.outage(unreliable.INTERNAL_ERROR, 3600, "GET .*/data"):
+            self.assertNotIn("damaged", self.refuses("status 500", "restore", **brief))
+        self.proxy.choose_fault = lambda _, target: unreliable.INTERNAL_ERROR if f"{layer}/data" in target else None
+        self.assertIn("a/b:damaged", self.restore(**brief)["damaged"])
+        self.assertEqual(pullable_tags(self.store), {"intact": intact})
+
+    def test_proxy_and_virtual_hosted_style(self):
+        def deny(_, target):
+            targets.append(target)
+            return unreliable.DENIED
+
+        address, targets = f"127.0.0.1:{self.proxy.server_address[1]}", []
+        environment = {"HTTP_PROXY": f"http://{address}", "NO_PROXY": "other.invalid"}
+        text, style = self.location.read_text(), "    forcepathstyle: false\n"
+        self.location.write_text(text + style)  # An address has no virtual hosts.
+        admin("backup", "list", "--from", self.location)
+        self.location.write_text(text.replace(address, "s3.invalid"))
+        admin("backup", "list", "--from", self.location, environment=environment)
+        self.location.write_text(text.replace(address, "s3.invalid") + style)
+        self.proxy.choose_fault = deny
+        self.refuses("403", "backup", "list", "--from", self.location, environment=environment)
+        self.assertEqual({target.split("/")[2] for target in targets}, {f"{self.archive.name}.s3.invalid"})
+
+
+class LongOutages(BehindProxy):
+    def test_errors_for_a_minute(self):
+        self.check_outage_is_survived(unreliable.UNAVAILABLE, 60, size=11 * MIB)
+
+    def test_silence_for_a_minute(self):
+        self.check_outage_is_survived(unreliable.STALL, 60, size=11 * MIB)
 
 
 class BackupOnGarage(Copies, MovesFromBuckets, InBuckets):

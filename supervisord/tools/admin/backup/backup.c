@@ -302,6 +302,7 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
 
     if (r < 0)
         return r;
+    task->fails_fast = is_list;
     if (changes_backup(verb) && task->store.registry->backup.is_followed)
         return err_set(
             task->err, EPERM,

@@ -72,6 +72,7 @@ int admin_backup_init_run(struct admin_backup_task *task)
 {
     char recovery_key[ADMIN_RECOVERY_TEXT_BYTES] = "";
 
+    task->fails_fast = true;
     if (task->call->is_forced || admin_backup_task_load_key(task) < 0)
         admin_recovery_create_key(recovery_key, &task->key);
     int r = admin_backup_task_locate_store(task);

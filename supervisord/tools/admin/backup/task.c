@@ -16,6 +16,7 @@
 #include "base/cleanup.h"
 #include "base/duration.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
@@ -23,6 +24,7 @@
 #include "supervisord/world/gc.h"
 
 #define DEFAULT_LOCK_TIMEOUT_NS    (10 * NS_PER_MINUTE)
+#define TOLERATED_OUTAGE_NS        (3 * NS_PER_MINUTE)
 #define LOCK_RETRY_DELAY_NS        NS_PER_S
 #define LOGGED_PROGRESS_INTERVAL_S 30
 
@@ -145,6 +147,17 @@ void admin_backup_task_add_string(const struct admin_backup_task *task, const ch
         json_object_object_add(task->call->json, name, json_object_new_string(value));
 }
 
+static void print_outage(struct admin_backup_task *task, const struct backup_job *job)
+{
+    for (size_t i = 0; i < BACKUP_SIDE_COUNT && !task->has_printed_outage; i++) {
+        if (!job->stores[i] || job->stores[i]->availability != STORE_FAILING)
+            continue;
+        clear_progress(task);
+        fprintf(stderr, "Waiting, because requests to %s fail\n", job->locations[i]->name);
+        task->has_printed_outage = true;
+    }
+}
+
 static void print_progress(void *owner, const struct backup_job *job)
 {
     struct admin_backup_task *task = owner;
@@ -152,6 +165,7 @@ static void print_progress(void *owner, const struct backup_job *job)
     char done[WORLD_GC_SIZE_BYTES], total[WORLD_GC_SIZE_BYTES];
     uint64_t request_count = 0;
 
+    print_outage(task, job);
     if (!is_terminal && ++task->progress_count % LOGGED_PROGRESS_INTERVAL_S != 0)
         return;
     for (size_t i = 0; i < BACKUP_SIDE_COUNT; i++)
@@ -241,6 +255,15 @@ static int lock_node(const struct admin_backup_task *task, const char *purpose,
     return cleanup_take_fd(&fd);
 }
 
+static int64_t get_timeout_ns(void)
+{
+    const char *timeout = getenv(PROCESS_TIMEOUT_VARIABLE);
+    int64_t timeout_ns;
+
+    return timeout && duration_parse(timeout, &timeout_ns) == 0 ? timeout_ns
+                                                                : DEFAULT_LOCK_TIMEOUT_NS;
+}
+
 static int run_once(struct admin_backup_task *task, const char *purpose,
                     int (*step)(struct admin_backup_task *task))
 {
@@ -256,6 +279,7 @@ static int run_once(struct admin_backup_task *task, const char *purpose,
         .err = task->err,
         .callbacks = {task, print_outcome, print_progress, check_space},
         .lock_holder = task->lock_holder,
+        .tolerated_outage_ns = task->fails_fast ? 0 : MIN(get_timeout_ns(), TOLERATED_OUTAGE_NS),
         .is_dry_run = task->call->is_dry_run,
         .is_confirmed = task->is_confirmed,
     };
@@ -268,12 +292,7 @@ static int run_once(struct admin_backup_task *task, const char *purpose,
 
 struct monotime admin_backup_task_get_deadline(void)
 {
-    const char *timeout = getenv(PROCESS_TIMEOUT_VARIABLE);
-    int64_t timeout_ns;
-
-    if (!timeout || duration_parse(timeout, &timeout_ns) < 0)
-        timeout_ns = DEFAULT_LOCK_TIMEOUT_NS;
-    return monotime_add(monotime_now(), timeout_ns);
+    return monotime_add(monotime_now(), get_timeout_ns());
 }
 
 int admin_backup_task_run(struct admin_backup_task *task, const char *purpose,

@@ -21,6 +21,7 @@ struct admin_backup_task {
     const char *registry_name, *from, *snapshot, *image;
     bool is_confirmed, is_scheduled, begins_following;
     bool lists_only_damage;
+    bool fails_fast; /* The command is quick to repeat, so it does not wait out an outage. */
 
     struct admin_call reading_call;
     struct admin_change
@@ -36,7 +37,7 @@ struct admin_backup_task {
     int64_t followed_time_ns; /* Of the snapshot that a second site has copied. */
     struct backup_findings findings;
     unsigned progress_count;
-    bool has_progress_line;
+    bool has_progress_line, has_printed_outage;
 };
 
 /* Reads the configuration, and selects the registry unless the task is scheduled. */
