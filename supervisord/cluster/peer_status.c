@@ -118,6 +118,7 @@ enum tag {
     TLV_BACKUP_TIMES = 50,      /* Like TLV_GC_TIMES. */
     TLV_FROZEN_REGISTRIES = 51, /* Like TLV_GC_POSTPONEMENTS. */
     TLV_FOLLOWED_TIMES = 52,    /* Like TLV_GC_TIMES. */
+    TLV_BACKUP_FAILURES = 61,   /* Like TLV_GC_POSTPONEMENTS. */
 };
 
 #define REGISTRY_OFFSET(member) offsetof(struct peer_status_registry, member)
@@ -472,6 +473,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_times(&writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
     encode_times(&writer, status, TLV_GC_TIMES, REGISTRY_OFFSET(gc_success_s));
     encode_times(&writer, status, TLV_FOLLOWED_TIMES, REGISTRY_OFFSET(followed_s));
+    encode_flags(&writer, status, TLV_BACKUP_FAILURES, REGISTRY_OFFSET(cannot_back_up));
     encode_flags(&writer, status, TLV_FROZEN_REGISTRIES, REGISTRY_OFFSET(is_frozen));
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
@@ -758,6 +760,8 @@ static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct pee
         parse_times(tlv, status, REGISTRY_OFFSET(gc_success_s));
     else if (tag == TLV_BACKUP_TIMES)
         parse_times(tlv, status, REGISTRY_OFFSET(backup_success_s));
+    else if (tag == TLV_BACKUP_FAILURES)
+        parse_flags(tlv, status, REGISTRY_OFFSET(cannot_back_up));
     else if (tag == TLV_FROZEN_REGISTRIES)
         parse_flags(tlv, status, REGISTRY_OFFSET(is_frozen));
     else if (tag == TLV_FOLLOWED_TIMES)

@@ -70,6 +70,7 @@ struct peer_status_registry {
     uint8_t flags;
     uint8_t space_level;  /* An enum free_space_level. */
     bool is_gc_postponed; /* A scheduled gc is due but cannot start. */
+    bool cannot_back_up;  /* The last backup on this node has written no snapshot. */
     bool is_frozen;       /* See core/state/freeze.h. */
     /* Time since the registry last failed on the reporting node, or PEER_STATUS_AGE_NEVER. */
     int64_t last_failure_age_ns;

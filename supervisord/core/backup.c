@@ -52,6 +52,28 @@ static bool is_serving(const struct world *world, const struct world_registry *r
            world_readiness_has_passed_probe(world, registry);
 }
 
+static bool should_stand_in(const struct world *world, const struct world_registry *registry,
+                            struct monotime now)
+{
+    enum backup_schedule_peer nodes[SETTINGS_NODES_MAX] = {BACKUP_SCHEDULE_PEER_ABSENT};
+    size_t self_index = 0;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_registry *status =
+            peer_status_registry(&node->status, registry->settings.params.name);
+
+        if (node->is_local && node->settings.is_witness)
+            return false;
+        if (node->is_local)
+            self_index = i;
+        else if (status && !node->settings.is_witness && world_node_has_recent_status(node, now))
+            nodes[i] =
+                status->cannot_back_up ? BACKUP_SCHEDULE_PEER_FAILED : BACKUP_SCHEDULE_PEER_ABLE;
+    }
+    return backup_schedule_should_stand_in(nodes, world->node_count, self_index);
+}
+
 void core_backup_poll(struct world *world, struct monotime now)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
@@ -66,9 +88,9 @@ void core_backup_poll(struct world *world, struct monotime now)
             continue;
         }
         collect_results(world, registry, now);
-        const struct backup_schedule_inputs inputs = {settings->interval_ns,
-                                                      settings->schedule_offset_ns, world->wall_ns,
-                                                      is_serving(world, registry)};
+        const struct backup_schedule_inputs inputs = {
+            settings->interval_ns, settings->schedule_offset_ns, world->wall_ns,
+            is_serving(world, registry) || should_stand_in(world, registry, now)};
         if (backup_schedule_evaluate(&registry->backup, &inputs, now)) {
             const int fd =
                 open(PROCESS_BACKUP_TRIGGER, O_WRONLY | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0600);

@@ -132,6 +132,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
             (uint32_t)(world->registries[i]->gc.cluster_success_wall_ns / NS_PER_S);
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
+        registry->cannot_back_up = world->registries[i]->backup_findings.needs_other_node;
         registry->is_frozen = freeze_is_registry_frozen(core, world->registries[i]);
         registry->followed_s = (uint32_t)(world->registries[i]->followed_wall_ns / NS_PER_S);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);

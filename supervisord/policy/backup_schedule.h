@@ -9,6 +9,7 @@
 #define SUPERVISORD_POLICY_BACKUP_SCHEDULE_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #include "base/monotime.h"
 
@@ -24,8 +25,18 @@ struct backup_schedule {
 struct backup_schedule_inputs {
     int64_t interval_ns, offset_ns; /* An interval of 0 turns the schedule off. */
     int64_t wall_ns;
-    bool is_active;
+    bool is_responsible; /* This node is Active, or stands in. */
 };
+
+enum backup_schedule_peer {
+    BACKUP_SCHEDULE_PEER_ABSENT, /* Also a witness, and this node itself. */
+    BACKUP_SCHEDULE_PEER_ABLE,
+    BACKUP_SCHEDULE_PEER_FAILED,
+};
+
+/* After a peer has failed, the other nodes try one after another, in the order of the node list. */
+bool backup_schedule_should_stand_in(const enum backup_schedule_peer *nodes, size_t count,
+                                     size_t self_index);
 
 /* Returns the last scheduled time up to `wall_ns`. `interval_ns` must not be 0. */
 int64_t backup_schedule_get_last_time(int64_t interval_ns, int64_t offset_ns, int64_t wall_ns);

@@ -16,6 +16,7 @@ static const struct wire_field fields[] = {
     WIRE_BOOL_FIELD(backup_report, is_of_second_site),
     WIRE_INT_FIELD(backup_report, followed_wall_ns),
     WIRE_BOOL_FIELD(backup_report, findings.is_misdated),
+    WIRE_BOOL_FIELD(backup_report, findings.needs_other_node),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -14,7 +14,8 @@
 
 /* What the last run has found in the backup. */
 struct backup_findings {
-    bool is_misdated; /* The name of the newest snapshot is in the future. */
+    bool is_misdated;      /* The name of the newest snapshot is in the future. */
+    bool needs_other_node; /* No snapshot was written, for a cause that may be local. */
 };
 
 struct backup_report {

@@ -70,6 +70,19 @@ def test_schedule_follows_the_vip_beside_pushes_and_gc(cluster):
     first.shell("reghactl backup check")
 
 
+def test_another_node_backs_up_if_the_active_one_cannot(cluster):
+    active = cluster.active()
+    active.shell(f"""sed -i 's/every = "24h"/every = "5s"/' {REGHA_CONF}; reghactl apply""")
+    active.shell("mount -t tmpfs empty /srv/backup")
+    try:
+        wait_for("a failure", lambda: "mounted?" in active.shell("journalctl -u regha-backup"), 90, 0.5)
+        wait_for_next_backup(active)
+        wait_for_next_backup(active)
+    finally:
+        active.shell("umount --lazy /srv/backup")
+    assert cluster.active() is active
+
+
 def test_restore_the_images(cluster):
     node = cluster.nodes["n3"]
     node.shell(f"""sed -i 's/every = "5s"/every = "8760h"/' {REGHA_CONF}; reghactl apply; reghactl backup""")

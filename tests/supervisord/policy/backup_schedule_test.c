@@ -62,12 +62,28 @@ static void success_in_the_future_counts_as_none(void **state)
     assert_true(schedule.is_overdue);
 }
 
+static void nodes_stand_in_one_after_another(void **state)
+{
+    enum backup_schedule_peer nodes[] = {BACKUP_SCHEDULE_PEER_ABSENT, BACKUP_SCHEDULE_PEER_ABSENT,
+                                         BACKUP_SCHEDULE_PEER_ABLE};
+
+    (void)state;
+    assert_false(backup_schedule_should_stand_in(nodes, 3, 1));
+    nodes[2] = BACKUP_SCHEDULE_PEER_FAILED;
+    assert_true(backup_schedule_should_stand_in(nodes, 3, 1));
+    nodes[0] = BACKUP_SCHEDULE_PEER_ABLE;
+    assert_false(backup_schedule_should_stand_in(nodes, 3, 1));
+    nodes[0] = BACKUP_SCHEDULE_PEER_FAILED;
+    assert_true(backup_schedule_should_stand_in(nodes, 3, 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(new_active_node_makes_up_a_missed_backup),
         cmocka_unit_test(retries_back_off_and_the_backup_becomes_overdue),
         cmocka_unit_test(success_in_the_future_counts_as_none),
+        cmocka_unit_test(nodes_stand_in_one_after_another),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -157,6 +157,7 @@ static int back_up(struct admin_backup_task *task)
     if (r == 0)
         r = task->is_scheduled ? write_snapshot_if_due(task, &archive)
                                : write_snapshot(task, &archive);
+    task->findings.needs_other_node = r < 0 && r != -EPERM;
     const bool is_incomplete = task->job.inventory.damaged_count > 0;
     if (archive.count > 0)
         note_future_name(task, &archive.snapshots[0]);
