@@ -257,6 +257,15 @@ groups:
           description: "Recent images have no backup. 'reghactl show health' on that node gives the reason."
           runbook: "man regha-troubleshoot, entry ReghaBackupFailed"
           runbook_url: "man/regha-troubleshoot.7.md#reghabackupfailed"
+      - alert: ReghaBackupDamaged
+        expr: regha_health_issues{code=~"backup-damaged|backup-archived"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found snapshots that cannot be restored"
+          description: "The cluster could not heal its backup. 'reghactl backup check' lists the affected images."
+          runbook: "man regha-troubleshoot, entry ReghaBackupDamaged"
+          runbook_url: "man/regha-troubleshoot.7.md#reghabackupdamaged"
       - alert: ReghaGcFailed
         expr: regha_health_issues{code="gc-failed"} > 0
         for: 5m

@@ -39,10 +39,11 @@ static void collect_results(const struct world *world, struct world_registry *re
     /* The nodes exchange whole seconds, so a peer's success in the same second counts as later. */
     const bool is_superseded = registry->backup.success_wall_ns > report.success_wall_ns &&
                                registry->backup.success_wall_ns + NS_PER_S > report.failure_wall_ns;
-    if (is_superseded)
-        return;
-    registry->backup_failure = report.failure;
-    registry->backup_findings = report.findings;
+    if (!is_superseded)
+        registry->backup_failure = report.failure;
+    if (!is_superseded ||
+        report.findings.found_wall_ns >= registry->backup.success_wall_ns + NS_PER_S)
+        registry->backup_findings = report.findings;
 }
 
 /* After a boot, the storage is probably down until the registry is ready. */

@@ -17,6 +17,12 @@ static const struct wire_field fields[] = {
     WIRE_INT_FIELD(backup_report, followed_wall_ns),
     WIRE_BOOL_FIELD(backup_report, findings.is_misdated),
     WIRE_BOOL_FIELD(backup_report, findings.needs_other_node),
+    WIRE_BOOL_FIELD(backup_report, findings.has_archived_blobs),
+    WIRE_INT_FIELD(backup_report, findings.found_wall_ns),
+    WIRE_INT_FIELD(backup_report, findings.checked_wall_ns),
+    WIRE_INT_FIELD(backup_report, findings.healed_wall_ns),
+    WIRE_INT_FIELD(backup_report, findings.damaged_count),
+    WIRE_TEXT_FIELD(backup_report, findings.damaged_names),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

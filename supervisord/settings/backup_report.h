@@ -16,6 +16,12 @@
 struct backup_findings {
     bool is_misdated;      /* The name of the newest snapshot is in the future. */
     bool needs_other_node; /* No snapshot was written, for a cause that may be local. */
+    bool has_archived_blobs;
+    int64_t found_wall_ns;   /* The time of these findings. */
+    int64_t checked_wall_ns; /* When a check last finished reading all data; 0 if never. */
+    int64_t healed_wall_ns;
+    uint32_t damaged_count; /* Of snapshots. */
+    char damaged_names[80];
 };
 
 struct backup_report {

@@ -283,6 +283,9 @@ static const struct config_key backup_config_keys[] = {
      CONFIG_KEY_RANGE(0, 10000), CONFIG_KEY_DEFAULT_DESCRIPTION("3 unless keep is set"),
      CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the number of past months whose first snapshot is kept")},
+    {"check_every", CONFIG_KEY_DURATION(settings_backup, check_period_ns),
+     CONFIG_KEY_RANGE(0, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("720h"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the period in which the scheduled backups read all data back")},
     {"follow", CONFIG_KEY_BOOL(settings_backup, is_followed),
      CONFIG_KEY_DEFAULT_DESCRIPTION("false"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(

@@ -83,6 +83,24 @@ def test_another_node_backs_up_if_the_active_one_cannot(cluster):
     assert cluster.active() is active
 
 
+def test_damage_is_healed_or_shows_on_all_nodes(cluster):
+    def reporters(code):
+        return [node for node in cluster.members if code in node.output("reghactl", "-j", "show", "health")[1]]
+
+    node, tree = cluster.members[0], "/srv/backup/docker/registry/v2"
+    node.shell(f"""sed -i 's/every = "5s"/check_every = "1s"; &/' {REGHA_CONF}; reghactl apply""")
+    blob = cluster.client.resolve("saved", "v1").removeprefix("sha256:")
+    node.shell(f"printf x 1<>{tree}/blobs/sha256/{blob[:2]}/{blob}/data")
+    wait_for("the healing", lambda: reporters("backup-healed"), 90, 0.5)
+    newest = json.loads(node.shell("reghactl -j backup list 2>/dev/null"))["snapshots"][0]
+    assert newest["authenticated"] == "yes"
+    copy = f"{tree}/regha/snapshots/20200101T000000Z"
+    node.shell(f"cp {tree}/regha/snapshots/{newest['name']} {copy}")
+    wait_for("the altered list on all nodes", lambda: reporters("backup-damaged") == list(cluster.members), 90, 0.5)
+    node.shell(f"rm {copy}")
+    wait_for("the end of the issue", lambda: not reporters("backup-damaged"), 90, 0.5)
+
+
 def test_restore_the_images(cluster):
     node = cluster.nodes["n3"]
     node.shell(f"""sed -i 's/every = "5s"/every = "8760h"/' {REGHA_CONF}; reghactl apply; reghactl backup""")

@@ -90,6 +90,7 @@ ROWS = {
     "ReghaStoreDiskFailed": (only("regha_health_issues", "n1", "1x100", code="storage-disk-failed"), 1),
     "ReghaStoreBlocksDamaged": (only("regha_health_issues", "n1", "1x100", code="storage-blocks-missing"), 1),
     "ReghaLoginLost": (only("regha_health_issues", "n1", "1x100", code="registry-login-lost"), 1),
+    "ReghaBackupDamaged": (only("regha_health_issues", "n1", "1x100", code="backup-damaged"), 1),
     "ReghaBackupFailed": (only("regha_health_issues", "n1", "1x100", code="backup-overdue"), 1),
     "ReghaGcFailed": (only("regha_health_issues", "n1", "1x100", code="gc-failed"), 1),
     "ReghaGcPostponed": (only("regha_gc_postponed", "n1", "1x100", registry="registry"), 1),

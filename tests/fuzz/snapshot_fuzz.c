@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The list of a backup's snapshot, and a key of a foreign storage. Their names stay in their tree, and
- * the list can be written again.
+ * the list can be written again. Also the record of the checks.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -9,10 +9,13 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "supervisord/tools/backup/check_record.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/snapshot.h"
 
 #define TRAILER_BYTES 70
+
+static const uint8_t list_key[BACKUP_SNAPSHOT_KEY_BYTES] = {1};
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -40,7 +43,9 @@ static void check_inventory(struct backup_inventory *inventory)
         (void)backup_inventory_walk(inventory, name->manifest, check_keys, name);
         name->state = BACKUP_NAME_COMPLETE;
     }
-    assert(backup_snapshot_format(inventory, &text, &length) == 0);
+    assert(backup_snapshot_format(inventory, "name", list_key, &text, &length) == 0);
+    assert(backup_snapshot_authenticate(text, length, "name", list_key) ==
+           BACKUP_SNAPSHOT_AUTHENTIC);
     assert(backup_snapshot_parse(text, length, &copy) == 0);
     for (const struct backup_name *name = inventory->names.first; name; name = name->next) {
         const struct backup_name *same =
@@ -62,10 +67,23 @@ static void parse(const uint8_t *bytes, size_t size, const char *trailer)
     assert(text);
     memcpy(text, bytes, size);
     memcpy(text + size, trailer, length - size);
+    assert(backup_snapshot_authenticate(text, length, "other", list_key) !=
+           BACKUP_SNAPSHOT_AUTHENTIC);
     if (backup_snapshot_parse(text, length, &inventory) == 0)
         check_inventory(&inventory);
     backup_inventory_fini(&inventory);
     free(text);
+}
+
+static void check_record(const uint8_t *bytes, size_t size)
+{
+    struct backup_check_record record = {.healed_s = 0};
+
+    assert(backup_check_record_parse(&record, (const char *)bytes, size) == 0);
+    const struct backup_pass_slice slice =
+        backup_pass_advance(&record.pass, 31536000, 60, 1800000000);
+    assert(slice.length > 0 && slice.length <= BACKUP_PASS_LENGTH);
+    backup_check_record_fini(&record);
 }
 
 /* As in scan.c. The key that a restore builds from the names is the one that was listed. */
@@ -92,6 +110,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     digest_compute(bytes, size, hex);
     snprintf(trailer, sizeof(trailer), "end %s\n", hex);
     check_foreign_key(bytes, size);
+    check_record(bytes, size);
     parse(bytes, size, "");
     parse(bytes, size, trailer); /* A fuzzer cannot find the checksum. */
     return 0;

@@ -3,6 +3,8 @@
 
 #include "base/macro.h"
 
+#define HEALED_NOTICE_NS (7 * 24 * NS_PER_HOUR)
+
 static void report_lag(const struct health_report *report, const struct world_registry *registry)
 {
     const int64_t configured_ns = registry->settings.backup.max_lag_ns;
@@ -26,6 +28,16 @@ static void report_lag(const struct health_report *report, const struct world_re
 static void report_findings(const struct health_report *report,
                             const struct backup_findings *findings)
 {
+    if (findings->damaged_count > 0)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_DAMAGED,
+                                "damaged or altered snapshots: %s", findings->damaged_names);
+    if (findings->has_archived_blobs)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_ARCHIVED,
+                                "blobs of the backup are in an archive storage class");
+    if (findings->healed_wall_ns != 0 &&
+        report->world->wall_ns - findings->healed_wall_ns < HEALED_NOTICE_NS)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_HEALED,
+                                "damaged blobs of the backup were replaced in the last 7 days");
     if (findings->is_misdated)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_MISDATED,
                                 "the newest snapshot is dated in the future");

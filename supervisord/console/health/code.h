@@ -316,6 +316,11 @@
     CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \
     CODE(BACKUP_OVERDUE, "backup-overdue", "journalctl -u regha-backup, then run reghactl backup") \
+    CODE(BACKUP_DAMAGED, "backup-damaged", "reghactl backup check, then run reghactl backup")      \
+    CODE(BACKUP_HEALED, "backup-healed",                                                           \
+         "journalctl -u regha-backup, then check the backup's disk")                               \
+    CODE(BACKUP_ARCHIVED, "backup-archived",                                                       \
+         "the bucket's lifecycle rules; remove the transition")                                    \
     CODE(BACKUP_MISDATED, "backup-misdated", "reghactl backup list, then check the nodes' clocks") \
     CODE(SECOND_SITE, "second-site", "if the main site is lost, run reghactl backup promote")      \
     CODE(SECOND_SITE_BEHIND, "second-site-behind",                                                 \

@@ -461,6 +461,8 @@ static void derive_backup(const struct value_origin_table *origins, struct setti
         14, {[BACKUP_PERIOD_DAY] = 14, [BACKUP_PERIOD_WEEK] = 4, [BACKUP_PERIOD_MONTH] = 3}};
     struct backup_retention_rules *rules = &backup->retention;
 
+    if (!value_origin_is_set_in_file(origins, &backup->check_period_ns))
+        backup->check_period_ns = 30 * 24 * NS_PER_HOUR;
     if (value_origin_is_set_in_file(origins, &rules->newest_count))
         return;
     rules->newest_count = default_rules.newest_count;

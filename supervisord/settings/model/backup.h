@@ -14,6 +14,7 @@ struct settings_backup {
     int64_t interval_ns; /* 0 means only on command. */
     int64_t schedule_offset_ns;
     struct backup_retention_rules retention;
+    int64_t check_period_ns; /* 0 turns the scheduled reads off. */
     /* This is a second site: it copies the newest snapshot at `location` instead of writing one. */
     bool is_followed;
     int64_t max_lag_ns; /* 0 selects SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS. */

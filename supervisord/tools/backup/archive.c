@@ -10,7 +10,6 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/backup/layout.h"
-#include "supervisord/tools/backup/snapshot.h"
 
 #define MARKER_HEADER "regha-backup 1\n"
 #define NAME_FORMAT   "%Y%m%dT%H%M%SZ"
@@ -196,14 +195,22 @@ static int store_length(void *owner, const struct store_request *request, const 
     return 0;
 }
 
-static int read_list(const struct backup_archive *archive,
-                     const struct backup_archive_snapshot *snapshot,
+static int classify_read_error(void *owner, const struct store_request *request,
+                               const struct store_read_failure *failure)
+{
+    (void)owner;
+    (void)request;
+    return failure->kind == STORE_FAILURE_DATA ? -EBADMSG : -EIO;
+}
+
+static int read_list(const struct backup_archive *archive, struct backup_archive_snapshot *snapshot,
                      struct backup_inventory *inventory)
 {
     if (snapshot->list_bytes == 0 || snapshot->list_bytes > BACKUP_SNAPSHOT_BYTES_MAX)
         return -EBADMSG;
     size_t length = (size_t)snapshot->list_bytes;
-    const struct store_handlers handlers = {.owner = &length, .on_read = store_length};
+    const struct store_handlers handlers = {
+        .owner = &length, .on_read = store_length, .on_read_error = classify_read_error};
     CLEANUP(cleanup_free_string) char *text = malloc(length);
     if (!text)
         return -ENOMEM;
@@ -211,7 +218,11 @@ static int read_list(const struct backup_archive *archive,
                                 (struct store_range){0, length, text});
     if (r == 0)
         r = store_run_requests(get_store(archive), &handlers);
-    return r < 0 ? r : backup_snapshot_parse(text, length, inventory);
+    if (r < 0)
+        return r;
+    snapshot->trust =
+        backup_snapshot_authenticate(text, length, snapshot->name, archive->job->list_key);
+    return backup_snapshot_parse(text, length, inventory);
 }
 
 int backup_archive_load(struct backup_archive *archive, size_t index,
@@ -224,6 +235,8 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
     if (r < 0)
         backup_inventory_fini(inventory);
     snapshot->is_unreadable = r == -EBADMSG || r == -EPROTONOSUPPORT;
+    archive->is_authenticated |=
+        snapshot->trust == BACKUP_SNAPSHOT_AUTHENTIC || snapshot->trust == BACKUP_SNAPSHOT_ALTERED;
     snapshot->is_incomplete = inventory->damaged_count > 0;
     if (inventory->written_ns != 0)
         snapshot->written_ns = inventory->written_ns;
@@ -234,6 +247,18 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
         return err_set(archive->job->err, -r, "snapshot %s is from a later release of regha",
                        snapshot->name);
     return r == -ENOMEM ? backup_job_fail_no_memory(archive->job) : r;
+}
+
+bool backup_archive_is_suspect(const struct backup_archive *archive, size_t index)
+{
+    const struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
+
+    if (snapshot->is_unreadable || snapshot->trust == BACKUP_SNAPSHOT_AUTHENTIC)
+        return false;
+    for (size_t i = index + 1; i < archive->count; i++)
+        if (archive->snapshots[i].trust == BACKUP_SNAPSHOT_AUTHENTIC)
+            return true;
+    return snapshot->trust == BACKUP_SNAPSHOT_ALTERED;
 }
 
 int backup_archive_delete(struct backup_archive *archive, size_t index)
@@ -257,15 +282,17 @@ int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
     size_t length;
 
     job->inventory.written_ns = time_ns;
-    if (backup_snapshot_format(&job->inventory, &text, &length) < 0)
-        return backup_job_fail_no_memory(job);
-    if (length > BACKUP_SNAPSHOT_BYTES_MAX)
-        return err_set(job->err, EFBIG, "the registry has too many images for one snapshot");
     /* Pruning relies on the order of the names, also after a clock was set back. */
     if (archive->count > 0)
         time_ns = MAX(time_ns, archive->snapshots[0].time_ns + NS_PER_S);
-    const struct backup_archive_snapshot snapshot =
-        name_snapshot((time_t)(time_ns / NS_PER_S), length);
+    struct backup_archive_snapshot snapshot = name_snapshot((time_t)(time_ns / NS_PER_S), 0);
+    if (backup_snapshot_format(&job->inventory, snapshot.name,
+                               archive->is_authenticated ? job->list_key : NULL, &text,
+                               &length) < 0)
+        return backup_job_fail_no_memory(job);
+    if (length > BACKUP_SNAPSHOT_BYTES_MAX)
+        return err_set(job->err, EFBIG, "the registry has too many images for one snapshot");
+    snapshot.list_bytes = length;
     int r = backup_job_flush(job);
     if (r == 0)
         r = store_enqueue_range(get_store(archive), STORE_WRITE, NULL, get_key(&snapshot).text,

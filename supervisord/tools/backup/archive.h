@@ -4,6 +4,7 @@
 #define SUPERVISORD_BACKUP_ARCHIVE_H
 
 #include "supervisord/tools/backup/job.h"
+#include "supervisord/tools/backup/snapshot.h"
 
 #define BACKUP_ARCHIVE_SNAPSHOTS_DIR "regha/snapshots/"
 #define BACKUP_ARCHIVE_NAME_BYTES    sizeof("20260102T030405Z")
@@ -14,7 +15,9 @@ struct backup_archive_snapshot {
     uint64_t list_bytes;
     /* Updated by backup_archive_load(). */
     int64_t written_ns; /* `time_ns`, unless the list has a time. */
+    enum backup_snapshot_trust trust;
     bool is_incomplete, is_unreadable;
+    bool is_damaged;         /* Set by backup_check_assess(). */
     bool is_kept, is_pinned; /* Set by backup_prune_run(). */
 };
 
@@ -25,6 +28,8 @@ struct backup_archive {
     char owner[DIGEST_TEXT_BYTES]; /* Identifies the key of the cluster that may write. */
     struct backup_archive_snapshot *snapshots; /* The newest is first. */
     size_t count;
+    /* New lists get a MAC. The caller sets this, and so does the load of a list with this key. */
+    bool is_authenticated;
 };
 
 /* Opens the job's store and lists the snapshots. Returns -ENOENT if there is no backup. */
@@ -41,9 +46,12 @@ int backup_archive_claim(struct backup_archive *archive, const char *owner);
 int backup_archive_find(const struct backup_archive *archive, const char *prefix,
                         size_t *ret_index);
 
-/* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged. */
+/* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged or unreadable. */
 int backup_archive_load(struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory);
+
+/* Whether a list is altered, or is not authentic although an earlier one is. Load all lists first. */
+bool backup_archive_is_suspect(const struct backup_archive *archive, size_t index);
 
 /* Lists the snapshots again, and fails if `name` is no longer among them. */
 int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name);

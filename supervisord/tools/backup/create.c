@@ -7,18 +7,56 @@
 #include "base/wall_clock.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/loss.h"
 #include "supervisord/tools/backup/scan.h"
 
-/* The previous snapshot spares the reads of all known tags and manifests. */
-static int load_previous_snapshot(struct backup_archive *archive)
+static struct backup_loss_counts count_names(const struct backup_inventory *inventory,
+                                             enum backup_name_state state)
+{
+    return (struct backup_loss_counts){
+        .is_empty = !inventory->names.first,
+        .tag_count = backup_inventory_count_tags(&inventory->names, state),
+    };
+}
+
+/* Returns 1 if it has loaded a list, 0 if there is none, or a negative errno. */
+static int load_newest(struct backup_archive *archive, bool must_be_authentic)
+{
+    for (size_t i = 0; i < archive->count; i++) {
+        const int r = backup_archive_load(archive, i, &archive->job->inventory);
+
+        if (r < 0 && r != -EBADMSG)
+            return r;
+        if (r == 0 &&
+            (!must_be_authentic || archive->snapshots[i].trust == BACKUP_SNAPSHOT_AUTHENTIC))
+            return 1;
+    }
+    backup_inventory_fini(&archive->job->inventory);
+    return 0;
+}
+
+/*
+ * The previous snapshot spares the reads of all known tags and manifests. An edit of its list would pass
+ * into the new one, so a list with a MAC inherits only from an authentic list.
+ */
+static int load_previous_snapshot(struct backup_archive *archive,
+                                  struct backup_loss_counts *ret_counts)
 {
     struct backup_inventory *inventory = &archive->job->inventory;
-    int r = -EBADMSG;
+    int r = load_newest(archive, true);
+    const bool is_authentic = r > 0;
 
-    for (size_t i = 0; i < archive->count && r == -EBADMSG; i++)
-        r = backup_archive_load(archive, i, inventory);
+    if (r == 0)
+        r = load_newest(archive, false);
+    if (r <= 0)
+        return r;
+    *ret_counts = count_names(inventory, BACKUP_NAME_PENDING);
+    if (archive->is_authenticated && !is_authentic)
+        backup_inventory_fini(inventory);
+    for (struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
+        blob->snapshot_count = 1;
     backup_inventory_begin_update(inventory);
-    return r == -EBADMSG ? 0 : r;
+    return 0;
 }
 
 static int handle_restore_marker(void *owner, const char *bytes, size_t length)
@@ -36,29 +74,24 @@ static int handle_restore_marker(void *owner, const char *bytes, size_t length)
                                            BACKUP_LAYOUT_RESTORE_MARKER);
 }
 
-/* Snapshots of an emptied or wrong storage would displace the good ones. */
-static int check_for_loss(const struct backup_archive *archive, enum backup_name_state state)
+static int check_for_loss(const struct backup_job *job, const struct backup_loss_counts *former,
+                          enum backup_name_state state)
 {
-    const struct backup_job *job = archive->job;
-    const struct backup_inventory *inventory = &job->inventory;
-    const uint64_t count = backup_inventory_count_tags(&inventory->names, state);
-    const uint64_t former_count =
-        backup_inventory_count_tags(&inventory->former_names, BACKUP_NAME_PENDING);
+    const struct backup_loss_counts counts = count_names(&job->inventory, state);
+    const enum backup_loss loss = backup_loss_evaluate(former, &counts);
     const char *source = job->locations[BACKUP_SOURCE]->name;
 
-    if (job->is_confirmed)
+    if (job->is_confirmed || loss == BACKUP_LOSS_NONE)
         return 0;
-    if (!inventory->names.first && (archive->count == 0 || inventory->former_names.first))
+    if (loss == BACKUP_LOSS_EVERYTHING)
         return err_set(
             job->err, EPERM,
             "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
             source);
-    if (2 * count < former_count)
-        return err_set(job->err, EPERM,
-                       "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
-                       "; run reghactl restore, or if that is intended, reghactl backup --confirm",
-                       source, count, former_count);
-    return 0;
+    return err_set(job->err, EPERM,
+                   "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
+                   "; run reghactl restore, or if that is intended, reghactl backup --confirm",
+                   source, counts.tag_count, former->tag_count);
 }
 
 static int keep_previous_images(struct backup_job *job)
@@ -82,20 +115,21 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
 {
     struct backup_job *job = archive->job;
     const int64_t start_ns = wall_clock_ns();
+    struct backup_loss_counts former = {.is_empty = false};
     int r = backup_job_open(job, BACKUP_SOURCE, source);
 
     if (r == -ENOENT)
         return err_set(job->err, ENOENT, "%s has no images; is its file system mounted?",
                        source->name);
     if (r == 0)
-        r = load_previous_snapshot(archive);
+        r = load_previous_snapshot(archive, &former);
     if (r == 0)
         r = backup_scan_read_names(job);
     if (r == 0)
         r = store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
                             handle_restore_marker, job);
     if (r == 0)
-        r = check_for_loss(archive, BACKUP_NAME_PENDING);
+        r = check_for_loss(job, &former, BACKUP_NAME_PENDING);
     if (r == 0)
         r = backup_copy_live_images(job);
     if (r < 0)
@@ -104,6 +138,6 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
     job->inventory.configuration = configuration;
     job->inventory.damaged_count = job->outcome_counts[BACKUP_OUTCOME_DAMAGED];
     r = job->inventory.damaged_count > 0 ? keep_previous_images(job)
-                                         : check_for_loss(archive, BACKUP_NAME_COMPLETE);
+                                         : check_for_loss(job, &former, BACKUP_NAME_COMPLETE);
     return r < 0 || job->is_dry_run ? r : backup_archive_save(archive, start_ns);
 }

@@ -140,6 +140,8 @@ bool backup_inventory_is_in_target(const struct backup_blob *blob)
 
 const char *backup_inventory_describe_fault(enum backup_presence presence)
 {
+    if (presence == BACKUP_PRESENCE_LISTED)
+        return "has the wrong size";
     if (presence == BACKUP_PRESENCE_CORRUPT)
         return "does not match its digest";
     return presence == BACKUP_PRESENCE_UNREADABLE ? "cannot be read" : "is missing";

@@ -42,12 +42,13 @@ struct backup_blob {
         uint64_t size_bytes;
     } in[BACKUP_SIDE_COUNT];
     uint64_t walk_number;
-    size_t snapshot_count; /* See survey.h. */
+    size_t snapshot_count; /* Of the loaded snapshots of a backup that is changed or checked. */
     bool is_manifest;
     bool is_parsed;   /* `parts` is valid. */
     bool is_partial;  /* The source lacked an optional part. */
     bool is_outdated; /* The source may have that part by now. */
     bool is_invalid;  /* The data is no manifest. */
+    bool is_archived; /* In the backup; see struct store_listing_entry. */
     bool is_wanted;   /* Selects the blob for the next step. */
     char digest[];
 };

@@ -209,6 +209,14 @@ void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
     backup_job_report(job, outcome, image, detail);
 }
 
+int backup_job_tolerate_damage(void *owner, const struct store_request *request,
+                               const struct store_read_failure *failure)
+{
+    (void)owner;
+    (void)request;
+    return failure->kind == STORE_FAILURE_DATA ? 0 : -EIO;
+}
+
 int backup_job_fail_no_memory(const struct backup_job *job)
 {
     return err_set(job->err, ENOMEM, "out of memory");

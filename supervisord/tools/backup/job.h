@@ -19,6 +19,7 @@ enum backup_outcome {
     BACKUP_OUTCOME_PRUNED,
     BACKUP_OUTCOME_SKIPPED,
     BACKUP_OUTCOME_DELETED,
+    BACKUP_OUTCOME_HEALED, /* A blob of an existing snapshot was copied again. */
     BACKUP_OUTCOME_COUNT,
 };
 
@@ -42,6 +43,7 @@ struct backup_job {
     const char *lock_holder;     /* No other running process may have the same name. */
     int64_t longest_pause_ns;    /* The locks must last this long without a request. */
     int64_t tolerated_outage_ns; /* Of a backup's bucket; 0 selects a few seconds. */
+    const uint8_t *list_key;     /* Authenticates the lists of snapshots; NULL if it is unknown. */
     bool is_dry_run, is_confirmed;
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
@@ -51,7 +53,8 @@ struct backup_job {
     bool is_locked[BACKUP_SIDE_COUNT];
     char pin_key[STORE_KEY_BYTES]; /* In the source; "" if there is none. */
     struct backup_parser *parser;
-    bool is_gc_deleting; /* In the source, when its names were last read. */
+    bool has_archived_blobs; /* See struct store_listing_entry. */
+    bool is_gc_deleting;     /* In the source, when its names were last read. */
     struct monotime next_renewal_at, next_pin_at, next_progress_at;
     struct backup_inventory inventory;
     uint64_t outcome_counts[BACKUP_OUTCOME_COUNT];
@@ -85,6 +88,10 @@ void backup_job_report(struct backup_job *job, enum backup_outcome outcome, cons
                        const char *detail);
 void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
                             const struct backup_name *name, const char *detail);
+
+/* An on_read_error() handler for objects whose damage must not end the job. */
+int backup_job_tolerate_damage(void *owner, const struct store_request *request,
+                               const struct store_read_failure *failure);
 
 int backup_job_fail_no_memory(const struct backup_job *job);
 

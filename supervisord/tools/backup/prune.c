@@ -10,7 +10,10 @@
 #include "supervisord/tools/backup/survey.h"
 #include "supervisord/tools/store/multipart.h"
 
-/* An unreadable list counts as complete, because it may be readable again later. */
+/*
+ * An unreadable list counts as complete, because it may be readable again later. A suspect one does not,
+ * so that it displaces no other.
+ */
 static int select_kept_snapshots(struct backup_archive *archive,
                                  const struct backup_retention_rules *rules)
 {
@@ -20,7 +23,8 @@ static int select_kept_snapshots(struct backup_archive *archive,
         return backup_job_fail_no_memory(archive->job);
     for (size_t i = 0; i < archive->count; i++) {
         candidates[i].written_ns = archive->snapshots[i].written_ns;
-        candidates[i].is_complete = !archive->snapshots[i].is_incomplete;
+        candidates[i].is_complete =
+            !archive->snapshots[i].is_incomplete && !backup_archive_is_suspect(archive, i);
     }
     backup_retention_select(rules, candidates, archive->count);
     for (size_t i = 0; i < archive->count; i++)

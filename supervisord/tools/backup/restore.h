@@ -15,7 +15,10 @@ struct backup_restore {
     const char *snapshot; /* The start of its name; NULL selects the newest. */
     /* REPOSITORY, REPOSITORY:TAG or REPOSITORY@DIGEST, with wildcards; NULL selects all. */
     const char *image;
-    char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* A result; "" after an import. */
+    bool accepts_altered_list;
+    /* Results. */
+    char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* "" after an import. */
+    enum backup_snapshot_trust trust;
 };
 
 /* Damaged images and moved tags are reported, and are no error. */

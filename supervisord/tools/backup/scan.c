@@ -115,15 +115,6 @@ static int handle_alias(void *owner, const struct store_request *request, const 
     return alias->alias_target ? 0 : backup_job_fail_no_memory(scan->job);
 }
 
-/* One damaged link must not prevent the copy of all other images. */
-static int tolerate_damage(void *owner, const struct store_request *request,
-                           const struct store_read_failure *failure)
-{
-    (void)owner;
-    (void)request;
-    return failure->kind == STORE_FAILURE_DATA ? 0 : -EIO;
-}
-
 static int handle_tag(void *owner, const struct store_request *request, const char *bytes,
                       size_t length)
 {
@@ -143,7 +134,7 @@ static int handle_tag(void *owner, const struct store_request *request, const ch
 static int read_unknown_tags(struct backup_job *job)
 {
     const struct store_handlers handlers = {
-        .owner = job, .on_read = handle_tag, .on_read_error = tolerate_damage};
+        .owner = job, .on_read = handle_tag, .on_read_error = backup_job_tolerate_damage};
     struct store *source = job->stores[BACKUP_SOURCE];
     int r = 0;
 
@@ -201,8 +192,9 @@ static int handle_deletion_check(void *owner, const struct store_request *reques
 
 static int find_deleted_names(struct backup_job *job, bool trusts_listing)
 {
-    const struct store_handlers handlers = {
-        .owner = job, .on_read = handle_deletion_check, .on_read_error = tolerate_damage};
+    const struct store_handlers handlers = {.owner = job,
+                                            .on_read = handle_deletion_check,
+                                            .on_read_error = backup_job_tolerate_damage};
     const struct backup_names *names = &job->inventory.names;
     struct store *source = job->stores[BACKUP_SOURCE];
     int r = backup_job_find_removal(job, BACKUP_SOURCE, &job->is_gc_deleting);
@@ -250,7 +242,7 @@ int backup_scan_read_names(struct backup_job *job)
     const struct store_handlers handlers = {.owner = &scan,
                                             .on_entry = handle_entry,
                                             .on_read = handle_alias,
-                                            .on_read_error = tolerate_damage};
+                                            .on_read_error = backup_job_tolerate_damage};
     struct store *source = job->stores[BACKUP_SOURCE];
     int r = source->driver->read_clock(source, &scan.start_ns);
 

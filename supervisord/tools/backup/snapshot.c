@@ -13,10 +13,14 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 
-#define FORMAT_NAME    "regha-snapshot "
-#define HEADER         FORMAT_NAME "1"
-#define TRAILER_LENGTH (sizeof("end \n") - 1 + 2 * SHA256_DIGEST_LENGTH)
-#define FIELDS_MAX     5
+#define FORMAT_NAME         "regha-snapshot "
+#define HEADER              FORMAT_NAME "1"
+#define TRAILER_LENGTH      (sizeof("end \n") - 1 + 2 * SHA256_DIGEST_LENGTH)
+#define FIELDS_MAX          5
+#define MAC_PREFIX          " mac:"
+#define KEY_ID_LENGTH       16
+#define MAC_KEY_PART_LENGTH (sizeof(MAC_PREFIX) - 1 + KEY_ID_LENGTH)
+#define MAC_FIELD_LENGTH    (MAC_KEY_PART_LENGTH + 1 + 2 * crypto_generichash_BYTES)
 
 static void format_trailer(const char *text, size_t length, char ret_line[TRAILER_LENGTH + 1])
 {
@@ -26,6 +30,44 @@ static void format_trailer(const char *text, size_t length, char ret_line[TRAILE
     SHA256((const uint8_t *)text, length, hash);
     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
     snprintf(ret_line, TRAILER_LENGTH + 1, "end %s\n", hex);
+}
+
+/* The MAC covers the name, so that a copy of an old list cannot pass for the newest one. */
+static void format_mac(const char *text, size_t length, const char *name, const uint8_t *key,
+                       char ret_field[MAC_FIELD_LENGTH + 1])
+{
+    crypto_generichash_state state;
+    uint8_t mac[crypto_generichash_BYTES];
+    char fingerprint[DIGEST_TEXT_BYTES], hex[2 * sizeof(mac) + 1];
+
+    crypto_generichash_init(&state, key, BACKUP_SNAPSHOT_KEY_BYTES, sizeof(mac));
+    crypto_generichash_update(&state, (const uint8_t *)name, strlen(name) + 1);
+    crypto_generichash_update(&state, (const uint8_t *)text, length);
+    crypto_generichash_final(&state, mac, sizeof(mac));
+    sodium_bin2hex(hex, sizeof(hex), mac, sizeof(mac));
+    digest_compute(key, BACKUP_SNAPSHOT_KEY_BYTES, fingerprint);
+    snprintf(ret_field, MAC_FIELD_LENGTH + 1, MAC_PREFIX "%.*s:%s", KEY_ID_LENGTH, fingerprint,
+             hex);
+}
+
+enum backup_snapshot_trust backup_snapshot_authenticate(const char *text, size_t length,
+                                                        const char *name, const uint8_t *key)
+{
+    const size_t tail_length = MAC_FIELD_LENGTH + strlen("\n") + TRAILER_LENGTH;
+    char expected[MAC_FIELD_LENGTH + 1];
+
+    if (length < tail_length)
+        return BACKUP_SNAPSHOT_UNAUTHENTICATED;
+    const char *field = text + length - tail_length;
+    if (memcmp(field, MAC_PREFIX, strlen(MAC_PREFIX)) != 0)
+        return BACKUP_SNAPSHOT_UNAUTHENTICATED;
+    if (!key)
+        return BACKUP_SNAPSHOT_UNKNOWN_KEY;
+    format_mac(text, length - tail_length, name, key, expected);
+    if (memcmp(field, expected, MAC_KEY_PART_LENGTH) != 0)
+        return BACKUP_SNAPSHOT_UNKNOWN_KEY;
+    return sodium_memcmp(field, expected, MAC_FIELD_LENGTH) == 0 ? BACKUP_SNAPSHOT_AUTHENTIC
+                                                                 : BACKUP_SNAPSHOT_ALTERED;
 }
 
 static void print_blobs(const struct backup_inventory *inventory, FILE *out)
@@ -57,20 +99,25 @@ static void print_names(const struct backup_inventory *inventory, FILE *out)
     }
 }
 
-int backup_snapshot_format(struct backup_inventory *inventory, char **ret_text, size_t *ret_length)
+int backup_snapshot_format(struct backup_inventory *inventory, const char *name, const uint8_t *key,
+                           char **ret_text, size_t *ret_length)
 {
     FILE *out = open_memstream(ret_text, ret_length);
-    char trailer[TRAILER_LENGTH + 1];
+    char mac[MAC_FIELD_LENGTH + 1] = "", trailer[TRAILER_LENGTH + 1];
 
     if (!out)
         return -ENOMEM;
-    fprintf(out, HEADER "\ndamaged %" PRIu64 " %" PRId64 "\n", inventory->damaged_count,
-            inventory->written_ns);
+    fputs(HEADER "\n", out);
     if (inventory->configuration)
         fprintf(out, "configuration %s\n", inventory->configuration);
     backup_inventory_want_images(inventory, BACKUP_NAME_COMPLETE);
     print_blobs(inventory, out);
     print_names(inventory, out);
+    /* Older releases ignore further fields, but would reject a line of its own for the MAC. */
+    fprintf(out, "damaged %" PRIu64 " %" PRId64, inventory->damaged_count, inventory->written_ns);
+    if (key && fflush(out) == 0)
+        format_mac(*ret_text, *ret_length, name, key, mac);
+    fprintf(out, "%s\n", mac);
     if (fflush(out) == 0) {
         format_trailer(*ret_text, *ret_length, trailer);
         fputs(trailer, out);

@@ -26,7 +26,8 @@ struct segment {
 /* The segments of a window are read concurrently, hashed in order, and written concurrently. */
 struct transfer {
     struct backup_job *job;
-    struct store *target;
+    enum backup_side side;         /* The store that is read. */
+    struct store *target;          /* NULL if the blobs are only verified. */
     struct backup_blob *next_blob; /* With `next_offset`, where the next window starts. */
     uint64_t next_offset;
     /* These belong to the blob that is being hashed, which can span several windows. */
@@ -58,6 +59,8 @@ static int record_listed_blob(void *owner, const struct store_request *request,
     struct backup_blob *blob = backup_inventory_add_blob(&lookup->job->inventory, parsed.digest);
     if (!blob)
         return backup_job_fail_no_memory(lookup->job);
+    if (entry->is_archived && lookup->job->is_archive[lookup->side])
+        blob->is_archived = lookup->job->has_archived_blobs = true;
     if (blob->in[lookup->side].presence <= BACKUP_PRESENCE_ABSENT) {
         blob->in[lookup->side].presence = BACKUP_PRESENCE_LISTED;
         blob->in[lookup->side].size_bytes = entry->size_bytes;
@@ -90,15 +93,15 @@ int backup_transfer_look_up(struct backup_job *job, enum backup_side side)
     return r < 0 ? err_set(job->err, -r, "%s: %s", job->locations[side]->name, job->err->text) : 0;
 }
 
-static bool is_to_copy(const struct backup_blob *blob)
+static bool is_to_read(enum backup_side side, const struct backup_blob *blob)
 {
-    return blob->is_wanted && blob->in[BACKUP_SOURCE].presence == BACKUP_PRESENCE_LISTED;
+    return blob->is_wanted && blob->in[side].presence == BACKUP_PRESENCE_LISTED;
 }
 
-static bool is_last(const struct segment *segment)
+static bool is_last(const struct transfer *transfer, const struct segment *segment)
 {
     return segment->range.offset + segment->range.length ==
-           segment->blob->in[BACKUP_SOURCE].size_bytes;
+           segment->blob->in[transfer->side].size_bytes;
 }
 
 static void plan_window(struct transfer *transfer)
@@ -106,10 +109,11 @@ static void plan_window(struct transfer *transfer)
     transfer->segment_count = transfer->window_bytes = 0;
     while (transfer->next_blob && transfer->segment_count < WINDOW_SEGMENTS_MAX) {
         struct backup_blob *blob = transfer->next_blob;
-        const uint64_t remaining_bytes = blob->in[BACKUP_SOURCE].size_bytes - transfer->next_offset;
+        const uint64_t remaining_bytes =
+            blob->in[transfer->side].size_bytes - transfer->next_offset;
         const size_t length = (size_t)MIN(remaining_bytes, (uint64_t)STORE_PART_BYTES);
 
-        if (is_to_copy(blob)) {
+        if (is_to_read(transfer->side, blob)) {
             if (length > WINDOW_BYTES - transfer->window_bytes)
                 return;
             const struct store_range range = {transfer->next_offset, length,
@@ -118,7 +122,7 @@ static void plan_window(struct transfer *transfer)
             transfer->window_bytes += length;
             transfer->next_offset += length;
         }
-        if (!is_to_copy(blob) || length == remaining_bytes) {
+        if (!is_to_read(transfer->side, blob) || length == remaining_bytes) {
             transfer->next_blob = blob->next;
             transfer->next_offset = 0;
         }
@@ -128,33 +132,46 @@ static void plan_window(struct transfer *transfer)
 static int handle_range(void *owner, const struct store_request *request, const char *bytes,
                         size_t length)
 {
-    struct backup_job *job = owner;
+    const struct transfer *transfer = owner;
     struct backup_blob *blob = request->context;
 
     if (!bytes || length != request->length)
-        blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_ABSENT;
-    job->read_bytes += request->length;
+        blob->in[transfer->side].presence = BACKUP_PRESENCE_ABSENT;
+    transfer->job->read_bytes += request->length;
+    return 0;
+}
+
+static int record_read_error(enum backup_side side, const struct store_request *request,
+                             const struct store_read_failure *failure)
+{
+    struct backup_blob *blob = request->context;
+
+    if (failure->kind == STORE_FAILURE_OTHER)
+        return -EIO;
+    blob->in[side].presence = BACKUP_PRESENCE_UNREADABLE;
     return 0;
 }
 
 int backup_transfer_handle_read_error(void *owner, const struct store_request *request,
                                       const struct store_read_failure *failure)
 {
-    struct backup_blob *blob = request->context;
-
     (void)owner;
-    if (failure->kind == STORE_FAILURE_OTHER)
-        return -EIO;
-    blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_UNREADABLE;
-    return 0;
+    return record_read_error(BACKUP_SOURCE, request, failure);
+}
+
+static int handle_range_error(void *owner, const struct store_request *request,
+                              const struct store_read_failure *failure)
+{
+    const struct transfer *transfer = owner;
+
+    return record_read_error(transfer->side, request, failure);
 }
 
 static int read_window(struct transfer *transfer)
 {
-    const struct store_handlers handlers = {.owner = transfer->job,
-                                            .on_read = handle_range,
-                                            .on_read_error = backup_transfer_handle_read_error};
-    struct store *source = transfer->job->stores[BACKUP_SOURCE];
+    const struct store_handlers handlers = {
+        .owner = transfer, .on_read = handle_range, .on_read_error = handle_range_error};
+    struct store *source = transfer->job->stores[transfer->side];
     int r = 0;
 
     /* The request that is queued last runs first. */
@@ -175,23 +192,23 @@ static int hash_segment(const struct transfer *transfer, const struct segment *s
 
     if ((segment->range.offset == 0 && !EVP_DigestInit_ex(transfer->hash, EVP_sha256(), NULL)) ||
         !EVP_DigestUpdate(transfer->hash, segment->range.buffer, segment->range.length) ||
-        (is_last(segment) && !EVP_DigestFinal_ex(transfer->hash, hash, NULL)))
+        (is_last(transfer, segment) && !EVP_DigestFinal_ex(transfer->hash, hash, NULL)))
         return err_set(transfer->job->err, EIO, "OpenSSL cannot compute SHA-256");
-    if (!is_last(segment))
+    if (!is_last(transfer, segment))
         return 0;
     sodium_bin2hex(hex, sizeof(hex), hash, sizeof(hash));
     if (strcmp(hex, segment->blob->digest + strlen(STORE_KEY_SHA256_PREFIX)) != 0)
-        segment->blob->in[BACKUP_SOURCE].presence = BACKUP_PRESENCE_CORRUPT;
+        segment->blob->in[transfer->side].presence = BACKUP_PRESENCE_CORRUPT;
     return 0;
 }
 
 static int queue_write(struct transfer *transfer, struct segment *segment)
 {
     const struct backup_key key = backup_layout_blob(segment->blob, "data");
-    const uint64_t size_bytes = segment->blob->in[BACKUP_SOURCE].size_bytes;
+    const uint64_t size_bytes = segment->blob->in[transfer->side].size_bytes;
     int r = 0;
 
-    if (!is_to_copy(segment->blob)) {
+    if (!is_to_read(transfer->side, segment->blob)) {
         /* The whole window is already hashed, so no part of this upload is in the queue. */
         store_abort_upload(transfer->target, transfer->upload);
         transfer->upload = NULL;
@@ -204,7 +221,7 @@ static int queue_write(struct transfer *transfer, struct segment *segment)
     if (r == 0)
         r = store_enqueue_range(transfer->target, STORE_WRITE_PART, transfer->upload, key.text,
                                 segment->range);
-    if (is_last(segment)) {
+    if (is_last(transfer, segment)) {
         segment->upload = transfer->upload;
         transfer->upload = NULL;
     }
@@ -213,6 +230,9 @@ static int queue_write(struct transfer *transfer, struct segment *segment)
 
 static void record_copy(struct backup_job *job, struct backup_blob *blob)
 {
+    if (blob->snapshot_count > 0)
+        backup_job_report(job, BACKUP_OUTCOME_HEALED, blob->digest,
+                          backup_inventory_describe_fault(blob->in[BACKUP_TARGET].presence));
     blob->size_bytes = blob->in[BACKUP_SOURCE].size_bytes;
     blob->in[BACKUP_TARGET] = blob->in[BACKUP_SOURCE];
     job->copied_bytes += blob->size_bytes;
@@ -235,7 +255,7 @@ static int write_window(struct transfer *transfer)
             store_abort_upload(transfer->target, segment->upload);
         else if (segment->upload)
             r = store_complete_upload(transfer->target, segment->upload);
-        if (r == 0 && is_last(segment) && is_to_copy(segment->blob))
+        if (r == 0 && is_last(transfer, segment) && is_to_read(transfer->side, segment->blob))
             record_copy(job, segment->blob);
     }
     return r < 0 ? err_set(job->err, -r, "%s: %s", job->locations[BACKUP_TARGET]->name,
@@ -248,19 +268,20 @@ static int copy_window(struct transfer *transfer)
     plan_window(transfer);
     int r = read_window(transfer);
     for (size_t i = 0; i < transfer->segment_count && r == 0; i++)
-        if (is_to_copy(transfer->segments[i].blob))
+        if (is_to_read(transfer->side, transfer->segments[i].blob))
             r = hash_segment(transfer, &transfer->segments[i]);
     return r == 0 && transfer->target && transfer->segment_count > 0 ? write_window(transfer) : r;
 }
 
-static int copy_all(struct backup_job *job)
+static int read_all(struct backup_job *job, enum backup_side side, struct store *target)
 {
     struct transfer *transfer = calloc(1, sizeof(*transfer));
 
     if (!transfer)
         return backup_job_fail_no_memory(job);
     transfer->job = job;
-    transfer->target = job->stores[BACKUP_TARGET];
+    transfer->side = side;
+    transfer->target = target;
     transfer->next_blob = job->inventory.blobs;
     transfer->hash = EVP_MD_CTX_new();
     int r = transfer->hash ? 0 : backup_job_fail_no_memory(job);
@@ -272,19 +293,30 @@ static int copy_all(struct backup_job *job)
     return r;
 }
 
-int backup_transfer_run(struct backup_job *job)
+static int read_if_any(struct backup_job *job, enum backup_side side, struct store *target)
 {
     bool has_work = false;
 
-    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next) {
-        if (!is_to_copy(blob))
-            continue;
-        if (job->is_dry_run && job->stores[BACKUP_TARGET]) {
-            record_copy(job, blob);
-        } else {
-            job->bytes_to_read += blob->in[BACKUP_SOURCE].size_bytes;
+    for (const struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next) {
+        if (is_to_read(side, blob)) {
+            job->bytes_to_read += blob->in[side].size_bytes;
             has_work = true;
         }
     }
-    return has_work ? copy_all(job) : 0;
+    return has_work ? read_all(job, side, target) : 0;
+}
+
+int backup_transfer_run(struct backup_job *job)
+{
+    if (!job->is_dry_run)
+        return read_if_any(job, BACKUP_SOURCE, job->stores[BACKUP_TARGET]);
+    for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
+        if (is_to_read(BACKUP_SOURCE, blob))
+            record_copy(job, blob);
+    return 0;
+}
+
+int backup_transfer_verify(struct backup_job *job, enum backup_side side)
+{
+    return read_if_any(job, side, NULL);
 }

@@ -14,10 +14,13 @@
 int backup_transfer_look_up(struct backup_job *job, enum backup_side side);
 
 /*
- * Copies each wanted blob that the source lists, or only verifies it if the job has no target. A
- * blob that fails is no error: it gets another presence in the source.
+ * Copies each wanted blob that the source lists. A blob that fails is no error: it gets another presence
+ * in the source.
  */
 int backup_transfer_run(struct backup_job *job);
+
+/* Reads the wanted blobs of one store in the same way, and writes nothing. */
+int backup_transfer_verify(struct backup_job *job, enum backup_side side);
 
 /* An on_read_error() handler for a request whose context is a blob. It tolerates only damage. */
 int backup_transfer_handle_read_error(void *owner, const struct store_request *request,

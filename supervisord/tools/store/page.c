@@ -160,6 +160,8 @@ static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
                            sizeof(key)))
         return -EBADMSG;
     entry.is_delete_marker = kind == LISTING_ENTRY_DELETE_MARKER;
+    entry.is_archived = find_string(element, "<StorageClass>GLACIER<") ||
+                        find_string(element, "<StorageClass>DEEP_ARCHIVE<");
     if (kind >= LISTING_ENTRY_VERSION)
         read_entry_version(element, &entry);
     if (kind == LISTING_ENTRY_OBJECT &&

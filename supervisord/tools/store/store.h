@@ -93,6 +93,7 @@ struct store_listing_entry {
     const char *upload_id; /* Only in a listing of multipart uploads. */
     bool is_latest_version;
     bool is_delete_marker;
+    bool is_archived; /* In this storage class, an object cannot be read until it is retrieved. */
     /* Recursive listings of a file system also report directories that start with an underscore. */
     bool is_directory;
     bool is_special_file; /* Neither a regular file nor a directory. */

@@ -129,7 +129,8 @@ class Case(unittest.TestCase):
         """Edits a list, and corrects its checksum."""
         body = edit(self.archive.get(f"regha/snapshots/{name}").decode().rpartition("end ")[0])
         self.archive.remove(f"regha/snapshots/{name}")
-        self.archive.put(f"regha/snapshots/{new_name or name}", f"{body}end {hashlib.sha256(body.encode()).hexdigest()}\n")
+        checksum = hashlib.sha256(body.encode()).hexdigest()
+        self.archive.put(f"regha/snapshots/{new_name or name}", f"{body}end {checksum}\n")
 
     def redate(self, name, new_name):
         """Makes it a list of release 0.3.0, whose only time is its name."""
@@ -299,9 +300,7 @@ class Directories(Copies, Case):
         expected = [image, referrer := refer_to(image), refer_to(referrer)]
         refer_to(push(self.store, "v2")[0])
         # The first lists had no subjects.
-        path = self.list_path(admin("backup")["snapshot"])
-        body = re.sub(" whole .*", "", path.read_text().rpartition("end ")[0])
-        path.write_text(f"{body}end {hashlib.sha256(body.encode()).hexdigest()}\n")
+        self.rewrite_list(admin("backup")["snapshot"], lambda text: re.sub(" (whole |mac:).*", "", text))
         admin("backup", "check")
         admin("backup")
         for source in (self.location, self.store.root):
@@ -559,6 +558,132 @@ class Guards(Case):
         self.assertEqual(pullable_tags(self.store), self.tags)
 
 
+def column(name):
+    return [row[name] for row in admin("backup", "list")["snapshots"]]
+
+
+class Checks(Case):
+    def setUp(self):
+        super().setUp()
+        self.images = [push(self.store, f"v{number}") for number in range(4)]
+        self.layers = [self.archive.tree / pretended.data(layer) for _, layer in self.images]
+        self.tags = pullable_tags(self.store)
+        for tag in self.tags:  # Only an old link is not read again.
+            os.utime(self.store.tree / tag_key(tag), (1000, 1000))
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
+        self.first = admin("backup")["snapshot"]
+
+    @staticmethod
+    def flip_bit(path):
+        data = path.read_bytes()
+        path.write_bytes(bytes([data[0] ^ 1]) + data[1:])
+
+    def swap_tag(self, text):
+        return text.replace(f"v0 sha256:{self.tags['v0']}", f"v0 sha256:{self.tags['v1']}")
+
+    def test_schedule_heals_each_kind_of_damage_within_one_period(self):
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("8760h", "24h"))
+        self.flip_bit(self.layers[0])
+        self.layers[1].chmod(0o1644)
+        self.layers[2].unlink()
+        self.layers[3].write_text("cut")
+        healed, checked = [], []
+        for _ in range(4):
+            healed += admin("backup", "--if-due", environment=preload("bad_sectors")).get("healed", [])
+            checked.append(admin("backup", "list")["checked"] > 0)
+            fields = self.archive.get("regha/check").decode().split(" ")
+            fields[3] = str(int(fields[3]) - 10 * 86400)
+            self.archive.put("regha/check", " ".join(fields))
+        self.assertEqual(checked, [False, False, False, True])
+        self.assertCountEqual(healed, [f"sha256:{layer}" for _, layer in self.images])
+        self.assertEqual(pullable_tags(self.restore_elsewhere(environment=preload("bad_sectors"))), self.tags)
+
+    def test_without_the_schedule_only_known_damage_is_healed(self):
+        self.configure_backup('check_every = "0s";')
+        self.layers[0].chmod(0o1644)
+        options = {"environment": preload("bad_sectors")}
+        self.assertNotIn("healed", admin("backup", "--if-due", **options))
+        self.refuses("damaged", "backup", "check", **options)
+        self.assertEqual(column("state"), ["damaged"])
+        self.layers[1].unlink()
+        self.assertEqual(len(admin("backup", **options)["healed"]), 2)
+        self.assertEqual(column("state"), ["complete"] * 2)
+        admin("backup", "check", **options)
+
+    def test_snapshots_are_named_if_the_registry_lacks_the_data(self):
+        key, intact = pretended.data(self.images[0][1]), self.layers[0].read_bytes()
+        delete(self.store, "v0")
+        self.store.remove(key)
+        admin("backup")
+        self.flip_bit(self.layers[0])
+        self.assertIn(f"{self.first} is damaged", admin("backup", "--if-due")["output"])
+        self.assertEqual(column("state"), ["complete", "damaged"])
+        self.assertTrue(self.layers[0].exists())
+        self.store.put(key, intact)
+        admin("backup")
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", self.first)), self.tags)
+
+    def test_unreadable_list_and_record_are_skipped(self):
+        options = {"environment": preload("bad_sectors")}
+        for path in (self.list_path(self.first), self.archive.tree / "regha/check"):
+            path.chmod(0o1644)
+        self.assertIn(f"{self.first} is damaged", admin("backup", "--if-due", **options)["output"])
+        self.assertRegex(admin("backup", "list", **options)["output"], r"(?s) complete .* unreadable ")
+        self.assertEqual(self.refuses("damaged", "backup", "check", **options)["damaged"], [self.first])
+
+    def test_copy_and_key_are_checked_on_a_bare_machine(self):
+        def files():
+            return {path: path.stat().st_mtime_ns for path in self.archive.root.rglob("*")}
+
+        words = ("backup", "check", "--from", self.location, "--key-stdin")
+        one_node.erase()
+        self.assertIn("was not tested", admin(*words[:-1])["output"])
+        self.assertIn("key opens", admin(*words, stdin=f"\ufeff{self.recovery_key.upper()}\r\n")["output"])
+        for key, cause in (("ab" * 32, "key is wrong"), (self.recovery_key[2:], "64 hex"), ("", "64 hex")):
+            self.refuses(cause, *words, stdin=key)
+        self.flip_bit(self.layers[2])
+        self.rewrite_list(self.first, self.swap_tag)
+        before = files()
+        damaged = self.refuses("damaged", *words, stdin=self.recovery_key)["damaged"]
+        self.assertLess({self.first, "a/b:v2"}, set(damaged))
+        self.assertEqual(files(), before)
+
+    def test_altered_list_is_neither_restored_nor_inherited(self):
+        self.rewrite_list(self.first, self.swap_tag)
+        self.assertIn("was altered", self.refuses("damaged", "backup", "check")["output"])
+        self.assertEqual(content(self.restore_elsewhere(status=6)), {})
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--force"))["v0"], self.tags["v1"])
+        admin("backup", "--if-due")
+        self.assertEqual(column("authenticated"), ["yes", "altered"])
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), self.tags)
+
+    def test_copied_list_displaces_no_snapshot(self):
+        self.keep(1)
+        shutil.copy(self.list_path(self.first), self.list_path("20990101T000000Z"))
+        self.assertNotIn("pruned", admin("backup", "prune"))
+        self.assertEqual(column("authenticated"), ["altered", "yes"])
+
+    def test_list_without_a_mac_is_labelled_and_reported_if_it_is_late(self):
+        self.rewrite_list(self.first, self.swap_tag)
+        self.redate(self.first, self.first)
+        self.assertIn("not authenticated", admin("restore", "a/b:v1", "--dry-run")["output"])
+        self.assertNotIn("Warning", admin("backup")["output"])
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), self.tags)
+        self.redate(late := admin("backup")["snapshot"], late)
+        self.assertIn(f"{late} is not authentic", admin("backup")["output"])
+        self.assertEqual(column("authenticated"), ["yes", "no", "yes", "no"])
+
+    def test_authentication_waits_for_all_nodes_and_then_stays(self):
+        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        peer = '{ name = "n2"; address = "192.0.2.12"; },'
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("nodes = (", f"nodes = ( {peer}"))
+        admin("backup")
+        self.assertEqual(column("authenticated"), ["yes", "yes"])
+        shutil.rmtree(self.list_path(""))
+        admin("backup")
+        self.assertEqual(column("authenticated"), ["no"])
+
+
 class Rebuild(Case):
     def test_configuration_needs_the_recovery_key(self):
         def files():
@@ -589,6 +714,7 @@ class Rebuild(Case):
         self.assertIn("already set up", set_up(self.recovery_key, status=1)["error"])
         self.restore()
         self.assertEqual(pullable_tags(self.store), tags)
+        admin("backup", "check")
         self.refuses("run reghactl backup init", "backup", status=6)
 
 
@@ -971,6 +1097,29 @@ class RemoteTarget(BehindProxy):
         self.proxy.choose_fault = lambda _, target: unreliable.INTERNAL_ERROR if f"{layer}/data" in target else None
         self.assertIn("a/b:damaged", self.restore(**brief)["damaged"])
         self.assertEqual(pullable_tags(self.store), {"intact": intact})
+
+    def test_archived_blobs_are_reported(self):
+        push(self.store, "v1")
+        admin("backup")
+        self.proxy.choose_fault = lambda _, target: unreliable.ARCHIVED if "list-type" in target else None
+        self.assertIn("archive storage class", admin("backup")["output"])
+        self.refuses("archive storage class", "backup", "check")
+
+    def test_check_of_a_copy_only_reads_and_tolerates_a_prune(self):
+        def prune(method, target):
+            methods.add(method)
+            if "blobs" in target:
+                self.archive.remove(f"regha/snapshots/{first}")
+                self.archive.remove(pretended.data(layer))
+
+        methods, layer = set(), push(self.store, "v1")[1]
+        first = admin("backup")["snapshot"]
+        delete(self.store, "v1")
+        push(self.store, "v2")
+        admin("backup")
+        self.proxy.choose_fault = prune
+        admin("backup", "check", "--from", self.location)
+        self.assertEqual(methods - {"HEAD"}, {"GET"})
 
     def test_proxy_and_virtual_hosted_style(self):
         def deny(_, target):

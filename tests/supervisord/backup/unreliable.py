@@ -7,7 +7,7 @@ import intercept
 
 INTERNAL_ERROR, UNAVAILABLE = (500, "InternalError"), (503, "ServiceUnavailable")
 REQUEST_TIMEOUT, DENIED = (400, "RequestTimeout"), (403, "AccessDenied")
-CUT, STALL, LOST_RESPONSE = "cut", "stall", "lost response"
+CUT, STALL, LOST_RESPONSE, ARCHIVED = "cut", "stall", "lost response", "archived"
 
 
 class Handler(intercept.ProxyHandler):
@@ -19,6 +19,11 @@ class Handler(intercept.ProxyHandler):
         elif fault == LOST_RESPONSE:
             self.wfile = io.BytesIO()
             self.forward()
+        elif fault == ARCHIVED:
+            client, self.wfile = self.wfile, io.BytesIO()
+            self.forward()
+            client.write(self.wfile.getvalue().replace(b"STANDARD</StorageClass>", b"GLACIER</StorageClass> "))
+            client.flush()
         elif fault == STALL:
             self.rfile.read()
         elif fault != CUT:

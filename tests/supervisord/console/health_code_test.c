@@ -586,8 +586,17 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};
         return true;
+    case HEALTH_CODE_BACKUP_DAMAGED:
+    case HEALTH_CODE_BACKUP_HEALED:
+    case HEALTH_CODE_BACKUP_ARCHIVED:
     case HEALTH_CODE_BACKUP_MISDATED:
-        registry->backup_findings.is_misdated = true;
+        registry->backup_findings = (struct backup_findings){
+            .damaged_count = code == HEALTH_CODE_BACKUP_DAMAGED,
+            .damaged_names = "20260102T030405Z",
+            .healed_wall_ns =
+                code == HEALTH_CODE_BACKUP_HEALED ? fixture.world.wall_ns - NS_PER_HOUR : 0,
+            .has_archived_blobs = code == HEALTH_CODE_BACKUP_ARCHIVED,
+            .is_misdated = code == HEALTH_CODE_BACKUP_MISDATED};
         return true;
     case HEALTH_CODE_MOVE_UNFINISHED:
         registry->settings.is_readonly_for_move = true;

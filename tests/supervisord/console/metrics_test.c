@@ -186,6 +186,7 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
                           .largest_repository_count = 1}))
 DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
 DEFINE_CHANGE(backup, REGISTRY.backup.success_wall_ns = 2000 * NS_PER_S)
+DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(followed, REGISTRY.followed_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){.registry_name = "registry",
                                                                         .is_in_effect = true}))
@@ -480,6 +481,8 @@ static const struct {
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
     {"regha_backup_followed_timestamp_seconds", change_followed, NULL,
      "regha_backup_followed_timestamp_seconds{registry=\"registry\"} 2000"},
+    {"regha_backup_last_check_timestamp_seconds", change_backup_check, NULL,
+     "regha_backup_last_check_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_backup_last_success_timestamp_seconds", change_backup, NULL,
      "regha_backup_last_success_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_bundle_strangers", change_node_list_mismatches,

@@ -5,41 +5,28 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include <json.h>
-
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/wall_clock.h"
 #include "supervisord/policy/backup_schedule.h"
 #include "supervisord/settings/backup_report.h"
+#include "supervisord/tools/admin/backup/check.h"
 #include "supervisord/tools/admin/backup/init.h"
+#include "supervisord/tools/admin/backup/list.h"
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
-#include "supervisord/tools/backup/check.h"
+#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/backup/create.h"
 #include "supervisord/tools/backup/prune.h"
 #include "supervisord/tools/backup/survey.h"
 #include "supervisord/world/gc.h"
 
-static int open_for_changes(struct admin_backup_task *task, struct backup_archive *archive)
-{
-    int r = admin_backup_task_locate_backup(task);
-
-    if (r == 0)
-        r = admin_backup_task_load_key(task);
-    if (r == 0)
-        r = backup_archive_open(archive, &task->backup);
-    return r < 0 ? r : backup_archive_lock(archive, task->key.fingerprint);
-}
-
 static int prune_archive(struct admin_backup_task *task, struct backup_archive *archive)
 {
     const struct backup_job *job = &task->job;
     char size[WORLD_GC_SIZE_BYTES];
-    int r = backup_survey_run(archive);
+    const int r = backup_prune_run(archive, &task->store.registry->backup.retention);
 
-    if (r == 0)
-        r = backup_prune_run(archive, &task->store.registry->backup.retention);
     task->call->is_changed |=
         job->freed_bytes > 0 || job->outcome_counts[BACKUP_OUTCOME_PRUNED] > 0;
     admin_backup_task_add_number(task, "freed_bytes", job->freed_bytes);
@@ -55,7 +42,9 @@ static int prune(struct admin_backup_task *task)
     struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
 
     task->job.may_be_full[BACKUP_TARGET] = true;
-    const int r = open_for_changes(task, &archive);
+    int r = admin_backup_task_lock_archive(task, &archive);
+    if (r == 0)
+        r = backup_survey_run(&archive);
     return r < 0 ? r : prune_archive(task, &archive);
 }
 
@@ -74,11 +63,9 @@ static int write_snapshot(struct admin_backup_task *task, struct backup_archive 
 {
     CLEANUP(cleanup_free_string) char *configuration = NULL;
     char size[WORLD_GC_SIZE_BYTES];
-    int r = admin_backup_task_locate_store(task);
+    int r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
 
     task->snapshot_time_ns = wall_clock_ns();
-    if (r == 0)
-        r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
     if (r == 0)
         r = admin_recovery_seal(get_files_to_save(task->change), &task->key, &configuration,
                                 task->err);
@@ -130,39 +117,51 @@ static int write_snapshot_if_due(struct admin_backup_task *task, struct backup_a
     }
     if (!is_from_this_interval(task, archive, 0))
         return write_snapshot(task, archive);
-    if ((r == -EBADMSG || archive->snapshots[0].is_incomplete) &&
-        !is_from_this_interval(task, archive, 1))
+    if (r == -EBADMSG || backup_archive_is_suspect(archive, 0))
+        return write_snapshot(task, archive);
+    if (archive->snapshots[0].is_incomplete && !is_from_this_interval(task, archive, 1))
         return write_snapshot(task, archive);
     task->snapshot_time_ns = archive->snapshots[0].written_ns;
     return r;
 }
 
-static void note_future_name(struct admin_backup_task *task,
-                             const struct backup_archive_snapshot *newest)
+static int prune_and_check(struct admin_backup_task *task, struct backup_archive *archive)
 {
-    task->findings.is_misdated = backup_schedule_is_in_future(newest->time_ns, wall_clock_ns());
-    if (task->findings.is_misdated)
-        admin_backup_task_print(
-            task,
-            "Warning: snapshot %s is dated in the future; see backup-misdated in regha-troubleshoot(7)",
-            newest->name);
+    int r = backup_survey_run(archive);
+
+    if (r < 0)
+        return r;
+    if (archive->count > task->store.registry->backup.retention.newest_count)
+        r = prune_archive(task, archive);
+    /* A damaged list stops the prune, but must not stop the healing of the other snapshots. */
+    if ((r < 0 && r != -EBADMSG) || task->call->is_dry_run)
+        return r;
+    const struct err prune_err = *task->err;
+    const int check_result = admin_backup_check_continue(task, archive);
+    if (check_result < 0)
+        return err_set(task->err, -check_result, "the snapshot is saved, but the check failed: %s",
+                       task->err->text);
+    *task->err = prune_err;
+    return r;
 }
 
 static int back_up(struct admin_backup_task *task)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
-    int r = open_for_changes(task, &archive);
+    int r = admin_backup_task_lock_archive(task, &archive);
 
+    /* The lists of an older node would be suspect after the first authenticated one. */
+    archive.is_authenticated = admin_daemon_are_nodes_at_least(task->settings, "0.4.0");
+    if (r == 0)
+        r = admin_backup_task_locate_store(task);
     if (r == 0)
         r = task->is_scheduled ? write_snapshot_if_due(task, &archive)
                                : write_snapshot(task, &archive);
     task->findings.needs_other_node = r < 0 && r != -EPERM;
     const bool is_incomplete = task->job.inventory.damaged_count > 0;
-    if (archive.count > 0)
-        note_future_name(task, &archive.snapshots[0]);
-    if (r == 0 && archive.count > task->store.registry->backup.retention.newest_count)
-        r = prune_archive(task, &archive);
+    if (r == 0 && archive.count > 0)
+        r = prune_and_check(task, &archive);
     if (r == 0 && is_incomplete)
         return err_set(
             task->err, EIO,
@@ -214,75 +213,6 @@ static int back_up_all_due(struct admin_backup_task *task)
     return result;
 }
 
-static int check(struct admin_backup_task *task)
-{
-    CLEANUP(backup_archive_fini)
-    struct backup_archive archive = {.job = &task->job, .side = BACKUP_SOURCE};
-    char size[WORLD_GC_SIZE_BYTES];
-    int r = open_for_changes(task, &archive);
-
-    if (r == 0)
-        r = backup_check_all(&archive);
-    task->call->is_changed = task->job.freed_bytes > 0;
-    if (r < 0)
-        return r;
-    if (task->job.outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
-        return err_set(
-            task->err, EIO,
-            "the backup is damaged; reghactl backup copies missing and corrupt blobs again if the registry still has their images");
-    admin_backup_task_print(task, "All snapshots are intact; read %s",
-                            world_gc_format_size(task->job.read_bytes, size));
-    return 0;
-}
-
-static void print_snapshot(struct admin_backup_task *task,
-                           const struct backup_archive_snapshot *snapshot, const char *state,
-                           struct json_object *list)
-{
-    const struct backup_inventory *inventory = &task->job.inventory;
-    const uint64_t tag_count = backup_inventory_count_tags(&inventory->names, BACKUP_NAME_PENDING);
-    struct json_object *row = list ? json_object_new_object() : NULL;
-    char size[WORLD_GC_SIZE_BYTES];
-    uint64_t size_bytes = 0;
-
-    for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
-        size_bytes += blob->size_bytes;
-    admin_backup_task_print(task, "%-16s  %7" PRIu64 "  %10s  %s", snapshot->name, tag_count,
-                            world_gc_format_size(size_bytes, size), state);
-    if (!row)
-        return;
-    json_object_object_add(row, "name", json_object_new_string(snapshot->name));
-    json_object_object_add(row, "tags", json_object_new_int64((int64_t)tag_count));
-    json_object_object_add(row, "bytes", json_object_new_int64((int64_t)size_bytes));
-    json_object_object_add(row, "written", json_object_new_int64(snapshot->written_ns / NS_PER_S));
-    json_object_object_add(row, "state", json_object_new_string(state));
-    json_object_array_add(list, row);
-}
-
-static int list_snapshots(struct admin_backup_task *task)
-{
-    CLEANUP(backup_archive_fini)
-    struct backup_archive archive = {.job = &task->job, .side = BACKUP_SOURCE};
-    int r = admin_backup_task_locate_backup(task);
-
-    if (r == 0)
-        r = backup_archive_open(&archive, &task->backup);
-    if (r < 0)
-        return r;
-    struct json_object *list = task->call->json ? json_object_new_array() : NULL;
-    if (list)
-        json_object_object_add(task->call->json, "snapshots", list);
-    admin_backup_task_print(task, "%-16s  %7s  %10s  %s", "SNAPSHOT", "TAGS", "SIZE", "STATE");
-    for (size_t i = 0; i < archive.count; i++) {
-        r = backup_archive_load(&archive, i, &task->job.inventory);
-        if (r < 0 && r != -EBADMSG && r != -EPROTONOSUPPORT)
-            return r;
-        const char *state = task->job.inventory.damaged_count > 0 ? "incomplete" : "complete";
-        print_snapshot(task, &archive.snapshots[i], r < 0 ? "unreadable" : state, list);
-    }
-    return 0;
-}
-
 static int follow(struct admin_backup_task *task)
 {
     const int r = admin_site_follow(task);
@@ -298,13 +228,14 @@ static bool changes_backup(const char *verb)
 static int run_verb(struct admin_backup_task *task, const char *verb)
 {
     const bool is_list = strcmp(verb, "list") == 0;
-    /* A bare machine has no configuration, and must list a backup too. */
-    const int r = is_list && task->from ? 0 : admin_backup_task_load(task);
+    const bool is_check = strcmp(verb, "check") == 0;
+    /* A bare machine has no configuration, and must list and check a backup too. */
+    const bool is_standalone = (is_list || is_check) && task->from;
+    const int r = is_standalone ? 0 : admin_backup_task_load(task);
 
     if (r < 0)
         return r;
-    task->fails_fast = is_list;
-    if (changes_backup(verb) && task->store.registry->backup.is_followed)
+    if (!is_standalone && changes_backup(verb) && task->store.registry->backup.is_followed)
         return err_set(
             task->err, EPERM,
             "a second site only reads the backup; run this at the main site, or run reghactl backup promote first");
@@ -316,9 +247,9 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
         return admin_backup_init_run(task);
     task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
     if (is_list)
-        return admin_backup_task_run(task, NULL, list_snapshots);
-    if (strcmp(verb, "check") == 0)
-        return admin_backup_task_run(task, "backup", check);
+        return admin_backup_list_run(task);
+    if (is_check)
+        return admin_backup_check_run(task);
     if (strcmp(verb, "prune") == 0)
         return admin_backup_task_run(task, "backup", prune);
     return task->is_scheduled ? back_up_all_due(task) : back_up_and_report(task);
@@ -337,11 +268,12 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
             task.begins_following && admin_target_take_flag(&argc, argv, "--confirm");
         is_valid = argc == 2 && argv[1][0] != '-';
         task.from = argv[1];
-    } else if (strcmp(verb, "list") == 0) {
+    } else if (strcmp(verb, "list") == 0 || strcmp(verb, "check") == 0) {
+        task.reads_key =
+            strcmp(verb, "check") == 0 && admin_target_take_flag(&argc, argv, "--key-stdin");
         task.from = admin_target_take_value(&argc, argv, "--from");
         is_valid = argc == 1;
-    } else if (strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0 ||
-               strcmp(verb, "promote") == 0) {
+    } else if (strcmp(verb, "prune") == 0 || strcmp(verb, "promote") == 0) {
         is_valid = argc == 1;
     } else {
         task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");

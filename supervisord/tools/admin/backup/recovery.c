@@ -36,17 +36,30 @@ static void describe_key(struct admin_recovery_public_key *key)
     digest_compute(key->bytes, sizeof(key->bytes), key->fingerprint);
 }
 
+bool admin_recovery_derive_public_key(const char *recovery_key,
+                                      struct admin_recovery_public_key *ret_key)
+{
+    uint8_t seed[crypto_box_SEEDBYTES], secret_key[crypto_box_SECRETKEYBYTES];
+    const bool is_valid = parse_key(recovery_key, seed);
+
+    if (is_valid) {
+        crypto_box_seed_keypair(ret_key->bytes, secret_key, seed);
+        describe_key(ret_key);
+    }
+    explicit_bzero(seed, sizeof(seed));
+    explicit_bzero(secret_key, sizeof(secret_key));
+    return is_valid;
+}
+
 void admin_recovery_create_key(char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES],
                                struct admin_recovery_public_key *ret_key)
 {
-    uint8_t seed[crypto_box_SEEDBYTES], secret_key[crypto_box_SECRETKEYBYTES];
+    uint8_t seed[crypto_box_SEEDBYTES];
 
     randombytes_buf(seed, sizeof(seed));
-    crypto_box_seed_keypair(ret_key->bytes, secret_key, seed);
     sodium_bin2hex(ret_recovery_key, ADMIN_RECOVERY_TEXT_BYTES, seed, sizeof(seed));
     explicit_bzero(seed, sizeof(seed));
-    explicit_bzero(secret_key, sizeof(secret_key));
-    describe_key(ret_key);
+    (void)admin_recovery_derive_public_key(ret_recovery_key, ret_key);
 }
 
 bool admin_recovery_parse_public_key(const char *text, struct admin_recovery_public_key *ret_key)

@@ -4,7 +4,7 @@
  *
  * The recovery key is the seed of an X25519 key pair. The nodes keep only the public half, so no file
  * that is taken from a node opens later snapshots. That half is readable only by root and is not in the
- * backup, because it suffices to forge a configuration.
+ * backup, because it suffices to forge a configuration. It is also the key of the lists' MACs.
  */
 #ifndef SUPERVISORD_ADMIN_BACKUP_RECOVERY_H
 #define SUPERVISORD_ADMIN_BACKUP_RECOVERY_H
@@ -25,6 +25,8 @@ struct admin_recovery_public_key {
 
 void admin_recovery_create_key(char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES],
                                struct admin_recovery_public_key *ret_key);
+bool admin_recovery_derive_public_key(const char *recovery_key,
+                                      struct admin_recovery_public_key *ret_key);
 bool admin_recovery_parse_public_key(const char *text, struct admin_recovery_public_key *ret_key);
 
 /*

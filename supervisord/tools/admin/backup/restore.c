@@ -58,7 +58,9 @@ static int restore_images(struct admin_backup_task *task)
         .may_import = task->from != NULL,
         .snapshot = task->snapshot,
         .image = task->image,
+        .accepts_altered_list = task->call->is_forced,
     };
+    const bool has_key = admin_backup_task_load_key(task) == 0; /* A rebuilt cluster has none. */
     int r = backup_restore_run(job, &restore);
 
     task->call->is_changed |= job->copied_bytes > 0 || job->written_link_count > 0;
@@ -67,6 +69,10 @@ static int restore_images(struct admin_backup_task *task)
     if (r < 0)
         return r;
     print_summary(task, restore.used_snapshot);
+    if (restore.used_snapshot[0] != '\0' && restore.trust != BACKUP_SNAPSHOT_AUTHENTIC &&
+        (has_key || restore.trust != BACKUP_SNAPSHOT_UNKNOWN_KEY))
+        admin_backup_task_print(
+            task, "Warning: this snapshot is not authenticated with this cluster's key");
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return err_set(task->err, EIO, "the listed images are damaged in %s, and were left out",
                        task->backup.name);

@@ -28,6 +28,8 @@
 #define LOCK_RETRY_DELAY_NS        NS_PER_S
 #define LOGGED_PROGRESS_INTERVAL_S 30
 
+_Static_assert(ADMIN_RECOVERY_KEY_BYTES == BACKUP_SNAPSHOT_KEY_BYTES, "one key has both uses");
+
 static int select_registry(struct admin_backup_task *task)
 {
     const struct settings *settings = task->settings;
@@ -110,9 +112,22 @@ int admin_backup_task_load_key(struct admin_backup_task *task)
     const struct admin_file *file =
         admin_change_get(task->change, admin_backup_task_format_path(task, ".key", path));
 
-    if (file && admin_recovery_parse_public_key(file->data, &task->key))
-        return 0;
-    return err_set(task->err, EPERM, "%s is missing or damaged; run reghactl backup init", path);
+    if (!file || !admin_recovery_parse_public_key(file->data, &task->key))
+        return err_set(task->err, EPERM, "%s is missing or damaged; run reghactl backup init",
+                       path);
+    task->job.list_key = task->key.bytes;
+    return 0;
+}
+
+int admin_backup_task_lock_archive(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    int r = admin_backup_task_locate_backup(task);
+
+    if (r == 0)
+        r = admin_backup_task_load_key(task);
+    if (r == 0)
+        r = backup_archive_open(archive, &task->backup);
+    return r < 0 ? r : backup_archive_lock(archive, task->key.fingerprint);
 }
 
 static void clear_progress(struct admin_backup_task *task)
@@ -198,6 +213,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_PRUNED] = {"pruned", "would prune", ""},
         [BACKUP_OUTCOME_SKIPPED] = {"skipped", "would skip", ": "},
         [BACKUP_OUTCOME_DELETED] = {"deleted", "would delete", ""},
+        [BACKUP_OUTCOME_HEALED] = {"healed", "would heal", ": the backup's copy "},
     };
     struct admin_backup_task *task = owner;
     const char *name = kinds[outcome].name;

@@ -19,7 +19,7 @@ struct admin_backup_task {
     struct err *err;
     /* The operator's arguments; NULL if absent. */
     const char *registry_name, *from, *snapshot, *image;
-    bool is_confirmed, is_scheduled, begins_following;
+    bool is_confirmed, is_scheduled, begins_following, reads_key;
     bool lists_only_damage;
     bool fails_fast; /* The command is quick to repeat, so it does not wait out an outage. */
 
@@ -46,8 +46,11 @@ void admin_backup_task_fini(struct admin_backup_task *task);
 
 int admin_backup_task_locate_store(struct admin_backup_task *task);
 int admin_backup_task_locate_backup(
-    struct admin_backup_task *task); /* `from`, or else backup.to. */
-int admin_backup_task_load_key(struct admin_backup_task *task);
+    struct admin_backup_task *task);                            /* `from`, or else backup.to. */
+int admin_backup_task_load_key(struct admin_backup_task *task); /* Also for the running job. */
+
+/* Opens this cluster's own backup for changes. */
+int admin_backup_task_lock_archive(struct admin_backup_task *task, struct backup_archive *archive);
 
 /* Formats the path of one of the registry's files in ADMIN_BACKUP_DIR. */
 const char *admin_backup_task_format_path(const struct admin_backup_task *task, const char *suffix,

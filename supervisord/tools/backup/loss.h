@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * loss - decides whether a storage has lost so much that a snapshot needs a confirmation.
+ *
+ * Pure: no I/O, clock or global state. Snapshots of an emptied or wrong storage would displace the good ones.
+ */
+#ifndef SUPERVISORD_BACKUP_LOSS_H
+#define SUPERVISORD_BACKUP_LOSS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct backup_loss_counts {
+    bool is_empty;
+    uint64_t tag_count;
+};
+
+enum backup_loss { BACKUP_LOSS_NONE, BACKUP_LOSS_EVERYTHING, BACKUP_LOSS_TAGS };
+
+/* `former` describes the last snapshot, and is all zero if there is none. */
+enum backup_loss backup_loss_evaluate(const struct backup_loss_counts *former,
+                                      const struct backup_loss_counts *current);
+
+#endif
