@@ -12,15 +12,28 @@
 /* gc can delete a key that a new push needs, and puts it back after gc.settle. */
 #define RETRIES_DURING_GC_MAX 50
 
-static int copy_missing_blobs(struct backup_job *job)
+static int want_missing_blobs(struct backup_job *job)
 {
+    int r = backup_manifests_read(job);
+
+    if (r < 0)
+        return r;
     backup_inventory_want_images(&job->inventory, BACKUP_NAME_PENDING);
-    int r = backup_transfer_look_up(job, BACKUP_TARGET);
+    r = backup_transfer_look_up(job, BACKUP_TARGET);
     for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
         blob->is_wanted &= !backup_inventory_is_in_target(blob);
-    if (r == 0)
-        r = backup_transfer_look_up(job, BACKUP_SOURCE);
-    return r < 0 ? r : backup_transfer_run(job);
+    return r < 0 ? r : backup_transfer_look_up(job, BACKUP_SOURCE);
+}
+
+int backup_copy_measure(struct backup_job *job, uint64_t *ret_bytes)
+{
+    const int r = want_missing_blobs(job);
+
+    *ret_bytes = 0;
+    for (const struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
+        if (blob->is_wanted)
+            *ret_bytes += blob->in[BACKUP_SOURCE].size_bytes;
+    return r;
 }
 
 static int check_blob(void *owner, struct backup_blob *blob, bool is_manifest)
@@ -46,10 +59,10 @@ static int check_image(struct backup_job *job, const struct backup_name *name, s
 int backup_copy_images(struct backup_job *job)
 {
     struct err ignored_err;
-    int r = backup_manifests_read(job);
+    int r = want_missing_blobs(job);
 
     if (r == 0)
-        r = copy_missing_blobs(job);
+        r = backup_transfer_run(job);
     for (struct backup_name *name = job->inventory.names.first; name && r == 0; name = name->next)
         if (name->state == BACKUP_NAME_PENDING && check_image(job, name, &ignored_err) == 0)
             name->state = BACKUP_NAME_COMPLETE;

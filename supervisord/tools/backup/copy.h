@@ -10,6 +10,9 @@
 
 #include "supervisord/tools/backup/job.h"
 
+/* Sums up the blobs that backup_copy_images() would copy. */
+int backup_copy_measure(struct backup_job *job, uint64_t *ret_bytes);
+
 /* Makes names complete. A name stays pending if its image is damaged. */
 int backup_copy_images(struct backup_job *job);
 

@@ -58,6 +58,7 @@ enum backup_name_state {
     BACKUP_NAME_COMPLETE, /* The target has all blobs of the image. */
     BACKUP_NAME_DELETED,  /* A client or gc has deleted the image from the source. */
     BACKUP_NAME_EXCLUDED,
+    BACKUP_NAME_DEFERRED, /* It waits for a later batch of a restore. */
 };
 
 /* A tag, or a manifest's membership in a repository, which Distribution calls a revision. */

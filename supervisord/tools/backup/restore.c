@@ -3,15 +3,21 @@
 
 #include <errno.h>
 #include <fnmatch.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/macro.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
 #include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/pin.h"
 #include "supervisord/tools/backup/scan.h"
+
+#define MIB             (UINT64_C(1) << 20)
+#define BATCH_BYTES_MIN (16 * MIB)
+#define BATCHES_MAX     50 /* Each batch lists its repositories again. */
 
 static int read_storage(struct backup_job *job, const struct backup_location *source)
 {
@@ -163,6 +169,86 @@ static int check_not_pruned(struct backup_job *job, const char *snapshot)
                : 0;
 }
 
+static int check_space(const struct backup_job *job)
+{
+    const int r = job->callbacks.check_space(job->callbacks.owner, job->bytes_to_read, job->err);
+
+    if (r == 0)
+        return 0;
+    return err_set(job->err, -r,
+                   "%s; the images need %" PRIu64 " MiB, and --force restores those that fit",
+                   job->err->text, (job->bytes_to_read + MIB - 1) / MIB);
+}
+
+static void change_states(struct backup_inventory *inventory, enum backup_name_state from,
+                          enum backup_name_state to)
+{
+    for (struct backup_name *name = inventory->names.first; name; name = name->next)
+        if (name->state == from)
+            name->state = to;
+}
+
+static int add_missing_bytes(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    struct backup_blob *data = backup_inventory_resolve(blob);
+
+    (void)is_manifest;
+    if (!data->is_wanted && !backup_inventory_is_in_target(data))
+        *(uint64_t *)owner += data->in[BACKUP_SOURCE].size_bytes;
+    data->is_wanted = true;
+    return 0;
+}
+
+/* Makes deferred tags or revisions pending. Returns false if the batch became full first. */
+static bool fill_batch(struct backup_job *job, bool takes_tags, uint64_t *batch_bytes)
+{
+    const uint64_t limit_bytes = MAX(job->bytes_to_read / BATCHES_MAX, BATCH_BYTES_MIN);
+
+    for (struct backup_name *name = job->inventory.names.first; name; name = name->next) {
+        if (name->state != BACKUP_NAME_DEFERRED || name->is_tag != takes_tags)
+            continue;
+        if (*batch_bytes >= limit_bytes)
+            return false;
+        name->state = BACKUP_NAME_PENDING;
+        (void)backup_inventory_walk(&job->inventory, name->manifest, add_missing_bytes,
+                                    batch_bytes);
+    }
+    return true;
+}
+
+/* Clients can pull each batch while the next is copied. The caller writes the links of the last one. */
+static int copy_in_batches(struct backup_job *job)
+{
+    change_states(&job->inventory, BACKUP_NAME_PENDING, BACKUP_NAME_DEFERRED);
+    for (;;) {
+        uint64_t batch_bytes = 0;
+
+        backup_inventory_want_images(&job->inventory, BACKUP_NAME_PENDING);
+        const bool is_last =
+            fill_batch(job, true, &batch_bytes) && fill_batch(job, false, &batch_bytes);
+        int r = backup_copy_images(job);
+        if (r < 0 || is_last)
+            return r;
+        r = backup_links_write(job);
+        if (r < 0)
+            return r;
+        change_states(&job->inventory, BACKUP_NAME_COMPLETE, BACKUP_NAME_EXCLUDED);
+    }
+}
+
+static int copy_images(struct backup_job *job, const struct backup_restore *restore)
+{
+    const bool is_import = restore->used_snapshot[0] == '\0';
+    int r;
+
+    if (!is_import && !restore->image && !job->is_dry_run)
+        return copy_in_batches(job);
+    do
+        r = is_import ? backup_copy_live_images(job) : backup_copy_images(job);
+    while (r == 0 && restore->image && select_signatures(&job->inventory, restore->image));
+    return r;
+}
+
 int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
 {
     int r = backup_job_open(job, BACKUP_TARGET, restore->target);
@@ -175,12 +261,12 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
         r = select_names(job, restore);
     if (r == 0)
         r = set_marker(job, restore, true);
-    if (r < 0)
-        return r;
-    do
-        r = restore->used_snapshot[0] != '\0' ? backup_copy_images(job)
-                                              : backup_copy_live_images(job);
-    while (r == 0 && restore->image && select_signatures(&job->inventory, restore->image));
+    if (r == 0)
+        r = backup_copy_measure(job, &job->bytes_to_read);
+    if (r == 0 && restore->checks_space_first && job->bytes_to_read > 0)
+        r = check_space(job);
+    if (r == 0)
+        r = copy_images(job, restore);
     if (r == 0)
         r = check_not_pruned(job, restore->used_snapshot);
     if (r < 0)

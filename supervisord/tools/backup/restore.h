@@ -16,6 +16,7 @@ struct backup_restore {
     /* REPOSITORY, REPOSITORY:TAG or REPOSITORY@DIGEST, with wildcards; NULL selects all. */
     const char *image;
     bool accepts_altered_list;
+    bool checks_space_first;
     /* Results. */
     char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* "" after an import. */
     enum backup_snapshot_trust trust;

@@ -295,14 +295,16 @@ static int read_all(struct backup_job *job, enum backup_side side, struct store 
 
 static int read_if_any(struct backup_job *job, enum backup_side side, struct store *target)
 {
+    uint64_t total_bytes = job->read_bytes;
     bool has_work = false;
 
     for (const struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next) {
         if (is_to_read(side, blob)) {
-            job->bytes_to_read += blob->in[side].size_bytes;
+            total_bytes += blob->in[side].size_bytes;
             has_work = true;
         }
     }
+    job->bytes_to_read = MAX(job->bytes_to_read, total_bytes);
     return has_work ? read_all(job, side, target) : 0;
 }
 

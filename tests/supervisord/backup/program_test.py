@@ -490,6 +490,21 @@ class Guards(Case):
         admin("backup", "--confirm")
         admin("backup")
 
+    def test_restore_checks_the_space_and_publishes_what_fits(self):
+        for tag in ("large1", "large2"):
+            push(self.store, tag, size=16 * MIB)
+        saved = content(self.store)
+        admin("backup")
+        self.lose_store()
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("config =", "store = { reserve_mib = 1; }; config ="))
+        shell(f"mount -o remount,size=30m {self.store.root}")
+        for words in (("--dry-run",), ()):
+            self.refuses("the images need 33 MiB", "restore", *words)
+        self.assertEqual(content(self.store), {})
+        self.refuses("below its reserve", "restore", "--force")
+        self.assertEqual(len(pullable_tags(self.store).keys() & {"large1", "large2"}), 1)
+        self.assertEqual(content(self.restore_elsewhere()), saved)
+
     def test_unsuitable_locations(self):
         (self.store.root / "backup").mkdir()
         self.refuses("on the store's own disk", "backup", "init", self.store.root / "backup", status=6)

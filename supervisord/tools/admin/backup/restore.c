@@ -59,6 +59,8 @@ static int restore_images(struct admin_backup_task *task)
         .snapshot = task->snapshot,
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
+        .checks_space_first =
+            !task->call->is_forced && admin_backup_space_is_predictable(&task->store),
     };
     const bool has_key = admin_backup_task_load_key(task) == 0; /* A rebuilt cluster has none. */
     int r = backup_restore_run(job, &restore);

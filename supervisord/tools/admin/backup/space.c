@@ -20,6 +20,8 @@
 #define BACKUP_RESERVE_PERCENT   2
 #define BACKUP_RESERVE_BYTES_MAX (UINT64_C(1) << 30)
 
+#define MANAGED_GARAGE_COPIES 3
+
 struct disks {
     uint16_t paths_bytes;
     char paths[4 * SETTINGS_STORE_DISKS_BYTES];
@@ -122,6 +124,13 @@ static struct probe_disk_usage predict_usage(const char *path, uint64_t size_byt
     return (struct probe_disk_usage){.bytes = {free_bytes - MIN(free_bytes, size_bytes),
                                                (uint64_t)status.f_blocks * status.f_frsize},
                                      .inodes = {status.f_favail, status.f_files}};
+}
+
+bool admin_backup_space_is_predictable(const struct admin_backup_store *store)
+{
+    return backup_location_is_directory(&store->location) ||
+           (store->registry->store.managed_directory[0] != '\0' &&
+            store->settings->node_count <= MANAGED_GARAGE_COPIES);
 }
 
 int admin_backup_space_check_store(const struct admin_backup_store *store, uint64_t size_bytes,

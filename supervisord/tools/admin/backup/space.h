@@ -21,6 +21,9 @@ struct admin_backup_store {
 int admin_backup_space_check_separate(const struct admin_backup_store *store,
                                       const struct backup_location *backup, struct err *err);
 
+/* Whether one disk of this node gets all data. Other stores spread it in a way that is not known. */
+bool admin_backup_space_is_predictable(const struct admin_backup_store *store);
+
 /* These fail unless `size_bytes` fit. The store keeps its reserve, so that pushes continue. */
 int admin_backup_space_check_store(const struct admin_backup_store *store, uint64_t size_bytes,
                                    struct err *err);
