@@ -122,6 +122,8 @@ add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Checks Rebuild Moves SecondSite Buckets RemoteTarget KillsInDirectories)
 set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
 
+regha_test(supervisord/backup/loss backup)
+
 regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)

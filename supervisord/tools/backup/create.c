@@ -10,12 +10,27 @@
 #include "supervisord/tools/backup/loss.h"
 #include "supervisord/tools/backup/scan.h"
 
-static struct backup_loss_counts count_names(const struct backup_inventory *inventory,
+static uint64_t count_images(struct backup_inventory *inventory, enum backup_name_state state)
+{
+    uint64_t count = 0;
+
+    backup_inventory_want_images(inventory, state);
+    for (const struct backup_name *name = inventory->names.first; name; name = name->next)
+        if (name->state == state && name->manifest)
+            for (const struct backup_part *part = name->manifest->parts; part; part = part->next)
+                part->blob->is_wanted = false;
+    for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
+        count += blob->is_wanted && blob->is_manifest && !blob->subject;
+    return count;
+}
+
+static struct backup_loss_counts count_names(struct backup_inventory *inventory,
                                              enum backup_name_state state)
 {
     return (struct backup_loss_counts){
         .is_empty = !inventory->names.first,
         .tag_count = backup_inventory_count_tags(&inventory->names, state),
+        .image_count = count_images(inventory, state),
     };
 }
 
@@ -74,11 +89,11 @@ static int handle_restore_marker(void *owner, const char *bytes, size_t length)
                                            BACKUP_LAYOUT_RESTORE_MARKER);
 }
 
-static int check_for_loss(const struct backup_job *job, const struct backup_loss_counts *former,
+static int check_for_loss(struct backup_job *job, const struct backup_loss_counts *former,
                           enum backup_name_state state)
 {
     const struct backup_loss_counts counts = count_names(&job->inventory, state);
-    const enum backup_loss loss = backup_loss_evaluate(former, &counts);
+    const enum backup_loss loss = backup_loss_evaluate(former, &counts, job->expires_untagged);
     const char *source = job->locations[BACKUP_SOURCE]->name;
 
     if (job->is_confirmed || loss == BACKUP_LOSS_NONE)
@@ -88,10 +103,13 @@ static int check_for_loss(const struct backup_job *job, const struct backup_loss
             job->err, EPERM,
             "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
             source);
+    const bool is_about_tags = loss == BACKUP_LOSS_TAGS;
     return err_set(job->err, EPERM,
-                   "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
+                   "%s has %" PRIu64 " %s, but the last snapshot has %" PRIu64
                    "; run reghactl restore, or if that is intended, reghactl backup --confirm",
-                   source, counts.tag_count, former->tag_count);
+                   source, is_about_tags ? counts.tag_count : counts.image_count,
+                   is_about_tags ? "tags" : "images",
+                   is_about_tags ? former->tag_count : former->image_count);
 }
 
 static int keep_previous_images(struct backup_job *job)

@@ -45,6 +45,7 @@ struct backup_job {
     int64_t tolerated_outage_ns; /* Of a backup's bucket; 0 selects a few seconds. */
     const uint8_t *list_key;     /* Authenticates the lists of snapshots; NULL if it is unknown. */
     bool is_dry_run, is_confirmed;
+    bool expires_untagged;               /* gc removes untagged images from the source. */
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
     struct store *stores[BACKUP_SIDE_COUNT];

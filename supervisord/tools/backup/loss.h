@@ -13,12 +13,14 @@
 struct backup_loss_counts {
     bool is_empty;
     uint64_t tag_count;
+    uint64_t image_count; /* Tagged or not, without referrers and the children of indexes. */
 };
 
-enum backup_loss { BACKUP_LOSS_NONE, BACKUP_LOSS_EVERYTHING, BACKUP_LOSS_TAGS };
+enum backup_loss { BACKUP_LOSS_NONE, BACKUP_LOSS_EVERYTHING, BACKUP_LOSS_TAGS, BACKUP_LOSS_IMAGES };
 
 /* `former` describes the last snapshot, and is all zero if there is none. */
 enum backup_loss backup_loss_evaluate(const struct backup_loss_counts *former,
-                                      const struct backup_loss_counts *current);
+                                      const struct backup_loss_counts *current,
+                                      bool expires_untagged);
 
 #endif

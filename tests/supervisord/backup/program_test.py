@@ -448,6 +448,17 @@ class Guards(Case):
         self.assertEqual(admin("backup", "--confirm")["tags"], 0)
         self.refuses("is empty", "restore")
 
+    def test_loss_of_untagged_images(self):
+        pinned = [push(self.store, None)[0] for _ in range(6)]
+        entries = [pretended.named(child) | {"mediaType": pretended.IMAGE} for child in pinned[:3]]
+        pinned.append(self.store.manifest({"schemaVersion": 2, "mediaType": pretended.INDEX, "manifests": entries}))
+        admin("backup")
+        for digest in pinned:
+            self.store.remove(pretended.revision(digest))
+        self.refuses("has 3 images, but the last snapshot has 7", "backup", status=6)
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("config =", 'gc = { untagged = "24h"; }; config ='))
+        admin("backup")
+
     def test_tag_with_a_lost_link_stays_in_the_backup(self):
         self.store.remove(pretended.revision(self.images[0][0]))
         admin("backup")

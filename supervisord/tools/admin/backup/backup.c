@@ -59,6 +59,14 @@ static const struct admin_snapshot *get_files_to_save(const struct admin_change 
                : &change->files;
 }
 
+static bool expires_untagged(const struct settings_gc *gc)
+{
+    for (size_t i = 0; i < gc->retention_rule_count; i++)
+        if (gc->retention_rules[i].untagged_retention_ns > 0)
+            return true;
+    return gc->untagged_retention_ns > 0;
+}
+
 static int write_snapshot(struct admin_backup_task *task, struct backup_archive *archive)
 {
     CLEANUP(cleanup_free_string) char *configuration = NULL;
@@ -66,6 +74,7 @@ static int write_snapshot(struct admin_backup_task *task, struct backup_archive 
     int r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
 
     task->snapshot_time_ns = wall_clock_ns();
+    task->job.expires_untagged = expires_untagged(&task->store.registry->gc);
     if (r == 0)
         r = admin_recovery_seal(get_files_to_save(task->change), &task->key, &configuration,
                                 task->err);
