@@ -12,6 +12,7 @@
 #include "supervisord/tools/backup/layout.h"
 
 #define MARKER_HEADER "regha-backup 1\n"
+#define TEST_KEY      "regha/gc-markers/deletion"
 #define NAME_FORMAT   "%Y%m%dT%H%M%SZ"
 #define TIME_MAX_S    (INT64_MAX / NS_PER_S / 2)
 
@@ -130,7 +131,7 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner)
     if (r == 0 && strcmp(archive->owner, owner) != 0)
         return err_set(
             archive->job->err, EPERM,
-            "the backup in %s belongs to another cluster or key; reghactl backup init --force takes it over",
+            "the backup in %s belongs to another cluster or key; reghactl backup init with --keep-key or --force takes it over",
             get_name(archive));
     return r;
 }
@@ -148,6 +149,21 @@ static int refuse_entry(void *owner, const struct store_request *request,
         get_name(archive));
 }
 
+int backup_archive_test_deletion(const struct backup_archive *archive)
+{
+    struct store *store = get_store(archive);
+
+    if (!store->bucket || archive->job->is_dry_run)
+        return 0;
+    int r = store->driver->write_object(store, TEST_KEY, "");
+    if (r == 0)
+        r = store_run_request(store, STORE_DELETE, TEST_KEY, NULL);
+    return r < 0
+               ? err_set(archive->job->err, -r, "a backup must write and delete objects in %s: %s",
+                         get_name(archive), archive->job->err->text)
+               : 0;
+}
+
 int backup_archive_claim(struct backup_archive *archive, const char *owner)
 {
     const struct store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
@@ -158,6 +174,8 @@ int backup_archive_claim(struct backup_archive *archive, const char *owner)
     /* Pruning would delete blobs that were there before. */
     if (r == 0 && archive->owner[0] == '\0' && archive->count == 0)
         r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
+    if (r == 0)
+        r = backup_archive_test_deletion(archive);
     if (r == 0)
         r = backup_job_lock(archive->job, archive->side);
     if (r < 0 || archive->job->is_dry_run)

@@ -39,6 +39,9 @@ void backup_archive_fini(struct backup_archive *archive);
 /* Takes the lock for changes. Fails unless the backup belongs to `owner`. */
 int backup_archive_lock(struct backup_archive *archive, const char *owner);
 
+/* Fails if a bucket's access key could neither release the lock nor prune. */
+int backup_archive_test_deletion(const struct backup_archive *archive);
+
 /* Makes the store a backup of `owner`. Call after backup_archive_open(), even if that found none. */
 int backup_archive_claim(struct backup_archive *archive, const char *owner);
 

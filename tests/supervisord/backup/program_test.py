@@ -533,6 +533,21 @@ class Guards(Case):
         self.assertNotEqual(admin("backup", "init", self.location, "--force")["recovery_key"], self.recovery_key)
         admin("backup")
 
+    def test_two_disks_rotate_after_a_change_of_the_key(self):
+        other = self.new_directory().root
+        key = admin("backup", "init", other, "--force")["recovery_key"]
+        admin("backup")
+        self.refuses("--keep-key", "backup", "init", self.location, status=6)
+        for location, *words in ((self.location, "--keep-key"), (other,)):
+            self.assertNotIn("root file system", admin("backup", "init", location, *words)["output"])
+            admin("backup")
+            admin("backup", "check", "--key-stdin", stdin=key)
+        pathlib.Path("/etc/regha/backup/registry.key").unlink()
+        self.refuses("no key to keep", "backup", "init", other, "--keep-key", status=6)
+
+    def test_directory_without_a_mount_gets_a_warning(self):
+        self.assertIn("root file system", admin("backup", "init", "/opt", "--dry-run")["output"])
+
     def test_locks(self):
         brief = {"status": 5, "environment": {"REGHACTL_TIMEOUT": "10ms"}}
         self.restore()
@@ -1123,6 +1138,11 @@ class RemoteTarget(BehindProxy):
         self.proxy.choose_fault = lambda _, target: unreliable.INTERNAL_ERROR if f"{layer}/data" in target else None
         self.assertIn("a/b:damaged", self.restore(**brief)["damaged"])
         self.assertEqual(pullable_tags(self.store), {"intact": intact})
+
+    def test_key_that_cannot_delete_is_refused(self):
+        self.proxy.choose_fault = lambda method, _: unreliable.DENIED if method == "DELETE" else None
+        for words in ((), ("--force",)):
+            self.refuses("cannot be deleted: status 403", "backup", "init", self.location, *words)
 
     def test_archived_blobs_are_reported(self):
         push(self.store, "v1")

@@ -275,6 +275,8 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
     if (strcmp(verb, "init") == 0 || task.begins_following) {
         task.is_confirmed =
             task.begins_following && admin_target_take_flag(&argc, argv, "--confirm");
+        task.keeps_key =
+            !task.begins_following && admin_target_take_flag(&argc, argv, "--keep-key");
         is_valid = argc == 2 && argv[1][0] != '-';
         task.from = argv[1];
     } else if (strcmp(verb, "list") == 0 || strcmp(verb, "check") == 0) {

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
@@ -21,11 +22,11 @@ static int claim_location(struct admin_backup_task *task)
     if (!task->job.stores[BACKUP_TARGET])
         return task->call->is_dry_run ? 0 : r;
     if (strcmp(archive.owner, task->key.fingerprint) == 0)
-        return 0;
-    if (archive.count > 0 && !task->call->is_forced)
+        return backup_archive_test_deletion(&archive);
+    if (archive.count > 0 && !task->call->is_forced && !task->keeps_key)
         return err_set(
             task->err, EPERM,
-            "%s has the snapshots of another cluster or key; with --force, this cluster takes them over and will prune them",
+            "%s has the snapshots of another cluster or key; with --keep-key, or --force for a new recovery key, this cluster takes them over and will prune them",
             task->backup.name);
     task->call->is_changed = true;
     memcpy(task->former_owner, archive.owner, sizeof(task->former_owner));
@@ -68,12 +69,29 @@ static void print_recovery_key(struct admin_backup_task *task, const char *key)
             key);
 }
 
+static void warn_if_not_mounted(const struct backup_location *backup)
+{
+    struct stat root_stat, backup_stat;
+
+    if (backup_location_is_directory(backup) && stat("/", &root_stat) == 0 &&
+        stat(backup->storage.directory, &backup_stat) == 0 &&
+        root_stat.st_dev == backup_stat.st_dev)
+        fprintf(
+            stderr,
+            "Warning: %s is on this node's root file system, and would be lost with the node.\n"
+            "Mount a file system from outside the cluster there, and run reghactl backup init again.\n",
+            backup->name);
+}
+
 int admin_backup_init_run(struct admin_backup_task *task)
 {
     char recovery_key[ADMIN_RECOVERY_TEXT_BYTES] = "";
 
     task->fails_fast = true;
-    if (task->call->is_forced || admin_backup_task_load_key(task) < 0)
+    const bool has_key = admin_backup_task_load_key(task) == 0;
+    if (task->keeps_key && !has_key)
+        return err_set(task->err, EPERM, "this cluster has no key to keep; --force creates one");
+    if (!has_key || (task->call->is_forced && !task->keeps_key))
         admin_recovery_create_key(recovery_key, &task->key);
     int r = admin_backup_task_locate_store(task);
     if (r == 0)
@@ -84,6 +102,7 @@ int admin_backup_init_run(struct admin_backup_task *task)
         r = admin_backup_task_run(task, "backup", claim_location);
     if (r < 0)
         return r;
+    warn_if_not_mounted(&task->backup);
     r = admin_target_run(task->call, task->registry_name, commit_settings, task, task->err);
     /* After a timeout the change may still take effect. */
     if ((r == 0 || r == -ETIMEDOUT) && !task->call->is_dry_run)
