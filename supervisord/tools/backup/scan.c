@@ -180,6 +180,10 @@ static int handle_deletion_check(void *owner, const struct store_request *reques
     }
     if (bytes)
         return 0;
+    /* Distribution 2.1.0 linked manifests like layers, and 2.8 still serves those. */
+    if (name->is_tag && store_key_parse(request->key).kind == STORE_KEY_REVISION_LINK)
+        return store_enqueue(job->stores[BACKUP_SOURCE], STORE_READ_FIRST_BYTES, name, "%s",
+                             backup_layout_link(name->repository, name->manifest, false).text);
     if (name->is_tag)
         return store_enqueue(job->stores[BACKUP_SOURCE], STORE_READ, name, "%s",
                              backup_layout_tag(name).text);

@@ -331,6 +331,13 @@ class Directories(Copies, Case):
         self.assertEqual(content(old), before)
         self.refuses("neither a backup nor images", "restore", "--from", old.root / "docker")
 
+    def test_import_follows_a_manifest_that_is_linked_like_a_layer(self):
+        digest = push(old := self.new_directory(), "v1")[0]
+        old.remove(pretended.revision(digest))
+        old.put(f"repositories/a/b/_layers/sha256/{digest}/link", f"sha256:{digest}")
+        self.restore("--from", old.root)
+        self.assertEqual(pullable_tags(self.store), {"v1": digest})
+
     def test_terminal_shows_progress(self):
         def pause_once(_, key):
             if key.startswith("blobs/") and next(pauses) == 0:
