@@ -123,6 +123,7 @@ add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
 set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
 
 regha_test(supervisord/backup/loss backup)
+regha_test(supervisord/backup/parts store)
 
 regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter

@@ -13,7 +13,7 @@
 
 /* For more blobs, one listing of all is likely to be faster. */
 #define SINGLE_LOOKUPS_MAX  100
-#define WINDOW_BYTES        (8 * STORE_PART_BYTES)
+#define WINDOW_BYTES        STORE_PART_BYTES_MAX
 #define WINDOW_SEGMENTS_MAX 256
 
 /* A whole blob, or one part of a large one. */
@@ -111,7 +111,8 @@ static void plan_window(struct transfer *transfer)
         struct backup_blob *blob = transfer->next_blob;
         const uint64_t remaining_bytes =
             blob->in[transfer->side].size_bytes - transfer->next_offset;
-        const size_t length = (size_t)MIN(remaining_bytes, (uint64_t)STORE_PART_BYTES);
+        const uint64_t part_bytes = store_get_part_bytes(blob->in[transfer->side].size_bytes);
+        const size_t length = (size_t)MIN(remaining_bytes, part_bytes);
 
         if (is_to_read(transfer->side, blob)) {
             if (length > WINDOW_BYTES - transfer->window_bytes)

@@ -129,7 +129,7 @@ static int send_request_in_slot(struct request_slot *slot)
         const struct store_upload *upload = slot->request->context;
 
         snprintf(part_number, sizeof(part_number), "%" PRIu64,
-                 slot->request->offset / STORE_PART_BYTES + 1);
+                 slot->request->offset / upload->part_bytes + 1);
         request.query_parameter = (struct s3_parameter){"uploadId", upload->id};
         request.more_parameters[0] = (struct s3_parameter){"partNumber", part_number};
     }
@@ -255,7 +255,7 @@ static int handle_write_response(const struct request_slot *slot)
     if (request->verb == STORE_WRITE_PART) {
         struct store_upload *upload = request->context;
 
-        memcpy(upload->etags[request->offset / STORE_PART_BYTES], response->etag,
+        memcpy(upload->etags[request->offset / upload->part_bytes], response->etag,
                sizeof(response->etag));
     }
     return 0;
@@ -624,7 +624,7 @@ static int begin_upload(struct store *store, struct store_upload *upload)
 static int complete_upload(struct store *store, struct store_upload *upload)
 {
     return store_copy_complete_upload(&((struct bucket *)store)->copy_http, upload,
-                                      (uint64_t)upload->part_count * STORE_PART_BYTES);
+                                      (uint64_t)upload->part_count * upload->part_bytes);
 }
 
 static void abort_upload(struct store *store, struct store_upload *upload)

@@ -8,11 +8,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/macro.h"
+
 /* More refused reads in a row than this indicate an outage. A timeout counts as several. */
 #define OUTAGE_SCORE_MAX     1000
 #define TIMEOUT_OUTAGE_SCORE 10
 
-#define UPLOAD_PARTS_MAX 100000 /* Most S3 stores accept only 10,000. */
+#define UPLOAD_PARTS_MAX           100000 /* Most S3 stores accept only 10,000. */
+#define UPLOAD_PARTS_PREFERRED_MAX 1000   /* Scaleway's limit. */
 
 int store_enqueue(struct store *store, enum store_operation verb, void *context, const char *format,
                   ...)
@@ -81,10 +84,18 @@ int store_enqueue_range(struct store *store, enum store_operation verb, void *co
     return 0;
 }
 
+size_t store_get_part_bytes(uint64_t size_bytes)
+{
+    const uint64_t factor = size_bytes / UPLOAD_PARTS_PREFERRED_MAX / STORE_PART_BYTES + 1;
+
+    return (size_t)MIN(factor * STORE_PART_BYTES, (uint64_t)STORE_PART_BYTES_MAX);
+}
+
 int store_begin_upload(struct store *store, const char *key, uint64_t size_bytes,
                        struct store_upload **ret_upload)
 {
-    const uint64_t part_count = (size_bytes + STORE_PART_BYTES - 1) / STORE_PART_BYTES;
+    const size_t part_bytes = store_get_part_bytes(size_bytes);
+    const uint64_t part_count = (size_bytes + part_bytes - 1) / part_bytes;
 
     if (part_count > UPLOAD_PARTS_MAX)
         return err_set(store->err, EFBIG, "%s is too large for an upload", key);
@@ -94,6 +105,7 @@ int store_begin_upload(struct store *store, const char *key, uint64_t size_bytes
         return err_set(store->err, ENOMEM, "out of memory");
     snprintf(upload->key, sizeof(upload->key), "%s", key);
     upload->part_count = (size_t)part_count;
+    upload->part_bytes = part_bytes;
     const int r = store->driver->begin_upload(store, upload);
     if (r < 0)
         free(upload);

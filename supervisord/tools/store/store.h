@@ -23,6 +23,7 @@
 #define STORE_CHUNK_BYTES        ((size_t)1024 * 1024)
 /* The registry uploads parts of this size, so a range of it covers whole blocks of the store. */
 #define STORE_PART_BYTES         ((size_t)10 * 1024 * 1024)
+#define STORE_PART_BYTES_MAX     (8 * STORE_PART_BYTES)
 #define STORE_UPLOAD_ID_BYTES    1024
 #define STORE_UPLOAD_SUFFIX      ".new" /* Of an unfinished upload in a directory. */
 #define STORE_HEADER_VALUE_BYTES 128    /* Buffer size for an ETag or an S3 version ID. */
@@ -56,13 +57,13 @@ struct store_range {
     char *buffer;
 };
 
-/* An object that is written in parts of STORE_PART_BYTES. It is invisible until it is completed. */
+/* An object that is written in parts. It is invisible until it is completed. */
 struct store_upload {
     char key[STORE_KEY_BYTES];
     int fd; /* Only in a directory; the other members only in a bucket. */
     char id[STORE_UPLOAD_ID_BYTES];
     int64_t begun_s; /* By the storage's clock. */
-    size_t part_count;
+    size_t part_count, part_bytes;
     char etags[][STORE_HEADER_VALUE_BYTES];
 };
 
@@ -246,6 +247,9 @@ int store_enqueue_write(struct store *store, const char *key, const char *conten
 /* Queues a read or a write of binary data. The buffer must stay valid as `content` does. */
 int store_enqueue_range(struct store *store, enum store_operation verb, void *context,
                         const char *key, struct store_range range);
+
+/* Returns the size of the parts in which an object must be uploaded. */
+size_t store_get_part_bytes(uint64_t size_bytes);
 
 int store_begin_upload(struct store *store, const char *key, uint64_t size_bytes,
                        struct store_upload **ret_upload);
