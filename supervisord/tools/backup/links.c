@@ -166,8 +166,11 @@ static int exclude_present_tags(const struct linker *linker, struct backup_name 
     return r < 0 ? r : store_run_requests(linker->target, &handlers);
 }
 
-/* Otherwise retention would take the restored tags for the newest, and remove the others. */
-static int record_push_times(const struct linker *linker)
+/*
+ * Otherwise retention would take the restored tags for the newest, and remove the others. `restored_ns`
+ * is 0 before the tags are written.
+ */
+static int record_push_times(const struct linker *linker, int64_t restored_ns)
 {
     CLEANUP(gc_graph_fini)
     struct gc_mark_state mark = {.store = linker->target, .arena = arena_new()};
@@ -183,7 +186,9 @@ static int record_push_times(const struct linker *linker)
         *entry = (struct gc_tag_entry){.repository = name->repository,
                                        .tag = name->reference,
                                        .digest = name->manifest->digest,
-                                       .state = GC_TAG_CURRENT,
+                                       .state = restored_ns != 0 ? GC_TAG_RESTORED : GC_TAG_CURRENT,
+                                       .returned_ns = restored_ns,
+                                       .link_written_ns = restored_ns,
                                        .pushed_ns = name->pushed_ns,
                                        .next = entries};
         entries = entry;
@@ -235,8 +240,20 @@ int backup_links_write(struct backup_job *job)
     if (r == 0)
         r = exclude_present_tags(&linker, cursor, NULL);
     if (r == 0)
-        r = record_push_times(&linker);
+        r = record_push_times(&linker, 0);
     while (cursor && r == 0)
         r = write_tags(&linker, &cursor);
     return r < 0 ? r : backup_job_flush(job);
+}
+
+int backup_links_restore(struct backup_job *job)
+{
+    const struct linker linker = {.job = job, .target = job->stores[BACKUP_TARGET]};
+    int64_t now_ns = 0;
+    int r = backup_links_write(job);
+
+    if (r == 0)
+        r = linker.target->driver->read_clock(linker.target, &now_ns);
+    /* The storage's clock is rounded down to seconds. */
+    return r < 0 ? r : record_push_times(&linker, now_ns + NS_PER_S);
 }

@@ -13,4 +13,7 @@
 /* A tag that points to another image is changed only if the job is confirmed. */
 int backup_links_write(struct backup_job *job);
 
+/* Also records the written tags as restored, so that gc does not take them for new pushes. */
+int backup_links_restore(struct backup_job *job);
+
 #endif

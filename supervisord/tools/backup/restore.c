@@ -229,7 +229,7 @@ static int copy_in_batches(struct backup_job *job)
         int r = backup_copy_images(job);
         if (r < 0 || is_last)
             return r;
-        r = backup_links_write(job);
+        r = backup_links_restore(job);
         if (r < 0)
             return r;
         change_states(&job->inventory, BACKUP_NAME_COMPLETE, BACKUP_NAME_EXCLUDED);
@@ -272,6 +272,6 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
     if (r < 0)
         return r;
     backup_copy_report_damage(job);
-    r = backup_links_write(job);
+    r = restore->used_snapshot[0] != '\0' ? backup_links_restore(job) : backup_links_write(job);
     return r < 0 ? r : set_marker(job, restore, false);
 }

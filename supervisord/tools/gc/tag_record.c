@@ -77,6 +77,16 @@ static bool parse_line(char *line, struct gc_tag_entry *entry)
            has_valid_names(entry);
 }
 
+static void merge_restore(struct gc_tag_entry *entry, const struct gc_tag_entry *restored)
+{
+    if (restored->state != GC_TAG_RESTORED || restored->link_written_ns <= entry->link_written_ns)
+        return;
+    entry->state = GC_TAG_RESTORED;
+    entry->pushed_ns = MAX(entry->pushed_ns, restored->pushed_ns);
+    entry->ended_ns = entry->data_written_ns = 0;
+    entry->returned_ns = entry->link_written_ns = restored->link_written_ns;
+}
+
 int gc_tag_record_parse(void *owner, const char *bytes, size_t length)
 {
     struct gc_tag_record *record = owner;
@@ -101,6 +111,8 @@ int gc_tag_record_parse(void *owner, const char *bytes, size_t length)
         if (!entry || !tsearch(entry, &record->tree, compare_names))
             return gc_graph_fail_no_memory(record->mark);
         entry->is_in_backup |= is_backup;
+        if (is_backup)
+            merge_restore(entry, &parsed);
     }
     return 0;
 }
@@ -304,9 +316,14 @@ int gc_tag_record_add_restored(struct gc_mark_state *mark, const struct gc_tag_e
     struct gc_tag_record record = {.mark = mark, .is_reading_backup = true};
     int r = store_read_file(mark->store, BACKUP_KEY, gc_tag_record_parse, &record);
 
-    for (const struct gc_tag_entry *entry = entries; entry && r == 0; entry = entry->next)
-        if (!tfind(entry, &record.tree, compare_names) && !add_entry(&record, entry))
+    for (const struct gc_tag_entry *entry = entries; entry && r == 0; entry = entry->next) {
+        struct gc_tag_entry *const *node = tfind(entry, &record.tree, compare_names);
+
+        if (node)
+            merge_restore(*node, entry);
+        else if (!add_entry(&record, entry))
             r = gc_graph_fail_no_memory(mark);
+    }
     gc_graph_destroy_tree(record.tree);
     return r < 0 ? r : write_record(&record, BACKUP_KEY, 0);
 }

@@ -76,7 +76,10 @@ int gc_tag_record_load(struct gc_tag_record *record, int64_t now_ns);
 /* Reads the record as it is stored. The graph may be empty. */
 int gc_tag_record_read(struct gc_tag_record *record);
 
-/* Adds a list of entries to regha/gc-tags-restored. Call with the gc lock, before writing the tags. */
+/*
+ * Adds a list of entries to regha/gc-tags-restored. Call with the gc lock, before writing the tags.
+ * A later call with the state GC_TAG_RESTORED and `link_written_ns` shows that no push has written them.
+ */
 int gc_tag_record_add_restored(struct gc_mark_state *mark, const struct gc_tag_entry *entries);
 
 /* Adds the entries of one file to `owner`, a struct gc_tag_record. The caller destroys `tree`. */

@@ -3,6 +3,7 @@
 
 #include "base/strbuf.h"
 #include "supervisord/tools/gc/channel.h"
+#include "supervisord/tools/gc/tag_record.h"
 
 /* Returns the manifest of an existing tag or revision link; NULL for any other link. */
 static struct gc_blob *get_manifest(const struct gc_link_file *link)
@@ -80,11 +81,17 @@ int gc_usage_report(struct gc_run *gc_run)
     return r;
 }
 
+static int64_t get_push_time_ns(const struct gc_tag *tag)
+{
+    return tag->entry->state == GC_TAG_RESTORED ? tag->entry->pushed_ns
+                                                : tag->current_link.written_ns;
+}
+
 static int send_image(struct gc_run *gc_run, const struct gc_tag *tag)
 {
     const struct gc_link_file *link = &tag->current_link;
     const struct store_parsed_key parsed = store_key_parse(link->key);
-    struct gc_image image = {.pushed_ns = MAX(link->written_ns, 0)};
+    struct gc_image image = {.pushed_ns = MAX(get_push_time_ns(tag), 0)};
 
     for (const struct gc_blob *blob = gc_plan_list_reachable_blobs(tag->target, false); blob;
          blob = blob->next_reachable)
@@ -99,7 +106,8 @@ static int send_image(struct gc_run *gc_run, const struct gc_tag *tag)
 
 int gc_usage_report_images(struct gc_run *gc_run)
 {
-    int r = 0;
+    struct gc_tag_record record = {.mark = &gc_run->mark};
+    int r = gc_tag_record_load(&record, gc_run->start_ns);
 
     for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
         if (get_manifest(&tag->current_link) && !gc_plan_is_leftover_link(&tag->current_link))

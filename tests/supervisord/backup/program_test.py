@@ -241,7 +241,26 @@ class Directories(Copies, Case):
             admin("backup")
             self.lose_store()
             self.restore()
-        self.assertIn(f"a/b\tv1\tsha256:{digest}\tC\t{10**12}\t", self.store.get("regha/gc-tags-restored").decode())
+        self.assertIn(f"a/b\tv1\tsha256:{digest}\tR\t{10**12}\t", self.store.get("regha/gc-tags-restored").decode())
+
+    def test_images_and_retention_use_the_saved_times(self):
+        def run_job(**job):
+            reghad = pretended.Reghad([BIN / "regha-gc", "serve", CONFIG_YML])
+            self.assertEqual(reghad.run(grace=0, **job).reason, "")
+            return reghad
+
+        def expired(**job):
+            removals = run_job(rules=[pretended.Rule("a/*", 1)], dry_run=True, **job).removals
+            return {removal.tag for removal in removals}
+
+        for tag, seconds in (("v1", 1000), ("v2", 2000), ("v3", 3000)):
+            push(self.store, tag)
+            os.utime(self.store.tree / tag_key(tag), (seconds, seconds))
+        admin("backup")
+        self.lose_store()
+        self.restore()
+        self.assertEqual(run_job(task="images").images["a/b:v2"][2], 2000 * 10**9)
+        self.assertEqual((expired(), expired(scheduled=True)), ({"v1", "v2"}, set()))
 
     def test_images_change_during_the_backup(self):
         """Nothing is read while a window of blobs is written, and these images need several windows."""
