@@ -10,6 +10,7 @@
 #include "supervisord/tools/backup/loss.h"
 #include "supervisord/tools/backup/scan.h"
 
+/* A partial manifest is left out, because the first lists do not show whether it is a referrer. */
 static uint64_t count_images(struct backup_inventory *inventory, enum backup_name_state state)
 {
     uint64_t count = 0;
@@ -20,7 +21,7 @@ static uint64_t count_images(struct backup_inventory *inventory, enum backup_nam
             for (const struct backup_part *part = name->manifest->parts; part; part = part->next)
                 part->blob->is_wanted = false;
     for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
-        count += blob->is_wanted && blob->is_manifest && !blob->subject;
+        count += blob->is_wanted && blob->is_manifest && !blob->subject && !blob->is_partial;
     return count;
 }
 
