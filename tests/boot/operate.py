@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the procedures of regha-operate(7) on booted machines, exactly as printed."""
+"""Runs the procedures of regha-operate(7) and regha-recover(7) on booted machines, exactly as printed."""
 
 import contextlib
 import re
@@ -13,20 +13,21 @@ from traffic import Traffic
 
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
 OPERATE = ROOT / "man/regha-operate.7.md"
+RECOVER = ROOT / "man/regha-recover.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
 # Root's own state, the files of one node, and saved copies
 LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup)")
 
 
-def section(heading, page=OPERATE):
-    text = page.read_text()
+def section(heading, page=None):
+    text = page.read_text() if page else OPERATE.read_text() + RECOVER.read_text()
     match = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
     expect(match, f"the guide has no heading {heading}")
     return match[1]
 
 
-def blocks(heading, language, page=OPERATE):
+def blocks(heading, language, page=None):
     """The code blocks in that language below a heading of the guide."""
     found = re.findall(r"```(\w*)\n(.*?) *```", section(heading, page), re.S)
     found = [textwrap.dedent(block) for kind, block in found if kind == language]

@@ -16,6 +16,7 @@ from node import Node
 from recipe import OPERATE, GarageRecipe, inline
 
 pytestmark = pytest.mark.long
+RECOVER = guide.PAGE.with_name("regha-recover.7.md")
 
 
 def push_images(cluster, repository, count=8):
@@ -85,7 +86,7 @@ def test_make_garage_durable(cluster):
         node.remove_power()
     cluster.boot(cluster.nodes)
     cluster.wait_ready()
-    cluster.nodes[0].shell(guide.blocks("Recover from a full outage", page=OPERATE)[0] + verify)
+    cluster.nodes[0].shell(guide.blocks("Recover from a full outage", page=RECOVER)[0] + verify)
     wait_pulls(cluster, images)
 
 
@@ -102,7 +103,7 @@ def test_free_space(cluster):
     node.shell("reghactl apply")
     node.shell(guide.blocks("Collect garbage", page=OPERATE)[0])
     node.shell(guide.blocks("Delete a repository", page=OPERATE)[0])
-    node.shell(guide.blocks("Repair damaged images", page=OPERATE)[0])
+    node.shell(guide.blocks("Repair damaged images", page=RECOVER)[0])
     wait_pulls(cluster, [kept])
     assert "404" in client.find_damage(old) and "404" in client.find_damage(in_repository)
 
@@ -111,7 +112,7 @@ def test_free_space(cluster):
 def test_restore_a_lost_garage_cluster(cluster):
     first, *others = cluster.nodes
     images, mount = push_images(cluster, "saved"), "mkdir -p /media/backup; ln -s /media/backup /srv/backup\n"
-    key = re.search(r"Recovery key: (\w+)", first.shell(mount + "".join(guide.blocks("Back up", page=OPERATE))))[1]
+    key = re.search(r"Recovery key: (\w+)", first.shell(mount + "".join(guide.blocks("Back up", page=RECOVER))))[1]
     for node in cluster.nodes:
         node.remove_power()
         node.replace_disks()
@@ -123,7 +124,7 @@ def test_restore_a_lost_garage_cluster(cluster):
     for node in cluster.nodes:
         cluster.run_with_ids(node, cluster.set_peers)
     wait_for("Garage", lambda: all(map(cluster.is_store_ready, cluster.nodes)), 120, 0.2)
-    set_up, check, _ = guide.blocks("Restore a lost cluster", page=OPERATE)
+    set_up, check, _ = guide.blocks("Restore a lost cluster", page=RECOVER)
     output = first.shell(f"{mount}echo {key} | {set_up}")
     first.start()
     first.ctl("show", "info")

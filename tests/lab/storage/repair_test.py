@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The procedure "Repair damaged images" of regha-operate(7), on three nodes whose Garage has lost blocks."""
+"""The procedure "Repair damaged images" of regha-recover(7), on three nodes whose Garage has lost blocks."""
 
 import json
 import signal
@@ -14,7 +14,7 @@ from cluster import REGISTRY
 from machine import wait_for
 
 MIB = 1024 * 1024
-VERIFY, REPAIR, REMOVE, CHECK = guide.blocks("Repair damaged images", page=guide.PAGE.with_name("regha-operate.7.md"))
+VERIFY, REPAIR, REMOVE, CHECK = guide.blocks("Repair damaged images", page=guide.PAGE.with_name("regha-recover.7.md"))
 
 
 class CachingCluster(garage.GarageCluster):

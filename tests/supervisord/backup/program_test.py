@@ -30,7 +30,7 @@ import unreliable
 import guide
 
 BIN = pathlib.Path(sys.argv[1]).resolve()
-OPERATE = guide.PAGE.with_name("regha-operate.7.md")
+RECOVER = guide.PAGE.with_name("regha-recover.7.md")
 MIB = 1 << 20
 
 
@@ -345,7 +345,7 @@ class Directories(Copies, Case):
         before = content(old)
         shell(f"mount -o remount,ro {old.root}; ln -sfn {old.root} /var/lib/docker-registry")
         self.give_to_registry()
-        shell(f"PATH={BIN}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=OPERATE)[0])
+        shell(f"PATH={BIN}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=RECOVER)[0])
         self.assertEqual(pullable_tags(self.store), {"own": own, "imported": imported})
         self.assertEqual(content(old), before)
         self.refuses("neither a backup nor images", "restore", "--from", old.root / "docker")
@@ -990,7 +990,7 @@ class InBuckets(Case):
 
     def describe(self, bucket):
         """Fills in the manual's file."""
-        text, path = guide.blocks("Back up", "yaml", page=OPERATE)[0], pathlib.Path("/run/bucket.yml")
+        text, path = guide.blocks("Back up", "yaml", page=RECOVER)[0], pathlib.Path("/run/bucket.yml")
         path.write_text(
             re.sub(r"^    (\w+): .*", lambda key: re.search(f"    {key[1]}: .*", bucket.yaml)[0], text, flags=re.M)
         )

@@ -198,7 +198,7 @@ void admin_layout_plan_recovery(const struct admin_layout_record *record,
     else if (role_count != MANAGED_STORE_COPIES)
         choose(
             ret_step, ADMIN_LAYOUT_REFUSE,
-            "with %zu storage servers, none has all images; restore a backup as in regha-operate(7)",
+            "with %zu storage servers, none has all images; restore a backup as in regha-recover(7)",
             role_count);
     else if (running)
         choose(
@@ -304,7 +304,7 @@ static void check_claim(const struct admin_layout_inputs *inputs, struct admin_l
     else if (dead_count > 1)
         choose(step, ADMIN_LAYOUT_WAIT,
                "%zu storage servers are down, so some images may have no copy on the others; if "
-               "their disks are lost, see \"Recover from one copy\" in regha-operate(7)",
+               "their disks are lost, see \"Recover from one copy\" in regha-recover(7)",
                dead_count);
     else if (!lacks_server(inputs->status, &step->claim, step) &&
              !lacks_space(inputs->status, step))
