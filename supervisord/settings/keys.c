@@ -293,6 +293,12 @@ static const struct config_key backup_config_keys[] = {
     {"max_lag", CONFIG_KEY_DURATION(settings_backup, max_lag_ns),
      CONFIG_KEY_RANGE(NS_PER_S, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("48h"),
      CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the lag at which a second site is degraded")},
+    {"rebuild_from", CONFIG_KEY_PATH(settings_backup, rebuild_location),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the backup from which this cluster is being rebuilt")},
+    {"rebuild_snapshot", CONFIG_KEY_TEXT(settings_backup, rebuild_snapshot),
+     CONFIG_KEY_DEFAULT_DESCRIPTION("the newest"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("the snapshot from which this cluster is being rebuilt")},
     {.name = NULL},
 };
 

@@ -512,6 +512,15 @@ static void merge_success_times(const struct world *world, struct world_registry
     }
 }
 
+/* The store may still be in use by the former cluster, whose retention rules can be newer. */
+static bool is_being_rebuilt(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->settings.backup.rebuild_location[0] != '\0')
+            return true;
+    return false;
+}
+
 static int start_scheduled_gc(struct core *core, struct world_registry *registry,
                               struct monotime now, struct err *err)
 {
@@ -519,6 +528,8 @@ static int start_scheduled_gc(struct core *core, struct world_registry *registry
     const struct gc_voter *voter = &core->gc_coordinator->voter;
     const struct gc_job job = {.settings = registry->settings.gc, .is_scheduled = true};
 
+    if (is_being_rebuilt(world))
+        return err_set(err, EAGAIN, "the rebuild is not finished; reghactl backup init ends it");
     if (gc_lease_is_granted(&voter->grant, now))
         return err_set(err, EBUSY, "garbage collection is already running on node %s",
                        voter->holder_name);

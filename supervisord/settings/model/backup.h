@@ -18,6 +18,10 @@ struct settings_backup {
     /* This is a second site: it copies the newest snapshot at `location` instead of writing one. */
     bool is_followed;
     int64_t max_lag_ns; /* 0 selects SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS. */
+
+    /* The source of `setup --restore`, until the cluster takes the backup over; otherwise "". */
+    char rebuild_location[256];
+    char rebuild_snapshot[32];
 };
 
 #endif

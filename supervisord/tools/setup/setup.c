@@ -13,7 +13,7 @@
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/move.h"
-#include "supervisord/tools/setup/rebuild.h"
+#include "supervisord/tools/setup/rebuild/rebuild.h"
 #include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/step/state.h"
 #include "supervisord/tools/setup/step/task.h"
@@ -159,7 +159,8 @@ static int restore(struct setup_task *task, struct err *err)
     task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     r = inspect_and_run(task, SETUP_STEP_RESTORE, err);
     if (r == 0)
-        puts("\nWhen all nodes have joined, restore the images with: reghactl restore");
+        puts("\nWhen all nodes have joined, restore the images with: reghactl restore\n"
+             "Backups and scheduled garbage collections begin only after reghactl backup init.");
     return r;
 }
 

@@ -751,6 +751,10 @@ class Checks(Case):
         self.assertEqual(column("authenticated"), ["no"])
 
 
+def without_rebuild_keys(files):
+    return files | {REGHA_CONF: re.sub(rb"\s*rebuild_\w+ = [^;]*;", b"", files[REGHA_CONF])}
+
+
 class Rebuild(Case):
     def test_configuration_needs_the_recovery_key(self):
         def files():
@@ -777,7 +781,7 @@ class Rebuild(Case):
         result = set_up(f"\ufeff{self.recovery_key.upper()}\r\n", "--folder", self.store.root)
         self.assertEqual(result["users"], ["alice"])
         del saved[pathlib.Path("/etc/regha/backup/registry.key")]
-        self.assertEqual(files(), saved)
+        self.assertEqual(without_rebuild_keys(files()), saved)
         self.assertIn("already set up", set_up(self.recovery_key, status=1)["error"])
         self.restore()
         self.assertEqual(pullable_tags(self.store), tags)
@@ -1367,7 +1371,7 @@ class KillsWithLargeLayers(Kills, Case):
             if done.returncode != 0:
                 self.assertIn("reghactl setup continues an interrupted setup", done.stderr)
                 one_node.run(BIN / "regha-setup", "--yes")
-            self.assertLessEqual(saved.items(), SecondSite.read_files().items())
+            self.assertLessEqual(saved.items(), without_rebuild_keys(SecondSite.read_files()).items())
             self.assertFalse(one_node.run(BIN / "regha-setup", "--yes", "--shared-config")["changed"])
 
 

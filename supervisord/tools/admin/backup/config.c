@@ -8,6 +8,8 @@
 #include "base/file.h"
 #include "supervisord/settings/syntax/edit.h"
 
+#define REBUILD_BUCKET_SUFFIX ".rebuild.yml"
+
 typedef int edit_function(char **text, const char *path, const char *value, struct err *err);
 
 static int edit_key(const struct admin_target *target, edit_function *edit, const char *name,
@@ -26,6 +28,12 @@ static int edit_key(const struct admin_target *target, edit_function *edit, cons
                : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
 }
 
+static int remove_key(char **text, const char *path, const char *value, struct err *err)
+{
+    (void)value;
+    return settings_edit_remove(text, path, err);
+}
+
 /* All nodes need the description of a bucket, but the registry's user must not read its keys. */
 static int put_bucket_file(const struct admin_target *target, const char *source, const char *path,
                            struct err *err)
@@ -40,6 +48,18 @@ static int put_bucket_file(const struct admin_target *target, const char *source
     return admin_change_put(target->change, path, file.bytes, ADMIN_ACCESS_ROOT, err);
 }
 
+static int end_rebuild(const struct admin_target *target, const struct admin_backup_task *task)
+{
+    char path[PATH_MAX];
+
+    if (target->registry->backup.rebuild_location[0] == '\0')
+        return 0;
+    admin_change_remove(target->change,
+                        admin_backup_task_format_path(task, REBUILD_BUCKET_SUFFIX, path));
+    const int r = edit_key(target, remove_key, "backup.rebuild_from", NULL, task->err);
+    return r < 0 ? r : edit_key(target, remove_key, "backup.rebuild_snapshot", NULL, task->err);
+}
+
 int admin_backup_config_set_location(const struct admin_target *target,
                                      const struct admin_backup_task *task,
                                      const char *default_interval)
@@ -47,8 +67,10 @@ int admin_backup_config_set_location(const struct admin_target *target,
     const struct settings_backup *former = &target->registry->backup;
     const bool is_directory = backup_location_is_directory(&task->backup);
     char path[PATH_MAX];
-    int r = 0;
+    int r = end_rebuild(target, task);
 
+    if (r < 0)
+        return r;
     admin_backup_task_format_path(task, ".yml", path);
     if (is_directory)
         admin_change_remove(target->change, path);
@@ -62,15 +84,38 @@ int admin_backup_config_set_location(const struct admin_target *target,
     return r;
 }
 
+int admin_backup_config_begin_rebuild(const struct admin_target *target, const char *source,
+                                      const char *snapshot, struct err *err)
+{
+    struct backup_location location;
+    char path[PATH_MAX];
+    int r = backup_location_from_path(source, &location, err);
+
+    if (r < 0)
+        return r;
+    if (backup_location_is_directory(&location)) {
+        snprintf(path, sizeof(path), "%s", location.storage.directory);
+    } else {
+        snprintf(path, sizeof(path), ADMIN_BACKUP_DIR "/%s" REBUILD_BUCKET_SUFFIX,
+                 target->registry->params.name);
+        r = put_bucket_file(target, source, path, err);
+    }
+    explicit_bzero(&location, sizeof(location));
+    if (r == 0)
+        r = admin_backup_config_set_string(target, "backup.rebuild_from", path, err);
+    return r < 0 ? r
+                 : admin_backup_config_set_string(target, "backup.rebuild_snapshot", snapshot, err);
+}
+
+int admin_backup_config_set_string(const struct admin_target *target, const char *key,
+                                   const char *value, struct err *err)
+{
+    return edit_key(target, settings_edit_set_string, key, value, err);
+}
+
 int admin_backup_config_set_followed(const struct admin_target *target, struct err *err)
 {
     return edit_key(target, settings_edit_set, "backup.follow", "true", err);
-}
-
-static int remove_key(char **text, const char *path, const char *value, struct err *err)
-{
-    (void)value;
-    return settings_edit_remove(text, path, err);
 }
 
 int admin_backup_config_remove(const struct admin_target *target, struct err *err)

@@ -6,7 +6,7 @@
 #include "supervisord/tools/admin/backup/task.h"
 #include "supervisord/tools/admin/change/target.h"
 
-/* Sets backup.to to the task's backup. A registry that had none also gets a schedule. */
+/* Sets backup.to to the task's backup, and ends a rebuild. A first backup also gets a schedule. */
 int admin_backup_config_set_location(const struct admin_target *target,
                                      const struct admin_backup_task *task,
                                      const char *default_interval);
@@ -15,5 +15,13 @@ int admin_backup_config_set_followed(const struct admin_target *target, struct e
 
 /* Removes the group. The file of a bucket stays, so that `backup init` can name it. */
 int admin_backup_config_remove(const struct admin_target *target, struct err *err);
+
+/* Records the backup at the path `source`, and one of its snapshots, as the defaults of `restore`. */
+int admin_backup_config_begin_rebuild(const struct admin_target *target, const char *source,
+                                      const char *snapshot, struct err *err);
+
+/* `key` is relative to the registry, such as "backup.every". */
+int admin_backup_config_set_string(const struct admin_target *target, const char *key,
+                                   const char *value, struct err *err);
 
 #endif

@@ -49,6 +49,15 @@ static int check_store_is_in_use(struct admin_backup_task *task)
     return r;
 }
 
+static const char *select_snapshot(const struct admin_backup_task *task)
+{
+    const struct settings_backup *settings = &task->store.registry->backup;
+
+    if (task->snapshot || task->from || settings->rebuild_location[0] == '\0')
+        return task->snapshot;
+    return settings->rebuild_snapshot;
+}
+
 static int restore_images(struct admin_backup_task *task)
 {
     struct backup_job *job = &task->job;
@@ -56,7 +65,7 @@ static int restore_images(struct admin_backup_task *task)
         .source = &task->backup,
         .target = &task->store.location,
         .may_import = task->from != NULL,
-        .snapshot = task->snapshot,
+        .snapshot = select_snapshot(task),
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
         .checks_space_first =

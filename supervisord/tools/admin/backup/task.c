@@ -89,9 +89,15 @@ int admin_backup_task_locate_store(struct admin_backup_task *task)
     return r;
 }
 
+static const char *get_default_location(const struct settings_backup *settings)
+{
+    return settings->rebuild_location[0] != '\0' ? settings->rebuild_location : settings->location;
+}
+
 int admin_backup_task_locate_backup(struct admin_backup_task *task)
 {
-    const char *path = task->from ? task->from : task->store.registry->backup.location;
+    const char *path =
+        task->from ? task->from : get_default_location(&task->store.registry->backup);
 
     if (!task->from && path[0] == '\0')
         return err_set(task->err, EPERM,
@@ -121,6 +127,10 @@ int admin_backup_task_load_key(struct admin_backup_task *task)
 
 int admin_backup_task_lock_archive(struct admin_backup_task *task, struct backup_archive *archive)
 {
+    if (task->store.registry->backup.rebuild_location[0] != '\0')
+        return err_set(
+            task->err, EPERM,
+            "the rebuild is not finished; after reghactl restore, run reghactl backup init");
     int r = admin_backup_task_locate_backup(task);
 
     if (r == 0)

@@ -45,8 +45,8 @@ int admin_backup_task_load(struct admin_backup_task *task);
 void admin_backup_task_fini(struct admin_backup_task *task);
 
 int admin_backup_task_locate_store(struct admin_backup_task *task);
-int admin_backup_task_locate_backup(
-    struct admin_backup_task *task);                            /* `from`, or else backup.to. */
+/* Selects `from`, or else the source of a rebuild, or else backup.to. */
+int admin_backup_task_locate_backup(struct admin_backup_task *task);
 int admin_backup_task_load_key(struct admin_backup_task *task); /* Also for the running job. */
 
 /* Opens this cluster's own backup for changes. */

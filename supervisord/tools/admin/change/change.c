@@ -49,20 +49,46 @@ static int load_base(struct admin_change *change, struct err *err)
     return admin_stage_parse(&change->base, out, &change->settings, err);
 }
 
-int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err)
+static struct admin_change *new_change(struct admin_call *call)
 {
     struct admin_change *change = calloc(1, sizeof(*change));
 
     if (!change)
-        return err_set(err, ENOMEM, "out of memory");
+        return NULL;
     change->call = call;
     change->lock_fd = -1;
     change->arena = arena_new();
-    const int r = change->arena ? load_base(change, err) : err_set(err, ENOMEM, "out of memory");
+    if (change->arena)
+        return change;
+    free(change);
+    return NULL;
+}
+
+int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err)
+{
+    struct admin_change *change = new_change(call);
+
+    if (!change)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = load_base(change, err);
     if (r < 0) {
         admin_change_free(change);
         return r;
     }
+    *ret_change = change;
+    return 0;
+}
+
+int admin_change_begin_in_memory(struct admin_call *call, const struct admin_snapshot *files,
+                                 struct admin_change **ret_change, struct err *err)
+{
+    struct admin_change *change = new_change(call);
+
+    if (!change)
+        return err_set(err, ENOMEM, "out of memory");
+    change->is_shared = true; /* No file is then taken from the disk. */
+    change->base = *files;
+    change->files = *files;
     *ret_change = change;
     return 0;
 }

@@ -53,6 +53,9 @@ struct admin_change {
 
 /* Takes this node's lock and loads the current files. */
 int admin_change_begin(struct admin_call *call, struct admin_change **ret_change, struct err *err);
+/* Begins with files that are not installed, to edit them in memory. Do not commit this change. */
+int admin_change_begin_in_memory(struct admin_call *call, const struct admin_snapshot *files,
+                                 struct admin_change **ret_change, struct err *err);
 void admin_change_free(struct admin_change *change); /* Releases the lock. Accepts NULL. */
 
 /*

@@ -200,7 +200,7 @@ int admin_join_open(const char *source, struct admin_join **ret_join, struct err
     return join ? finish_open(join, admin_join_compare(join, err), ret_join) : r;
 }
 
-int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
+int admin_join_load_text(const char *text, size_t length, struct admin_join **ret_join,
                          struct err *err)
 {
     struct admin_join *join = new_join();
@@ -212,8 +212,6 @@ int admin_join_open_text(const char *text, size_t length, struct admin_join **re
         r = err_set(err, -r, "the configuration is invalid, or from a later release of regha");
     if (r >= 0)
         r = parse_files(join, err);
-    if (r >= 0)
-        r = admin_join_compare(join, err);
     return finish_open(join, r, ret_join);
 }
 

@@ -29,12 +29,12 @@ struct admin_join {
  * on standard input.
  */
 int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err);
-/* Does that for the content of a join file, which has a NUL after `length` bytes. */
-int admin_join_open_text(const char *text, size_t length, struct admin_join **ret_join,
-                         struct err *err);
 /* The two steps of admin_join_open(). Only the second looks at this node's own cluster. */
 int admin_join_load(const char *source, struct admin_join **ret_join, struct err *err);
 int admin_join_compare(struct admin_join *join, struct err *err);
+/* The first step for the content of a join file, which has a NUL after `length` bytes. */
+int admin_join_load_text(const char *text, size_t length, struct admin_join **ret_join,
+                         struct err *err);
 void admin_join_free(struct admin_join *join); /* Accepts NULL. */
 
 /* Prints one line for each change that admin_join_install() would make, and returns their number. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* rebuild - `setup --restore`: installs a lost cluster's configuration from a backup. */
-#ifndef SUPERVISORD_SETUP_REBUILD_H
-#define SUPERVISORD_SETUP_REBUILD_H
+#ifndef SUPERVISORD_SETUP_REBUILD_REBUILD_H
+#define SUPERVISORD_SETUP_REBUILD_REBUILD_H
 
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/setup/options.h"

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/rebuild/rebuild.h"
+
+#include <errno.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/nodes/living_cluster.h"
+#include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/draft/record.h"
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/rebuild/destination.h"
+#include "supervisord/tools/setup/rebuild/source.h"
+#include "supervisord/tools/setup/system/ports.h"
+
+static int record_source(const struct setup_source *source,
+                         const struct settings_registry *registry, struct admin_change *change,
+                         struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    const char *location = registry->backup.location;
+
+    if (location[0] == '\0')
+        return 0;
+    const int r = admin_target_open(change, registry->params.name, &target, err);
+    if (r < 0)
+        return r;
+    if (registry == source->registry)
+        return admin_backup_config_begin_rebuild(&target, source->path, source->saved.snapshot.name,
+                                                 err);
+    printf("Registry \"%s\" will restore the newest snapshot of %s.\n", registry->params.name,
+           location);
+    return admin_backup_config_set_string(&target, "backup.rebuild_from", location, err);
+}
+
+static int confirm_and_install(const struct setup_options *options, const struct admin_join *files,
+                               struct admin_call *call, struct err *err)
+{
+    puts(options->dry_run ? "\nSetup would first:" : "\nSetup will first:");
+    call->is_changed |= admin_join_print_plan(files, stdout) > 0 && options->dry_run;
+    if (!options->dry_run && !options->assume_yes &&
+        !setup_prompt_confirm("\nRestore this configuration?", false))
+        return err_set(err, ECANCELED, "nothing was changed");
+    if (!options->dry_run)
+        setup_record_remove();
+    return admin_join_install(files, call, err);
+}
+
+/* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
+static int edit_and_install(const struct setup_options *options, const struct setup_source *source,
+                            struct admin_call *call, struct err *err)
+{
+    struct admin_join edited = *source->saved.config;
+    struct admin_change *change;
+    int r = admin_change_begin_in_memory(call, &edited.files, &change, err);
+
+    if (r < 0)
+        return r;
+    for (size_t i = 0; r == 0 && i < edited.settings->registry_count; i++) {
+        admin_saved_print_users(&source->saved, &edited.settings->registries[i], call);
+        r = record_source(source, &edited.settings->registries[i], change, err);
+    }
+    edited.files = change->files;
+    if (r == 0)
+        r = confirm_and_install(options, &edited, call, err);
+    admin_change_free(change);
+    return r;
+}
+
+static int check_ports(const struct setup_options *options, const struct admin_join *files,
+                       struct err *err)
+{
+    struct registry_config_info registry = {.port = 0};
+    const int r = files->settings->registry_count > 0
+                      ? admin_stage_parse_registry(
+                            &files->files, &files->settings->registries[0].params, &registry, err)
+                      : 0;
+
+    if (options->given.answers.port[0] != '\0') /* The plan checks a port that --port changes. */
+        registry.port = 0;
+    return r < 0 ? r : setup_ports_check_node(files->settings, &registry, err);
+}
+
+int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
+                                struct err *err)
+{
+    CLEANUP(setup_source_fini) struct setup_source source = {.path = NULL};
+
+    if (admin_shared_is_enabled() || admin_daemon_is_running(NULL))
+        return err_set(
+            err, EPERM,
+            "this node is already set up; reghactl setup continues an interrupted setup, and reghactl restore restores the images");
+    int r = setup_source_open(&source, options, call, err);
+    if (r < 0)
+        return r;
+    struct admin_join *files = source.saved.config;
+    r = admin_join_compare(files, err);
+    if (r == 0)
+        r = admin_living_cluster_check(files->settings, err);
+    if (r == 0)
+        r = check_ports(options, files, err);
+    if (r == 0)
+        r = setup_destination_confirm(options, files, err);
+    return r < 0 ? r : edit_and_install(options, &source, call, err);
+}

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Rebuilds and second sites on one node. Usage, as root: recovery_test.py BIN_DIRECTORY [unittest arguments]"""
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+import one_node
+from one_node import CONFIG_YML, REGHA_CONF, shell
+from program_test import BIN, BehindProxy, Case, admin, content, pullable_tags, push
+
+# isort: split
+import pretended
+import real
+
+NAME, OTHER_VIP = "registry.example.org", "192.0.2.101"
+CA, CERTIFICATE = REGHA_CONF.with_name("ca.crt"), CONFIG_YML.with_name("tls.crt")
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new, 1))
+
+
+def setup(*words, **options):
+    return one_node.run(BIN / "regha-setup", "--yes", *words, **options)
+
+
+class Recovery(Case):
+    def setUp(self):
+        super().setUp()
+        push(self.store, "v1")
+        self.give_to_registry()
+        self.tags = pullable_tags(self.store)
+
+    def rebuild(self, *words, source=None, **options):
+        return setup("--restore", source or self.location, *words, stdin=self.recovery_key, **options)
+
+    def check_refusal(self, cause, *words):
+        self.assertIn(cause, self.rebuild(*words, status=1)["error"])
+        self.assertFalse(REGHA_CONF.exists())
+
+
+class Rebuilds(Recovery):
+    def test_restore_uses_the_source_and_snapshot_of_setup(self):
+        good = admin("backup")["snapshot"]
+        push(self.store, "v1")
+        admin("backup")
+        copy, store = self.new_directory().root, self.new_directory()
+        shell(f"mv {self.location}/docker {copy}")
+        one_node.erase()
+        output = self.rebuild("--snapshot", good, "--directory", store.root, source=copy)["output"]
+        self.assertIn(f"will keep its images in {store.root}.", output)
+        self.assertNotIn("already has images", output)
+        self.assertEqual(admin("restore")["snapshot"], good)
+        self.assertEqual(pullable_tags(store), self.tags)
+        self.refuses("the rebuild is not finished", "backup", status=6)
+
+    def test_storage_with_images_needs_confirmation(self):
+        admin("backup")
+        one_node.erase()
+        result = one_node.run(BIN / "regha-setup", "--restore", self.location, stdin=self.recovery_key, status=1)
+        self.assertIn("although it has images? [y/N]", result["output"])
+        self.assertFalse(REGHA_CONF.exists())
+        self.assertIn(f"Warning: {self.store.root} already has images", self.rebuild()["output"])
+
+    def test_altered_snapshot_needs_its_full_name(self):
+        self.rewrite_list(name := admin("backup")["snapshot"], lambda text: text.replace(" v1 ", " v2 "))
+        one_node.erase()
+        self.check_refusal("was altered")
+        self.assertIn("was altered", self.rebuild("--snapshot", name, "--dry-run")["output"])
+
+
+class RebuildsFromBuckets(BehindProxy, Recovery):
+    def test_new_keys_of_the_backup_are_remembered(self):
+        admin("backup")
+        one_node.erase()
+        self.assertRegex(self.rebuild()["output"], f"s3://{self.store.name}/a/prefix already has images")
+        edit(pathlib.Path("/etc/regha/backup/registry.yml"), "secretkey: ", "secretkey: former")
+        self.location.unlink()
+        admin("restore")
+        self.assertEqual(os.stat("/etc/regha/backup/registry.rebuild.yml").st_mode & 0o777, 0o600)
+
+    def test_created_garage_needs_three_nodes(self):
+        group = f'store = {{ kind = "garage"; consistent = true; managed_directory = "{self.new_directory().root}"; }};'
+        edit(REGHA_CONF, "config =", f"{group} config =")
+        admin("backup")
+        one_node.erase()
+        self.check_refusal("--directory", "--nodes", "192.0.2.11")
+        self.rebuild("--nodes", "192.0.2.11", "--directory", (store := self.new_directory()).root)
+        admin("restore")
+        self.assertEqual(pullable_tags(store), self.tags)
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        sys.exit(77)
+    real.is_installed("garage")  # The first call may need the network.
+    one_node.enter()
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
