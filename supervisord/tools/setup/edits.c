@@ -254,6 +254,18 @@ static int edit_router(char **text, const struct setup_machine *machine,
                                         answers->virtual_address, err);
 }
 
+/* With an unreachable gateway, the last surviving node would release the VIP. */
+static int edit_gateway(char **text, const struct setup_machine *machine,
+                        const struct setup_answers *answers, struct err *err)
+{
+    if (!setup_machine_has_foreign_gateway(machine) ||
+        strcmp(answers->virtual_address, machine->configured_values.virtual_address) == 0)
+        return 0;
+    return answers->gateway[0] != '\0'
+               ? settings_edit_set_string(text, "policy.gateway", answers->gateway, err)
+               : settings_edit_remove(text, "policy.gateway", err);
+}
+
 static int edit_regha_config(char **text, const struct setup_machine *machine,
                              const struct setup_answers *answers, struct err *err)
 {
@@ -262,6 +274,8 @@ static int edit_regha_config(char **text, const struct setup_machine *machine,
     int r = edit_nodes(text, &machine->configured_values, answers, err);
     if (r >= 0)
         r = edit_router(text, machine, answers, err);
+    if (r >= 0)
+        r = edit_gateway(text, machine, answers, err);
     if (r >= 0 && !setup_machine_is_configured(machine))
         r = settings_edit_append(text, "registries", SETUP_CONFIG_REGISTRY_ENTRY, err);
     return r;
@@ -472,6 +486,7 @@ static int stage_certificate(const struct setup_machine *machine,
             err, EPERM,
             "only a new CA can get constraints: run `reghactl certificate replace-ca --permit %s`",
             choices->answers.virtual_address);
+    change->has_restored_ca = setup_machine_is_being_rebuilt(machine);
     if (choices->enables[SETUP_FEATURE_TLS])
         return admin_certificate_enable(change, &certificate, err);
     return has_new_address && machine->registry.uses_tls

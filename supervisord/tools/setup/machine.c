@@ -31,6 +31,28 @@ bool setup_machine_is_configured(const struct setup_machine *machine)
     return machine->settings && machine->settings->registry_count > 0;
 }
 
+bool setup_machine_is_being_rebuilt(const struct setup_machine *machine)
+{
+    if (!machine->settings || machine->join || machine->is_reghad_running)
+        return false;
+    for (size_t i = 0; i < machine->settings->registry_count; i++)
+        if (machine->settings->registries[i].backup.rebuild_location[0] != '\0')
+            return true;
+    return false;
+}
+
+bool setup_machine_has_foreign_gateway(const struct setup_machine *machine)
+{
+    const struct settings_host_ops *host = &machine->host_ops;
+    char interface[IFNAMSIZ];
+
+    if (!setup_machine_is_being_rebuilt(machine))
+        return false;
+    const struct address *gateway = &machine->settings->policy.gateway;
+    return gateway->family != 0 &&
+           host->find_interface_by_prefix(host->owner, gateway, interface) < 0;
+}
+
 bool setup_machine_is_listening(uint16_t port)
 {
     const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});

@@ -52,4 +52,10 @@ void setup_machine_copy_registry_values(const struct registry_config_info *info,
                                         const struct registry_storage *storage,
                                         struct setup_answers *answers);
 
+/* Returns true if the files are from a backup, and no cluster runs with them yet. */
+bool setup_machine_is_being_rebuilt(const struct setup_machine *machine);
+
+/* Returns true if those files have a policy.gateway outside this machine's subnets. */
+bool setup_machine_has_foreign_gateway(const struct setup_machine *machine);
+
 #endif

@@ -92,8 +92,8 @@ static void detect_gateway(const struct setup_machine *machine, struct setup_ans
     char interface[IFNAMSIZ];
     struct address address;
 
-    if (!machine->settings && answers->node_count > 1 &&
-        address_parse(answers->virtual_address, &address) == 0 &&
+    if ((!machine->settings || setup_machine_has_foreign_gateway(machine)) &&
+        answers->node_count > 1 && address_parse(answers->virtual_address, &address) == 0 &&
         machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address, interface) ==
             0)
         setup_gateway_detect(interface, answers);

@@ -29,6 +29,11 @@ def setup(*words, **options):
     return one_node.run(BIN / "regha-setup", "--yes", *words, **options)
 
 
+def verifies(*options):
+    words = ["openssl", "verify", "-CAfile", CA, *options, CERTIFICATE]
+    return subprocess.run(words, capture_output=True, check=False).returncode == 0
+
+
 class Recovery(Case):
     def setUp(self):
         super().setUp()
@@ -72,6 +77,24 @@ class Rebuilds(Recovery):
         one_node.erase()
         self.check_refusal("was altered")
         self.assertIn("was altered", self.rebuild("--snapshot", name, "--dry-run")["output"])
+
+    def test_constrained_ca_stays_in_another_subnet(self):
+        setup("--public-name", NAME)
+        edit(REGHA_CONF, "registries =", 'policy = { gateway = "198.51.100.1"; };\nregistries =')
+        admin("backup")
+        ca = CA.read_text()
+        one_node.erase()
+        self.rebuild("--vip", OTHER_VIP)
+        self.assertNotIn("gateway", REGHA_CONF.read_text())
+        self.assertEqual(CA.read_text(), ca)
+        self.assertTrue(verifies("-verify_hostname", NAME))
+
+    def test_ca_for_only_the_former_vip_is_replaced(self):
+        setup("--constrain-ca")
+        admin("backup")
+        one_node.erase()
+        self.assertIn("gets a new one", self.rebuild("--vip", OTHER_VIP)["output"])
+        self.assertTrue(verifies("-verify_ip", OTHER_VIP))
 
 
 class RebuildsFromBuckets(BehindProxy, Recovery):

@@ -34,6 +34,8 @@ struct admin_change {
     const char *public_name;
     /* Set by the caller, or NULL: the name to use unless the configuration has a usable one. */
     const char *default_name;
+    /* Set by the caller: the CA is from a backup, and its constraints may exclude this cluster's VIP. */
+    bool has_restored_ca;
 
     /* Private. */
     struct arena *arena;

@@ -482,6 +482,34 @@ static bool is_due(const struct admin_pem_objects *server, const struct admin_ca
            request->now >= admin_ca_get_renewal_time(certificate);
 }
 
+static bool has_address(const X509 *certificate)
+{
+    struct admin_ca_names names = {.count = 0};
+
+    admin_ca_add_certificate_names(&names, certificate, false);
+    const size_t dns_name_count = names.count;
+    admin_ca_add_certificate_names(&names, certificate, true);
+    return names.count > dns_name_count;
+}
+
+/* The permitted addresses are dropped too, because a renewal recognizes this case by their absence. */
+static void drop_addresses_if_excluded(const struct admin_pem_objects *ca,
+                                       struct admin_ca_names *names)
+{
+    struct admin_ca_names dns_names = {.count = 0};
+    bool has_excluded_address = false;
+    struct address address;
+
+    for (size_t i = 0; i < names->count; i++) {
+        if (address_parse(names->names[i], &address) < 0)
+            memcpy(dns_names.names[dns_names.count++], names->names[i], ADMIN_CA_NAME_BYTES);
+        else if (!is_permitted(ca, names->names[i]))
+            has_excluded_address = true;
+    }
+    if (has_excluded_address && dns_names.count > 0)
+        *names = dns_names;
+}
+
 int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
                    const struct admin_ca_request *request, struct err *err)
 {
@@ -500,15 +528,18 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
         load_ca(ca, request->constrains_new_ca ? permitted : NULL, request->now, &issuer, err);
     if (is_ca_changed < 0)
         return is_ca_changed;
-    if (request->only_if_due && is_signed_by(&current, &issuer) && !is_due(&current, request))
+    const struct admin_ca_request effective = {.names = &names, .now = request->now};
+    const bool is_renewal = is_signed_by(&current, &issuer);
+    if (request->may_drop_addresses || (is_renewal && !has_address(previous)))
+        drop_addresses_if_excluded(&issuer, &names);
+    if (request->only_if_due && is_renewal && !is_due(&current, &effective))
         return is_ca_changed;
     int r = apply_constraints(&issuer, request, &names, err);
     if (r < 0)
         return r;
     const bool has_expired =
         previous && admin_pem_get_time(X509_get0_notAfter(previous)) < request->now;
-    r = issue(&issuer, &(struct admin_ca_request){.names = &names, .now = request->now},
-              has_expired ? previous : NULL, server, err);
+    r = issue(&issuer, &effective, has_expired ? previous : NULL, server, err);
     return r < 0 ? r : 1;
 }
 

@@ -51,6 +51,8 @@ struct admin_ca_request {
         constrains_new_ca; /* A CA that is created now is valid only for the certificate's names. */
     /* Omit the previous certificate's names that the CA does not permit, instead of failing. */
     bool may_drop_names;
+    /* If the CA excludes a VIP, issue for the DNS names alone. Renewals then do so too. */
+    bool may_drop_addresses;
 };
 
 /*

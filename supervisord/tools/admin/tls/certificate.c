@@ -175,6 +175,22 @@ static int check_clock(const struct admin_target *target, const struct admin_pem
         "nodes or with the CA's date: set the clock, or run reghactl certificate renew --force");
 }
 
+/* `certificate replace-ca` is no remedy here, because it needs a cluster that serves with the old CA. */
+static int issue_from_new_ca(const struct admin_target *target,
+                             struct admin_certificate_files *files, struct admin_ca_request request,
+                             struct err *err)
+{
+    fputs(
+        "Warning: the saved CA is valid only for other names and addresses, so this cluster gets a new one.\n"
+        "Install the output of `reghactl certificate ca` on its clients.\n",
+        target->change->call->out);
+    admin_change_remove(target->change, ADMIN_CA_CERTIFICATE_PATH);
+    admin_pem_free_pair(&files->ca);
+    files->ca = (struct admin_pem_pair){NULL, NULL};
+    request.constrains_new_ca = true;
+    return admin_ca_renew(&files->ca, &files->server, &request, err);
+}
+
 static int issue_from_own_ca(struct admin_target *target, struct admin_certificate_files *files,
                              const struct admin_certificate_options *options, struct err *err)
 {
@@ -184,7 +200,8 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
                                              .only_if_due = !options->renews_early,
                                              .constrains_new_ca = options->constrains_new_ca ||
                                                                   target->change->public_name,
-                                             .may_drop_names = options->replaces_user_certificate};
+                                             .may_drop_names = options->replaces_user_certificate,
+                                             .may_drop_addresses = target->change->has_restored_ca};
     const struct admin_call *call = target->change->call;
     struct err clock_err;
     /* First, because a renewal changes the CA's dates. */
@@ -196,6 +213,8 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
         r = add_realm_name(target, &names, err);
     if (r == 0)
         r = admin_ca_renew(&files->ca, &files->server, &request, err);
+    if (r == -EPERM && target->change->has_restored_ca)
+        r = issue_from_new_ca(target, files, request, err);
     if (r <= 0)
         return r;
     if (clock_result < 0 && options->is_automatic)
