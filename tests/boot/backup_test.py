@@ -137,5 +137,10 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
         node.shell(f"reghactl restore --confirm --snapshot {snapshot['name']}")
     node.shell("reghactl verify --deep")
     cluster.push("restored", "v1")
+    cluster.configure_gc('every = "5s";')
+    wait_for("the postponed gc", lambda: "rebuild is not finished" in cluster.active().shell("reghactl show gc"), 90, 1)
+    node.write("/root/recovery.key", cluster.recovery_key)
     node.shell(take_over)
+    assert "rebuild" not in node.read(REGHA_CONF)
+    wait_for("the schedule", lambda: "rebuild" not in cluster.active().shell("reghactl show gc"), 90, 1)
     return f"restored {len(snapshots)} snapshots"

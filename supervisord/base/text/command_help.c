@@ -73,7 +73,7 @@ const struct command_help command_help_entries[] = {
     {.summary = "Backup"},
     {"backup", "[--confirm] [--if-due]", "write a snapshot of the images and the configuration",
      NULL},
-    {"backup init", "LOCATION [--force | --keep-key]",
+    {"backup init", "LOCATION [--force | --keep-key | --key-stdin]",
      "set up a daily backup, and print its recovery key", "backup init /srv/backup"},
     {"backup list", "[--from LOCATION]", "list the snapshots", NULL},
     {"backup check", "[--from LOCATION] [--key-stdin]",

@@ -81,9 +81,14 @@ static int parse_marker(void *owner, const char *bytes, size_t length)
     const size_t header_length = strlen(MARKER_HEADER);
 
     /* With any other content the backup has no owner, so it can only be read. */
-    if (length >= header_length + DIGEST_TEXT_BYTES &&
-        memcmp(bytes, MARKER_HEADER, header_length) == 0)
-        memcpy(archive->owner, bytes + header_length, DIGEST_TEXT_BYTES - 1);
+    if (length < header_length + DIGEST_TEXT_BYTES ||
+        memcmp(bytes, MARKER_HEADER, header_length) != 0)
+        return 0;
+    const char *owner_line = bytes + header_length;
+    const bool has_key_line = length >= header_length + 2 * DIGEST_TEXT_BYTES;
+    memcpy(archive->marker.owner, owner_line, DIGEST_TEXT_BYTES - 1);
+    memcpy(archive->marker.key, has_key_line ? owner_line + DIGEST_TEXT_BYTES : owner_line,
+           DIGEST_TEXT_BYTES - 1);
     return 0;
 }
 
@@ -91,7 +96,7 @@ static int read_marker_and_names(struct backup_archive *archive)
 {
     const struct store_handlers handlers = {.owner = archive, .on_entry = handle_entry};
 
-    archive->owner[0] = '\0';
+    archive->marker = (struct backup_archive_marker){.owner = ""};
     archive->count = 0;
     int r = store_run_request(get_store(archive), STORE_LIST_RECURSIVE,
                               BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
@@ -109,7 +114,7 @@ int backup_archive_open(struct backup_archive *archive, const struct backup_loca
     if (r == 0)
         r = read_marker_and_names(archive);
     /* Snapshots stay readable if the marker is lost. */
-    if (r == -ENOENT || (r == 0 && archive->owner[0] == '\0' && archive->count == 0))
+    if (r == -ENOENT || (r == 0 && archive->marker.owner[0] == '\0' && archive->count == 0))
         return err_set(archive->job->err, ENOENT, "%s has no backup; %s", location->name,
                        backup_location_is_directory(location)
                            ? "is its file system mounted?"
@@ -128,7 +133,7 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner)
 
     if (r == 0)
         r = read_marker_and_names(archive);
-    if (r == 0 && strcmp(archive->owner, owner) != 0)
+    if (r == 0 && strcmp(archive->marker.owner, owner) != 0)
         return err_set(
             archive->job->err, EPERM,
             "the backup in %s belongs to another cluster or key; reghactl backup init with --keep-key or --force takes it over",
@@ -164,15 +169,15 @@ int backup_archive_test_deletion(const struct backup_archive *archive)
                : 0;
 }
 
-int backup_archive_claim(struct backup_archive *archive, const char *owner)
+int backup_archive_claim(struct backup_archive *archive, const struct backup_archive_marker *marker)
 {
     const struct store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
     struct store *store = get_store(archive);
-    char marker[sizeof(MARKER_HEADER) + DIGEST_TEXT_BYTES];
+    char text[sizeof(MARKER_HEADER) + sizeof(*marker)];
     int r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_REPOSITORIES_DIR, &handlers);
 
     /* Pruning would delete blobs that were there before. */
-    if (r == 0 && archive->owner[0] == '\0' && archive->count == 0)
+    if (r == 0 && archive->marker.owner[0] == '\0' && archive->count == 0)
         r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
     if (r == 0)
         r = backup_archive_test_deletion(archive);
@@ -180,8 +185,8 @@ int backup_archive_claim(struct backup_archive *archive, const char *owner)
         r = backup_job_lock(archive->job, archive->side);
     if (r < 0 || archive->job->is_dry_run)
         return r;
-    snprintf(marker, sizeof(marker), MARKER_HEADER "%s\n", owner);
-    r = store->driver->write_object(store, BACKUP_LAYOUT_BACKUP_MARKER, marker);
+    snprintf(text, sizeof(text), MARKER_HEADER "%s\n%s\n", marker->owner, marker->key);
+    r = store->driver->write_object(store, BACKUP_LAYOUT_BACKUP_MARKER, text);
     return r < 0 ? r : store->driver->flush(store);
 }
 

@@ -21,11 +21,17 @@ struct backup_archive_snapshot {
     bool is_kept, is_pinned; /* Set by backup_prune_run(). */
 };
 
+/* Both members are "" if the marker is missing or damaged. */
+struct backup_archive_marker {
+    char owner[DIGEST_TEXT_BYTES]; /* Identifies the cluster that may write. */
+    char key[DIGEST_TEXT_BYTES];   /* The fingerprint of its recovery key. */
+};
+
 /* To initialize it, zero it and set `job` and `side`. */
 struct backup_archive {
     struct backup_job *job;
     enum backup_side side;
-    char owner[DIGEST_TEXT_BYTES]; /* Identifies the key of the cluster that may write. */
+    struct backup_archive_marker marker;
     struct backup_archive_snapshot *snapshots; /* The newest is first. */
     size_t count;
     /* New lists get a MAC. The caller sets this, and so does the load of a list with this key. */
@@ -42,8 +48,9 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner);
 /* Fails if a bucket's access key could neither release the lock nor prune. */
 int backup_archive_test_deletion(const struct backup_archive *archive);
 
-/* Makes the store a backup of `owner`. Call after backup_archive_open(), even if that found none. */
-int backup_archive_claim(struct backup_archive *archive, const char *owner);
+/* Makes the store a backup with this marker. Call after backup_archive_open(), even if that found none. */
+int backup_archive_claim(struct backup_archive *archive,
+                         const struct backup_archive_marker *marker);
 
 /* Finds the newest snapshot whose name starts with `prefix`, which may be NULL. */
 int backup_archive_find(const struct backup_archive *archive, const char *prefix,

@@ -29,7 +29,7 @@ static int lock_target(struct backup_job *job)
     return r;
 }
 
-/* The origin is the backup's owner, because a reinstalled main site would delete all images here. */
+/* The origin is the backup's key, because a reinstalled main site would delete all images here. */
 static int check_claim(struct backup_mirror *mirror, const struct backup_follow *follow)
 {
     struct backup_job *job = mirror->job;
@@ -55,7 +55,7 @@ int backup_follow_check(struct backup_job *job, const struct backup_follow *foll
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
-    struct backup_mirror mirror = {.job = job, .origin = archive.owner};
+    struct backup_mirror mirror = {.job = job, .origin = archive.marker.key};
     int r = open_stores(&archive, follow);
 
     if (r == 0)
@@ -111,7 +111,7 @@ int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
-    struct backup_mirror mirror = {.job = job, .origin = archive.owner};
+    struct backup_mirror mirror = {.job = job, .origin = archive.marker.key};
     int r = open_stores(&archive, follow);
 
     if (r == 0)

@@ -34,6 +34,12 @@ def verifies(*options):
     return subprocess.run(words, capture_output=True, check=False).returncode == 0
 
 
+def switch_site(leaving, entering):
+    """Puts this node's configuration aside, and takes that of another site. A new site has none."""
+    shell(f"""tar -C / -cf /run/{leaving}.tar etc/regha etc/docker/registry; rm -r /etc/regha /etc/docker/registry
+        if [ -e /run/{entering}.tar ]; then tar -C / -xf /run/{entering}.tar; fi""")
+
+
 class Recovery(Case):
     def setUp(self):
         super().setUp()
@@ -95,6 +101,22 @@ class Rebuilds(Recovery):
         one_node.erase()
         self.assertIn("gets a new one", self.rebuild("--vip", OTHER_VIP)["output"])
         self.assertTrue(verifies("-verify_ip", OTHER_VIP))
+
+
+class Takeovers(Recovery):
+    def test_key_stays_and_the_former_cluster_is_locked_out(self):
+        admin("backup")
+        switch_site("former", "new")
+        one_node.configure(self.store.yaml)
+        words = ("backup", "init", self.location, "--key-stdin")
+        self.refuses("no backup with this recovery key", *words, stdin="ab" * 32, status=6)
+        self.assertNotIn("recovery_key", admin(*words, stdin=self.recovery_key))
+        self.assertFalse(admin(*words, stdin=self.recovery_key)["changed"])
+        admin("backup")
+        self.assertEqual([row["authenticated"] for row in admin("backup", "list")["snapshots"]], ["yes", "yes"])
+        admin("backup", "check", "--key-stdin", stdin=self.recovery_key)
+        switch_site("new", "former")
+        self.refuses("another cluster", "backup", status=6)
 
 
 class RebuildsFromBuckets(BehindProxy, Recovery):

@@ -272,11 +272,13 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
     task.registry_name = admin_target_take_option(&argc, argv);
     const char *verb = argc > 0 ? argv[0] : "";
     task.begins_following = strcmp(verb, "follow") == 0;
-    if (strcmp(verb, "init") == 0 || task.begins_following) {
-        task.is_confirmed =
-            task.begins_following && admin_target_take_flag(&argc, argv, "--confirm");
-        task.keeps_key =
-            !task.begins_following && admin_target_take_flag(&argc, argv, "--keep-key");
+    if (strcmp(verb, "init") == 0) {
+        task.keeps_key = admin_target_take_flag(&argc, argv, "--keep-key");
+        task.reads_key = !task.keeps_key && admin_target_take_flag(&argc, argv, "--key-stdin");
+        is_valid = argc == 2 && argv[1][0] != '-';
+        task.from = argv[1];
+    } else if (task.begins_following) {
+        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
         is_valid = argc == 2 && argv[1][0] != '-';
         task.from = argv[1];
     } else if (strcmp(verb, "list") == 0 || strcmp(verb, "check") == 0) {

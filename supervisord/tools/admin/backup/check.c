@@ -185,18 +185,12 @@ static int open_newest_configuration(struct admin_backup_task *task, struct back
 
 static int test_recovery_key(struct admin_backup_task *task, struct backup_archive *archive)
 {
-    char key[LINE_MAX];
+    char key[ADMIN_RECOVERY_INPUT_BYTES];
+    int r = admin_recovery_read_key(key, &task->key, task->err);
 
-    if (isatty(STDIN_FILENO))
-        return err_set(task->err, EINVAL,
-                       "--key-stdin reads a pipe or a file, because a terminal would show the key");
-    key[fread(key, 1, sizeof(key) - 1, stdin)] = '\0';
     task->job.list_key = task->key.bytes;
-    const int r =
-        admin_recovery_derive_public_key(key, &task->key)
-            ? open_newest_configuration(task, archive, key)
-            : err_set(task->err, EINVAL,
-                      "standard input must hold the recovery key, which has 64 hexadecimal digits");
+    if (r == 0)
+        r = open_newest_configuration(task, archive, key);
     explicit_bzero(key, sizeof(key));
     return r;
 }

@@ -5,10 +5,27 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include <sodium.h>
+
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/config/daemon.h"
 
 #define DEFAULT_INTERVAL "24h"
+
+static int check_takeover(struct admin_backup_task *task, const struct backup_archive *archive)
+{
+    /* With a mistyped key, nobody could open the later snapshots. */
+    if (task->reads_key && strcmp(archive->marker.key, task->marker.key) != 0)
+        return err_set(task->err, EPERM, "%s has no backup with this recovery key",
+                       task->backup.name);
+    if (archive->count > 0 && !task->call->is_forced && !task->keeps_key && !task->reads_key)
+        return err_set(
+            task->err, EPERM,
+            "%s has the snapshots of another cluster or key; --key-stdin, --keep-key or, with a new recovery key, --force takes them over, and will prune them",
+            task->backup.name);
+    return 0;
+}
 
 static int claim_location(struct admin_backup_task *task)
 {
@@ -21,26 +38,35 @@ static int claim_location(struct admin_backup_task *task)
         return r;
     if (!task->job.stores[BACKUP_TARGET])
         return task->call->is_dry_run ? 0 : r;
-    if (strcmp(archive.owner, task->key.fingerprint) == 0)
+    if (memcmp(&archive.marker, &task->marker, sizeof(task->marker)) == 0)
         return backup_archive_test_deletion(&archive);
-    if (archive.count > 0 && !task->call->is_forced && !task->keeps_key)
-        return err_set(
-            task->err, EPERM,
-            "%s has the snapshots of another cluster or key; with --keep-key, or --force for a new recovery key, this cluster takes them over and will prune them",
-            task->backup.name);
+    if (check_takeover(task, &archive) < 0)
+        return -EPERM;
     task->call->is_changed = true;
-    memcpy(task->former_owner, archive.owner, sizeof(task->former_owner));
-    return backup_archive_claim(&archive, task->key.fingerprint);
+    task->former_marker = archive.marker;
+    return backup_archive_claim(&archive, &task->marker);
 }
 
 static void return_to_former_owner(struct admin_backup_task *task)
 {
     const struct err cause = *task->err;
 
-    memcpy(task->key.fingerprint, task->former_owner, sizeof(task->key.fingerprint));
+    task->marker = task->former_marker;
     if (admin_backup_task_run(task, "backup", claim_location) < 0)
         fprintf(stderr, "Warning: backups fail until this command succeeds: %s\n", task->err->text);
     *task->err = cause;
+}
+
+static int put_owner(const struct admin_target *target, const struct admin_backup_task *task)
+{
+    char path[PATH_MAX];
+
+    admin_backup_task_format_path(task, ADMIN_BACKUP_TASK_OWNER_SUFFIX, path);
+    if (strcmp(task->marker.owner, task->marker.key) != 0)
+        return admin_change_put(target->change, path, task->marker.owner, ADMIN_ACCESS_ROOT,
+                                task->err);
+    admin_change_remove(target->change, path);
+    return 0;
 }
 
 static int commit_settings(struct admin_target *target, const void *argument, struct err *err)
@@ -50,6 +76,8 @@ static int commit_settings(struct admin_target *target, const void *argument, st
     int r = admin_change_put(target->change, admin_backup_task_format_path(task, ".key", path),
                              task->key.text, ADMIN_ACCESS_ROOT, err);
 
+    if (r == 0)
+        r = put_owner(target, task);
     if (r == 0)
         r = admin_backup_config_set_location(target, task, DEFAULT_INTERVAL);
     return r < 0 ? r : admin_change_commit(target->change, err);
@@ -83,17 +111,54 @@ static void warn_if_not_mounted(const struct backup_location *backup)
             backup->name);
 }
 
+/* The cluster that had the key may return, so this one gets an owner's ID of its own. */
+static int read_key(struct admin_backup_task *task)
+{
+    char recovery_key[ADMIN_RECOVERY_INPUT_BYTES];
+    uint8_t id[DIGEST_TEXT_BYTES / 2];
+    const int r = admin_recovery_read_key(recovery_key, &task->key, task->err);
+
+    explicit_bzero(recovery_key, sizeof(recovery_key));
+    if (r < 0 || strcmp(task->key.fingerprint, task->marker.key) == 0)
+        return r;
+    if (!admin_daemon_are_nodes_at_least(task->settings, "0.4.0"))
+        fputs(
+            "Warning: a node is down or needs an upgrade; regha 0.3.0 cannot write to this backup\n",
+            stderr);
+    randombytes_buf(id, sizeof(id));
+    sodium_bin2hex(task->marker.owner, sizeof(task->marker.owner), id, sizeof(id));
+    memcpy(task->marker.key, task->key.fingerprint, sizeof(task->marker.key));
+    return 0;
+}
+
+/* Sets `ret_recovery_key` only if the key is new. */
+static int select_key(struct admin_backup_task *task,
+                      char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES])
+{
+    const bool has_key = admin_backup_task_load_key(task) == 0;
+
+    if (task->reads_key)
+        return read_key(task);
+    if (task->keeps_key && !has_key)
+        return err_set(
+            task->err, EPERM,
+            "this cluster has no key to keep; --key-stdin reads the backup's recovery key, and --force creates one");
+    if (has_key && (task->keeps_key || !task->call->is_forced))
+        return 0;
+    admin_recovery_create_key(ret_recovery_key, &task->key);
+    memcpy(task->marker.key, task->key.fingerprint, sizeof(task->marker.key));
+    memcpy(task->marker.owner, task->key.fingerprint, sizeof(task->marker.owner));
+    return 0;
+}
+
 int admin_backup_init_run(struct admin_backup_task *task)
 {
     char recovery_key[ADMIN_RECOVERY_TEXT_BYTES] = "";
 
     task->fails_fast = true;
-    const bool has_key = admin_backup_task_load_key(task) == 0;
-    if (task->keeps_key && !has_key)
-        return err_set(task->err, EPERM, "this cluster has no key to keep; --force creates one");
-    if (!has_key || (task->call->is_forced && !task->keeps_key))
-        admin_recovery_create_key(recovery_key, &task->key);
-    int r = admin_backup_task_locate_store(task);
+    int r = select_key(task, recovery_key);
+    if (r == 0)
+        r = admin_backup_task_locate_store(task);
     if (r == 0)
         r = admin_backup_task_locate_backup(task);
     if (r == 0)
@@ -107,7 +172,7 @@ int admin_backup_init_run(struct admin_backup_task *task)
     /* After a timeout the change may still take effect. */
     if ((r == 0 || r == -ETIMEDOUT) && !task->call->is_dry_run)
         print_recovery_key(task, recovery_key);
-    else if (r < 0 && task->former_owner[0] != '\0')
+    else if (r < 0 && task->former_marker.owner[0] != '\0')
         return_to_former_owner(task);
     explicit_bzero(recovery_key, sizeof(recovery_key));
     return r;

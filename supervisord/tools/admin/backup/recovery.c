@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fnmatch.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <sodium.h>
 
@@ -60,6 +61,20 @@ void admin_recovery_create_key(char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES],
     sodium_bin2hex(ret_recovery_key, ADMIN_RECOVERY_TEXT_BYTES, seed, sizeof(seed));
     explicit_bzero(seed, sizeof(seed));
     (void)admin_recovery_derive_public_key(ret_recovery_key, ret_key);
+}
+
+int admin_recovery_read_key(char ret_recovery_key[ADMIN_RECOVERY_INPUT_BYTES],
+                            struct admin_recovery_public_key *ret_key, struct err *err)
+{
+    if (isatty(STDIN_FILENO))
+        return err_set(err, EINVAL,
+                       "--key-stdin reads a pipe or a file, because a terminal would show the key");
+    ret_recovery_key[fread(ret_recovery_key, 1, ADMIN_RECOVERY_INPUT_BYTES - 1, stdin)] = '\0';
+    if (!admin_recovery_derive_public_key(ret_recovery_key, ret_key))
+        return err_set(
+            err, EINVAL,
+            "standard input must hold the recovery key, which has 64 hexadecimal digits");
+    return 0;
 }
 
 bool admin_recovery_parse_public_key(const char *text, struct admin_recovery_public_key *ret_key)

@@ -14,8 +14,9 @@
 #include "base/digest.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
-#define ADMIN_RECOVERY_KEY_BYTES  32
-#define ADMIN_RECOVERY_TEXT_BYTES (2 * ADMIN_RECOVERY_KEY_BYTES + 1)
+#define ADMIN_RECOVERY_KEY_BYTES   32
+#define ADMIN_RECOVERY_TEXT_BYTES  (2 * ADMIN_RECOVERY_KEY_BYTES + 1)
+#define ADMIN_RECOVERY_INPUT_BYTES 1024 /* The digits may be separated. */
 
 struct admin_recovery_public_key {
     uint8_t bytes[ADMIN_RECOVERY_KEY_BYTES];
@@ -27,6 +28,9 @@ void admin_recovery_create_key(char ret_recovery_key[ADMIN_RECOVERY_TEXT_BYTES],
                                struct admin_recovery_public_key *ret_key);
 bool admin_recovery_derive_public_key(const char *recovery_key,
                                       struct admin_recovery_public_key *ret_key);
+/* Reads the recovery key from standard input. The caller wipes it, also after an error. */
+int admin_recovery_read_key(char ret_recovery_key[ADMIN_RECOVERY_INPUT_BYTES],
+                            struct admin_recovery_public_key *ret_key, struct err *err);
 bool admin_recovery_parse_public_key(const char *text, struct admin_recovery_public_key *ret_key);
 
 /*

@@ -122,6 +122,12 @@ int admin_backup_task_load_key(struct admin_backup_task *task)
         return err_set(task->err, EPERM, "%s is missing or damaged; run reghactl backup init",
                        path);
     task->job.list_key = task->key.bytes;
+    memcpy(task->marker.key, task->key.fingerprint, sizeof(task->marker.key));
+    file = admin_change_get(
+        task->change, admin_backup_task_format_path(task, ADMIN_BACKUP_TASK_OWNER_SUFFIX, path));
+    const bool has_own_id = file && file->length >= DIGEST_TEXT_BYTES - 1;
+    memcpy(task->marker.owner, has_own_id ? file->data : task->key.fingerprint,
+           DIGEST_TEXT_BYTES - 1);
     return 0;
 }
 
@@ -137,7 +143,7 @@ int admin_backup_task_lock_archive(struct admin_backup_task *task, struct backup
         r = admin_backup_task_load_key(task);
     if (r == 0)
         r = backup_archive_open(archive, &task->backup);
-    return r < 0 ? r : backup_archive_lock(archive, task->key.fingerprint);
+    return r < 0 ? r : backup_archive_lock(archive, task->marker.owner);
 }
 
 static void clear_progress(struct admin_backup_task *task)

@@ -13,6 +13,9 @@
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/backup/archive.h"
 
+/* Like the key, a file with this ending is left out of the snapshots. */
+#define ADMIN_BACKUP_TASK_OWNER_SUFFIX ".owner.key"
+
 /* To initialize it, zero it and set `call` and `err`. */
 struct admin_backup_task {
     struct admin_call *call;
@@ -30,7 +33,8 @@ struct admin_backup_task {
     struct admin_backup_store store;
     struct backup_location backup;
     struct admin_recovery_public_key key;
-    char former_owner[DIGEST_TEXT_BYTES]; /* Of a backup that `init` has taken over, or "". */
+    struct backup_archive_marker marker;        /* Of a backup that belongs to this cluster. */
+    struct backup_archive_marker former_marker; /* Of a backup that `init` has taken over. */
     struct backup_job job;
     char lock_holder[SETTINGS_NAME_BYTES + 32];
     int64_t snapshot_time_ns; /* When a successful backup, or copy to a second site, began. */
