@@ -123,7 +123,7 @@ def test_second_site(cluster):
         with contextlib.suppress(*REQUEST_ERRORS):
             return {tag: client.pull("app", tag) for tag in client.tags("app")}
 
-    follow, promote = blocks("Run a second site", "sh")
+    (follow,) = blocks("Run a second site", "sh")
     cluster.boot("n1", "n2")
     main, second = cluster.nodes.values()
     writer, reader = set_up(cluster, ["n1"]), set_up(cluster, ["n2"], vip=SECOND_VIP)
@@ -148,7 +148,7 @@ def test_second_site(cluster):
     wait_for("the same tags", lambda: tags(reader) == expected, 60, 0.5)
     wait_for("the lag", lambda: "its lag is" in (text := health(second)) and "not known" not in text, 30, 0.5)
 
-    say(second.shell(f"reghactl show health || true; umount {SHARED}; {promote}"))
+    say(second.shell(f"reghactl show health || true; umount {SHARED}; reghactl backup promote"))
     second.shell("reghactl gc; reghactl undelete app:deleted")
     reader.push("app", "own", make_image("own"))
     assert tags(reader) == expected | {tag: make_image(tag).digest for tag in ("own", "deleted")}

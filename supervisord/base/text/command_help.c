@@ -81,7 +81,7 @@ const struct command_help command_help_entries[] = {
     {"backup prune", "", "delete old snapshots and the data that only they use", NULL},
     {"backup follow", "LOCATION [--confirm]", "make this empty cluster a second site of a backup",
      "backup follow /srv/backup"},
-    {"backup promote", "", "make this second site the main site", NULL},
+    {"backup promote", "[--key-stdin [--confirm]]", "make this second site the main site", NULL},
     {"restore", "[IMAGE] [--snapshot NAME] [--from LOCATION] [--confirm]",
      "add images from a backup", "restore ci/app:v1 --dry-run"},
 

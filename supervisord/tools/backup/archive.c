@@ -26,11 +26,17 @@ static const char *get_name(const struct backup_archive *archive)
     return archive->job->locations[archive->side]->name;
 }
 
-static struct backup_key get_key(const struct backup_archive_snapshot *snapshot)
+static const char *get_directory(const struct backup_archive *archive)
+{
+    return archive->has_copies ? BACKUP_ARCHIVE_COPIES_DIR : BACKUP_ARCHIVE_SNAPSHOTS_DIR;
+}
+
+static struct backup_key get_key(const struct backup_archive *archive,
+                                 const struct backup_archive_snapshot *snapshot)
 {
     struct backup_key key;
 
-    snprintf(key.text, sizeof(key.text), BACKUP_ARCHIVE_SNAPSHOTS_DIR "%s", snapshot->name);
+    snprintf(key.text, sizeof(key.text), "%s%s", get_directory(archive), snapshot->name);
     return key;
 }
 
@@ -64,7 +70,7 @@ static int insert_snapshot(struct backup_archive *archive, struct backup_archive
 static int handle_entry(void *owner, const struct store_request *request,
                         const struct store_listing_entry *entry)
 {
-    const char *name = entry->key + strlen(BACKUP_ARCHIVE_SNAPSHOTS_DIR);
+    const char *name = entry->key + strlen(get_directory(owner));
     struct tm fields = {0};
     const time_t time_s = strptime(name, NAME_FORMAT, &fields) ? timegm(&fields) : 0;
 
@@ -92,14 +98,14 @@ static int parse_marker(void *owner, const char *bytes, size_t length)
     return 0;
 }
 
-static int read_marker_and_names(struct backup_archive *archive)
+int backup_archive_list(struct backup_archive *archive)
 {
     const struct store_handlers handlers = {.owner = archive, .on_entry = handle_entry};
 
     archive->marker = (struct backup_archive_marker){.owner = ""};
     archive->count = 0;
-    int r = store_run_request(get_store(archive), STORE_LIST_RECURSIVE,
-                              BACKUP_ARCHIVE_SNAPSHOTS_DIR, &handlers);
+    int r = store_run_request(get_store(archive), STORE_LIST_RECURSIVE, get_directory(archive),
+                              &handlers);
     if (r == 0)
         r = store_read_file(get_store(archive), BACKUP_LAYOUT_BACKUP_MARKER, parse_marker, archive);
     return r < 0 ? err_set(archive->job->err, -r, "%s: %s", get_name(archive),
@@ -112,7 +118,7 @@ int backup_archive_open(struct backup_archive *archive, const struct backup_loca
     archive->job->is_archive[archive->side] = true;
     int r = backup_job_open(archive->job, archive->side, location);
     if (r == 0)
-        r = read_marker_and_names(archive);
+        r = backup_archive_list(archive);
     /* Snapshots stay readable if the marker is lost. */
     if (r == -ENOENT || (r == 0 && archive->marker.owner[0] == '\0' && archive->count == 0))
         return err_set(archive->job->err, ENOENT, "%s has no backup; %s", location->name,
@@ -132,7 +138,7 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner)
     int r = backup_job_lock(archive->job, archive->side);
 
     if (r == 0)
-        r = read_marker_and_names(archive);
+        r = backup_archive_list(archive);
     if (r == 0 && strcmp(archive->marker.owner, owner) != 0)
         return err_set(
             archive->job->err, EPERM,
@@ -202,7 +208,7 @@ int backup_archive_find(const struct backup_archive *archive, const char *prefix
 int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name)
 {
     size_t index;
-    const int r = read_marker_and_names(archive);
+    const int r = backup_archive_list(archive);
 
     if (r < 0 || backup_archive_find(archive, name, &index) == 0)
         return r;
@@ -226,21 +232,58 @@ static int classify_read_error(void *owner, const struct store_request *request,
     return failure->kind == STORE_FAILURE_DATA ? -EBADMSG : -EIO;
 }
 
+/* The caller frees `*ret_text`, also after an error. */
+static int read_text(const struct backup_archive *archive,
+                     const struct backup_archive_snapshot *snapshot, char **ret_text,
+                     size_t *ret_length)
+{
+    const struct store_handlers handlers = {
+        .owner = ret_length, .on_read = store_length, .on_read_error = classify_read_error};
+
+    if (snapshot->list_bytes == 0 || snapshot->list_bytes > BACKUP_SNAPSHOT_BYTES_MAX)
+        return -EBADMSG;
+    *ret_length = (size_t)snapshot->list_bytes;
+    *ret_text = malloc(*ret_length);
+    if (!*ret_text)
+        return -ENOMEM;
+    const int r = store_enqueue_range(get_store(archive), STORE_READ_RANGE, NULL,
+                                      get_key(archive, snapshot).text,
+                                      (struct store_range){0, *ret_length, *ret_text});
+    return r < 0 ? r : store_run_requests(get_store(archive), &handlers);
+}
+
+static int write_text(const struct backup_archive *archive,
+                      const struct backup_archive_snapshot *snapshot, char *text)
+{
+    int r =
+        store_enqueue_range(get_store(archive), STORE_WRITE, NULL, get_key(archive, snapshot).text,
+                            (struct store_range){0, (size_t)snapshot->list_bytes, text});
+
+    if (r == 0)
+        r = store_run_requests(get_store(archive), NULL);
+    return r < 0 ? r : backup_job_flush(archive->job);
+}
+
+int backup_archive_copy_list(const struct backup_archive *from, size_t index,
+                             const struct backup_archive *to)
+{
+    const struct backup_archive_snapshot *snapshot = &from->snapshots[index];
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    size_t length = 0;
+
+    if (read_text(from, snapshot, &text, &length) < 0 || length != snapshot->list_bytes)
+        return err_set(from->job->err, EIO, "%s in %s cannot be read", get_key(from, snapshot).text,
+                       get_name(from));
+    return to->job->is_dry_run ? 0 : write_text(to, snapshot, text);
+}
+
 static int read_list(const struct backup_archive *archive, struct backup_archive_snapshot *snapshot,
                      struct backup_inventory *inventory)
 {
-    if (snapshot->list_bytes == 0 || snapshot->list_bytes > BACKUP_SNAPSHOT_BYTES_MAX)
-        return -EBADMSG;
-    size_t length = (size_t)snapshot->list_bytes;
-    const struct store_handlers handlers = {
-        .owner = &length, .on_read = store_length, .on_read_error = classify_read_error};
-    CLEANUP(cleanup_free_string) char *text = malloc(length);
-    if (!text)
-        return -ENOMEM;
-    int r = store_enqueue_range(get_store(archive), STORE_READ_RANGE, NULL, get_key(snapshot).text,
-                                (struct store_range){0, length, text});
-    if (r == 0)
-        r = store_run_requests(get_store(archive), &handlers);
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    size_t length = 0;
+    const int r = read_text(archive, snapshot, &text, &length);
+
     if (r < 0)
         return r;
     snapshot->trust =
@@ -265,7 +308,7 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
         snapshot->written_ns = inventory->written_ns;
     if (r == -EBADMSG)
         return err_set(archive->job->err, -r, "%s in %s is damaged; delete it",
-                       get_key(snapshot).text, get_name(archive));
+                       get_key(archive, snapshot).text, get_name(archive));
     if (r == -EPROTONOSUPPORT)
         return err_set(archive->job->err, -r, "snapshot %s is from a later release of regha",
                        snapshot->name);
@@ -287,9 +330,10 @@ bool backup_archive_is_suspect(const struct backup_archive *archive, size_t inde
 int backup_archive_delete(struct backup_archive *archive, size_t index)
 {
     struct backup_archive_snapshot *snapshot = &archive->snapshots[index];
-    const int r = archive->job->is_dry_run ? 0
-                                           : store_run_request(get_store(archive), STORE_DELETE,
-                                                               get_key(snapshot).text, NULL);
+    const int r = archive->job->is_dry_run
+                      ? 0
+                      : store_run_request(get_store(archive), STORE_DELETE,
+                                          get_key(archive, snapshot).text, NULL);
 
     if (r < 0)
         return r;
@@ -318,11 +362,6 @@ int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
     snapshot.list_bytes = length;
     int r = backup_job_flush(job);
     if (r == 0)
-        r = store_enqueue_range(get_store(archive), STORE_WRITE, NULL, get_key(&snapshot).text,
-                                (struct store_range){0, length, text});
-    if (r == 0)
-        r = store_run_requests(get_store(archive), NULL);
-    if (r == 0)
-        r = backup_job_flush(job);
+        r = write_text(archive, &snapshot, text);
     return r < 0 ? r : insert_snapshot(archive, snapshot);
 }

@@ -7,6 +7,7 @@
 #include "supervisord/tools/backup/snapshot.h"
 
 #define BACKUP_ARCHIVE_SNAPSHOTS_DIR "regha/snapshots/"
+#define BACKUP_ARCHIVE_COPIES_DIR    "regha/baseline/"
 #define BACKUP_ARCHIVE_NAME_BYTES    sizeof("20260102T030405Z")
 
 struct backup_archive_snapshot {
@@ -31,6 +32,7 @@ struct backup_archive_marker {
 struct backup_archive {
     struct backup_job *job;
     enum backup_side side;
+    bool has_copies; /* The lists are those of baseline.h, without their blobs. */
     struct backup_archive_marker marker;
     struct backup_archive_snapshot *snapshots; /* The newest is first. */
     size_t count;
@@ -41,6 +43,9 @@ struct backup_archive {
 /* Opens the job's store and lists the snapshots. Returns -ENOENT if there is no backup. */
 int backup_archive_open(struct backup_archive *archive, const struct backup_location *location);
 void backup_archive_fini(struct backup_archive *archive);
+
+/* Lists the snapshots in a store that is open. */
+int backup_archive_list(struct backup_archive *archive);
 
 /* Takes the lock for changes. Fails unless the backup belongs to `owner`. */
 int backup_archive_lock(struct backup_archive *archive, const char *owner);
@@ -68,6 +73,10 @@ int backup_archive_check_not_pruned(struct backup_archive *archive, const char *
 
 /* Deletes a list unless this is a dry run, and removes it from `snapshots`. */
 int backup_archive_delete(struct backup_archive *archive, size_t index);
+
+/* Copies a list unchanged, unless this is a dry run. Does not update `to->snapshots`. */
+int backup_archive_copy_list(const struct backup_archive *from, size_t index,
+                             const struct backup_archive *to);
 
 /* Commits the job's complete names as the newest snapshot. */
 int backup_archive_save(struct backup_archive *archive, int64_t time_ns);

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/wall_clock.h"
+#include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/pin.h"
 
@@ -86,6 +87,8 @@ static int copy_snapshot(struct backup_archive *archive, struct backup_follow *f
     int r = backup_archive_load(archive, 0, &job->inventory);
     follow->snapshot.written_ns = archive->snapshots[0].written_ns;
     if (r == 0)
+        r = backup_baseline_add(archive, 0);
+    if (r == 0)
         r = backup_copy_images(job);
     if ((r == -EBADMSG || (r == 0 && backup_copy_has_damage(job))) &&
         backup_archive_check_not_pruned(archive, name) == -ESTALE)
@@ -131,5 +134,6 @@ int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
     if (r < 0 || job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return r;
     memcpy(mirror.snapshot, follow->snapshot.name, sizeof(mirror.snapshot));
-    return backup_mirror_write_marker(&mirror);
+    r = backup_baseline_advance(job, mirror.snapshot);
+    return r < 0 ? r : backup_mirror_write_marker(&mirror);
 }

@@ -40,6 +40,15 @@ def switch_site(leaving, entering):
         if [ -e /run/{entering}.tar ]; then tar -C / -xf /run/{entering}.tar; fi""")
 
 
+def secure(*words):
+    setup("--login", "alice", *words)
+    admin("user", "enable-roles")
+
+
+def users():
+    return {line for line in CONFIG_YML.with_name("htpasswd").read_text().splitlines() if "regha-probe" not in line}
+
+
 class Recovery(Case):
     def setUp(self):
         super().setUp()
@@ -117,6 +126,72 @@ class Takeovers(Recovery):
         admin("backup", "check", "--key-stdin", stdin=self.recovery_key)
         switch_site("new", "former")
         self.refuses("another cluster", "backup", status=6)
+
+
+class TwoSites(Recovery):
+    def become_second_site(self):
+        admin("backup")
+        switch_site("main", "second")
+        self.mirror = self.new_store()
+        one_node.configure(self.mirror.yaml)
+        edit(REGHA_CONF, "192.0.2.100", OTHER_VIP)
+        admin("backup", "follow", self.location)
+
+    def promote(self, *words, **options):
+        return admin("backup", "promote", "--key-stdin", *words, stdin=self.recovery_key, **options)
+
+
+class Promotions(TwoSites):
+    def test_site_gets_the_name_certificate_and_users_without_the_backup(self):
+        secure("--public-name", NAME)
+        admin("user", "add", "bob", "--role", "pull")
+        edit(REGHA_CONF, "config =", 'anonymous_repositories = ( "public/*", "base" ); config =')
+        ca, main_users = CA.read_text(), users()
+        self.become_second_site()
+        setup("--tls", "--login", "carol")
+        self.refuses("key is wrong", "backup", "promote", "--key-stdin", stdin="ab" * 32)
+        self.promote("--dry-run")
+        admin("backup")
+        shell(f"rm -r {self.location}/docker")
+        result = self.promote()
+        self.assertEqual(result["users"], ["alice", "bob"])
+        self.assertRegex(result["output"], r"which is 0 h \d+ min old")
+        self.assertEqual((CA.read_text(), users()), (ca, main_users))
+        self.assertIn(f"https://{NAME}:5002/", CONFIG_YML.read_text())
+        self.assertRegex(REGHA_CONF.read_text(), r'"public/\*",\s*"base"')
+        shell(f"! grep -rq {self.recovery_key} /etc/regha /etc/docker /run/regha {self.mirror.root}")
+        admin("certificate", "renew")
+        self.assertTrue(verifies("-verify_hostname", NAME))
+        self.assertFalse(self.promote()["changed"])
+
+    def test_own_certificate_can_follow_a_promotion_without_the_key(self):
+        shell(f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test \\
+            -addext subjectAltName=DNS:{NAME} -keyout /run/own.key -out /run/own.crt 2>/dev/null""")
+        setup("--certificate", "/run/own.crt", "--certificate-key", "/run/own.key", "--port", "5443")
+        certificate = CERTIFICATE.read_text()
+        self.become_second_site()
+        self.assertIn("--confirm --key-stdin", admin("backup", "promote")["output"])
+        self.assertIn("setup --port 5443", self.promote("--confirm")["output"])
+        self.assertEqual(CERTIFICATE.read_text(), certificate)
+
+    def test_ca_for_only_the_other_vip_is_not_taken(self):
+        secure("--constrain-ca")
+        self.become_second_site()
+        setup("--tls")
+        own = CA.read_text()
+        self.assertIn("keeps its certificate", self.promote()["output"])
+        self.assertEqual(CA.read_text(), own)
+
+    def test_users_are_the_newest_even_if_an_image_is_damaged(self):
+        self.become_second_site()
+        switch_site("second", "main")
+        admin("user", "add", "bob")
+        layer = push(self.store, "v2")[1]
+        admin("backup")
+        self.archive.remove(pretended.data(layer))
+        switch_site("main", "second")
+        self.refuses("is damaged", "backup")
+        self.assertEqual(self.promote()["users"], ["bob"])
 
 
 class RebuildsFromBuckets(BehindProxy, Recovery):

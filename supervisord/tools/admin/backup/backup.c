@@ -13,6 +13,7 @@
 #include "supervisord/tools/admin/backup/check.h"
 #include "supervisord/tools/admin/backup/init.h"
 #include "supervisord/tools/admin/backup/list.h"
+#include "supervisord/tools/admin/backup/promote.h"
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -251,7 +252,7 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
     if (task->begins_following)
         return follow(task);
     if (strcmp(verb, "promote") == 0)
-        return admin_site_promote(task);
+        return admin_promote_run(task);
     if (strcmp(verb, "init") == 0)
         return admin_backup_init_run(task);
     task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
@@ -286,7 +287,11 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
             strcmp(verb, "check") == 0 && admin_target_take_flag(&argc, argv, "--key-stdin");
         task.from = admin_target_take_value(&argc, argv, "--from");
         is_valid = argc == 1;
-    } else if (strcmp(verb, "prune") == 0 || strcmp(verb, "promote") == 0) {
+    } else if (strcmp(verb, "promote") == 0) {
+        task.reads_key = admin_target_take_flag(&argc, argv, "--key-stdin");
+        task.is_confirmed = task.reads_key && admin_target_take_flag(&argc, argv, "--confirm");
+        is_valid = argc == 1;
+    } else if (strcmp(verb, "prune") == 0) {
         is_valid = argc == 1;
     } else {
         task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");

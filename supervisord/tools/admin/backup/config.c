@@ -113,12 +113,19 @@ int admin_backup_config_set_string(const struct admin_target *target, const char
     return edit_key(target, settings_edit_set_string, key, value, err);
 }
 
-int admin_backup_config_set_followed(const struct admin_target *target, struct err *err)
+int admin_backup_config_set(const struct admin_target *target, const char *key, const char *value,
+                            struct err *err)
 {
-    return edit_key(target, settings_edit_set, "backup.follow", "true", err);
+    return edit_key(target, value ? settings_edit_set : remove_key, key, value, err);
 }
 
 int admin_backup_config_remove(const struct admin_target *target, struct err *err)
 {
     return edit_key(target, remove_key, "backup", NULL, err);
+}
+
+int admin_backup_config_append(const struct admin_target *target, const char *key,
+                               const char *value, struct err *err)
+{
+    return edit_key(target, settings_edit_append, key, value, err);
 }

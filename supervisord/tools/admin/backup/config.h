@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* config - edits a registry's group `backup` in regha.conf. The caller commits the change. */
+/* config - edits a registry in regha.conf for the backup commands. The caller commits the change. */
 #ifndef SUPERVISORD_ADMIN_BACKUP_CONFIG_H
 #define SUPERVISORD_ADMIN_BACKUP_CONFIG_H
 
@@ -11,8 +11,6 @@ int admin_backup_config_set_location(const struct admin_target *target,
                                      const struct admin_backup_task *task,
                                      const char *default_interval);
 
-int admin_backup_config_set_followed(const struct admin_target *target, struct err *err);
-
 /* Removes the group. The file of a bucket stays, so that `backup init` can name it. */
 int admin_backup_config_remove(const struct admin_target *target, struct err *err);
 
@@ -23,5 +21,12 @@ int admin_backup_config_begin_rebuild(const struct admin_target *target, const c
 /* `key` is relative to the registry, such as "backup.every". */
 int admin_backup_config_set_string(const struct admin_target *target, const char *key,
                                    const char *value, struct err *err);
+
+/* `value` is in the file's syntax. NULL removes the key. */
+int admin_backup_config_set(const struct admin_target *target, const char *key, const char *value,
+                            struct err *err);
+
+int admin_backup_config_append(const struct admin_target *target, const char *key,
+                               const char *value, struct err *err);
 
 #endif

@@ -45,7 +45,7 @@ static int commit_following(struct admin_target *target, const void *argument, s
     int r = admin_backup_config_set_location(target, argument, DEFAULT_INTERVAL);
 
     if (r == 0)
-        r = admin_backup_config_set_followed(target, err);
+        r = admin_backup_config_set(target, "backup.follow", "true", err);
     if (r == 0)
         r = admin_freeze_set(target, true, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
@@ -121,44 +121,4 @@ int admin_site_update(struct admin_backup_task *task)
             task->err, EPERM,
             "config.yml allows pushes, which a second site would delete; run reghactl backup promote");
     return run_with_stores(task, copy_newest_snapshot);
-}
-
-static int commit_promotion(struct admin_target *target, const void *argument, struct err *err)
-{
-    int r = admin_backup_config_remove(target, err);
-
-    (void)argument;
-    if (r == 0)
-        r = admin_freeze_set(target, false, err);
-    return r < 0 ? r : admin_change_commit(target->change, err);
-}
-
-static int release_store(struct admin_backup_task *task)
-{
-    int r = backup_job_open(&task->job, BACKUP_TARGET, &task->store.location);
-
-    task->job.may_be_full[BACKUP_TARGET] = true;
-    if (r == 0)
-        r = backup_job_lock(&task->job, BACKUP_TARGET);
-    return r < 0 ? r : backup_mirror_delete_marker(&task->job);
-}
-
-/* This does not access the backup, which may be lost with the main site. */
-int admin_site_promote(struct admin_backup_task *task)
-{
-    if (!task->store.registry->backup.is_followed) {
-        admin_backup_task_print(task, "Nothing to do: this cluster is not a second site.");
-        return 0;
-    }
-    int r = admin_backup_task_locate_store(task);
-    if (r == 0)
-        r = admin_backup_task_run(task, "restore", release_store);
-    if (r == 0)
-        r = admin_target_run(task->call, task->registry_name, commit_promotion, NULL, task->err);
-    if (r == 0 && !task->call->is_dry_run)
-        admin_backup_task_print(
-            task,
-            "This site accepts pushes, and has no backup. If the former one has survived, add its\nlatest images and take it over:\n  reghactl restore --from %s\n  reghactl backup init --force %s",
-            task->store.registry->backup.location, task->store.registry->backup.location);
-    return r;
 }

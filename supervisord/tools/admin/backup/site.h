@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* site - a second site: `reghactl backup follow`, its scheduled copies, and `backup promote`. */
+/* site - a second site: `reghactl backup follow` and its scheduled copies. */
 #ifndef SUPERVISORD_ADMIN_BACKUP_SITE_H
 #define SUPERVISORD_ADMIN_BACKUP_SITE_H
 
@@ -10,7 +10,5 @@ int admin_site_follow(struct admin_backup_task *task);
 
 /* Copies the newest snapshot, and sets `task->followed_time_ns`. */
 int admin_site_update(struct admin_backup_task *task);
-
-int admin_site_promote(struct admin_backup_task *task);
 
 #endif

@@ -296,6 +296,66 @@ int admin_certificate_set(struct admin_target *target,
     return realm < 0 ? realm : certificate || realm;
 }
 
+static int import_next_ca(struct admin_change *change, struct admin_change *source, struct err *err)
+{
+    const struct admin_file *certificate = admin_change_get(source, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    const struct admin_file *key = admin_change_get(source, ADMIN_CA_NEXT_KEY_PATH);
+
+    admin_change_remove(change, ADMIN_CA_NEXT_CERTIFICATE_PATH);
+    admin_change_remove(change, ADMIN_CA_NEXT_KEY_PATH);
+    if (!certificate || !key)
+        return 0;
+    const int r = admin_change_put(change, key->path, key->data, ADMIN_ACCESS_ROOT, err);
+    return r < 0 ? r
+                 : admin_change_put(change, certificate->path, certificate->data,
+                                    ADMIN_ACCESS_PUBLIC, err);
+}
+
+/* Without a DNS name, a constrained CA is of use only at the VIP that it was created for. */
+static bool can_use_ca(const struct admin_target *target, const struct admin_target *source,
+                       const struct admin_pem_pair *ca)
+{
+    const struct address *vip = get_vip(target, 0);
+    char text[ADDRESS_TEXT_BYTES], host[URL_HOST_BYTES];
+
+    return target->change->public_name || !admin_ca_is_constrained(ca->certificate) ||
+           (vip && admin_public_name_try(source, address_format_host(vip, text), host));
+}
+
+int admin_certificate_import(struct admin_target *target, const struct admin_target *source,
+                             struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    const struct admin_certificate_options options = {.renews_early = true};
+    int r = admin_certificate_load(source, &files, err);
+
+    if (r < 0)
+        return r;
+    if (!files.server.certificate || !files.server.key) {
+        fputs(
+            "Warning: the snapshot lacks the registry's certificate; run `reghactl certificate install`\n",
+            target->change->call->out);
+        return 0;
+    }
+    if (files.is_from_own_ca && target->info.uses_tls && !can_use_ca(target, source, &files.ca)) {
+        fputs(
+            "Warning: the saved CA is valid only for another address, so this site keeps its certificate\n",
+            target->change->call->out);
+        return 0;
+    }
+    if (files.is_from_own_ca) {
+        target->change->has_restored_ca = true;
+        admin_change_remove(target->change, ADMIN_CA_CERTIFICATE_PATH);
+        r = import_next_ca(target->change, source->change, err);
+        if (r == 0)
+            r = issue_from_own_ca(target, &files, &options, err);
+    } else {
+        r = store_server(target, &files.server, err);
+    }
+    return r < 0 ? r : admin_roles_update_realm(target, err);
+}
+
 int admin_certificate_enable(struct admin_change *change,
                              const struct admin_certificate_options *options, struct err *err)
 {

@@ -37,6 +37,10 @@ struct admin_certificate_options {
 int admin_certificate_set(struct admin_target *target,
                           const struct admin_certificate_options *options, struct err *err);
 
+/* Takes over another cluster's certificate, or its CA, which then issues one for this cluster's VIPs. */
+int admin_certificate_import(struct admin_target *target, const struct admin_target *source,
+                             struct err *err);
+
 /* Like admin_certificate_set(), for the first registry. */
 int admin_certificate_enable(struct admin_change *change,
                              const struct admin_certificate_options *options, struct err *err);

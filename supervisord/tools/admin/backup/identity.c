@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/identity.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/string_list.h"
+#include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/tls/certificate.h"
+#include "supervisord/tools/admin/tls/public_name.h"
+#include "supervisord/tools/admin/users/login.h"
+#include "supervisord/tools/admin/users/roles.h"
+
+int admin_identity_open(struct admin_identity *identity, const struct admin_saved *saved,
+                        const char *registry_name, struct admin_call *call, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    struct admin_target *source = &identity->source;
+    const bool has_several = saved->config->settings->registry_count > 1;
+    int r = admin_change_begin_in_memory(call, &saved->config->files, &source->change, err);
+
+    if (r == 0)
+        r = admin_target_open(source->change, has_several ? registry_name : NULL, source, err);
+    if (r == 0)
+        r = admin_certificate_load(source, &files, err);
+    if (r < 0)
+        return err_set(err, -r, "snapshot %s: %s", saved->snapshot.name, err->text);
+    if (!admin_public_name_select_for_images(source, files.is_from_own_ca, identity->name) ||
+        admin_public_name_validate(identity->name, err) < 0)
+        identity->name[0] = '\0';
+    return 0;
+}
+
+void admin_identity_fini(struct admin_identity *identity)
+{
+    admin_target_close(&identity->source);
+    admin_change_free(identity->source.change);
+}
+
+void admin_identity_warn(const struct admin_identity *identity, const struct admin_target *target)
+{
+    const struct registry_config_info *saved = &identity->source.info, *own = &target->info;
+    FILE *out = target->change->call->out;
+
+    if (identity->name[0] == '\0')
+        fputs("Warning: the main site has no DNS name, so its clients need this site's address\n",
+              out);
+    if (saved->is_behind_proxy && !own->is_behind_proxy)
+        fputs("Warning: the main site is behind a reverse proxy, but this site is not\n", out);
+    else if (saved->port != own->port)
+        fprintf(out, "Warning: the main site has another port; run `reghactl setup --port %u`\n",
+                saved->port);
+    if (strcmp(saved->url_prefix, own->url_prefix) != 0)
+        fputs("Warning: the main site has another http.prefix in config.yml\n", out);
+    if (own->external_url[0] != '\0' && strcmp(saved->external_url, own->external_url) != 0)
+        fprintf(out, "Warning: http.host in config.yml directs uploads to %s\n", own->external_url);
+    if (own->uses_tls && !saved->uses_tls)
+        fputs("Warning: this site keeps TLS, which the main site does not use\n", out);
+    if (saved->is_open && !own->is_open)
+        fputs("Warning: this site keeps its login, although the main site requires none\n", out);
+    if (saved->requires_client_certificate && !own->requires_client_certificate)
+        fputs(
+            "Warning: the main site requires client certificates; set http.tls.clientcas here too\n",
+            out);
+}
+
+static int copy_users(const struct admin_target *source, struct admin_target *target,
+                      struct err *err)
+{
+    CLEANUP(admin_login_free) struct admin_login login = {.target = target};
+    const char *path = source->info.htpasswd_path;
+
+    if (source->info.is_open)
+        return 0;
+    if (!admin_change_get(source->change, path)) {
+        fputs(
+            "Warning: the snapshot has no list of users, so only those of this cluster can log in\n",
+            target->change->call->out);
+        if (!target->info.is_open)
+            return 0;
+    }
+    int r = admin_login_load(&login, err);
+    if (r < 0)
+        return r;
+    free(login.htpasswd);
+    r = admin_target_copy_file(source, path, &login.htpasswd, err);
+    return r < 0 ? r : admin_login_store(&login, err);
+}
+
+static int copy_anonymous_access(const struct settings_registry *saved,
+                                 const struct admin_target *target, struct err *err)
+{
+    int r = admin_backup_config_set(target, "anonymous_pull",
+                                    saved->allows_anonymous_pull ? "true" : NULL, err);
+    size_t index = 0;
+    char key[64];
+
+    if (r == 0)
+        r = admin_backup_config_set(target, "anonymous_repositories", NULL, err);
+    STRING_LIST_FOR_EACH (pattern, saved->anonymous_repositories,
+                          saved->anonymous_repositories_bytes) {
+        /* Only the second edit escapes the pattern. */
+        snprintf(key, sizeof(key), "anonymous_repositories[%zu]", index++);
+        if (r == 0)
+            r = admin_backup_config_append(target, "anonymous_repositories", "\"\"", err);
+        if (r == 0)
+            r = admin_backup_config_set_string(target, key, pattern, err);
+    }
+    return r;
+}
+
+int admin_identity_stage(const struct admin_identity *identity, struct admin_target *target,
+                         struct err *err)
+{
+    const struct admin_target *source = &identity->source;
+    const struct admin_roles_realm default_realm = {.host = NULL};
+
+    if (identity->name[0] != '\0')
+        target->change->public_name = identity->name;
+    int r = source->info.uses_tls ? admin_certificate_import(target, source, err) : 0;
+    if (r >= 0)
+        r = copy_users(source, target, err);
+    /* Without roles, every user would be an admin. */
+    if (r >= 0 && source->info.has_roles)
+        r = admin_roles_set(target, &default_realm, err);
+    return r < 0 ? r : copy_anonymous_access(source->registry, target, err);
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/backup/promote.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/backup/freeze.h"
+#include "supervisord/tools/admin/backup/identity.h"
+#include "supervisord/tools/backup/baseline.h"
+#include "supervisord/tools/backup/mirror.h"
+
+static int open_newest_copy(struct admin_backup_task *task, const char *recovery_key,
+                            struct admin_saved *saved)
+{
+    CLEANUP(backup_job_fini) struct backup_job job = {.err = task->err};
+    CLEANUP(backup_archive_fini)
+    struct backup_archive copies = {.job = &job, .side = BACKUP_SOURCE};
+    int r = backup_job_open(&job, BACKUP_SOURCE, &task->store.location);
+
+    if (r == 0)
+        r = backup_baseline_list(&copies);
+    if (r < 0)
+        return r;
+    if (copies.count == 0)
+        return err_set(
+            task->err, ENOENT,
+            "this site has not copied the main site's configuration; run reghactl backup first, or omit --key-stdin");
+    r = admin_saved_open(saved, &copies, 0, recovery_key);
+    if (r == 0 && saved->snapshot.trust == BACKUP_SNAPSHOT_ALTERED && !task->call->is_forced)
+        return err_set(task->err, EPERM, "snapshot %s was altered or renamed; --force accepts it",
+                       saved->snapshot.name);
+    return r;
+}
+
+static int load_identity(struct admin_backup_task *task, struct admin_saved *saved,
+                         struct admin_identity *identity)
+{
+    char recovery_key[ADMIN_RECOVERY_INPUT_BYTES];
+    int r = admin_recovery_read_key(recovery_key, &task->key, task->err);
+
+    if (r == 0)
+        r = open_newest_copy(task, recovery_key, saved);
+    explicit_bzero(recovery_key, sizeof(recovery_key));
+    if (r == 0)
+        r = admin_identity_open(identity, saved, task->store.registry->params.name, task->call,
+                                task->err);
+    if (r < 0)
+        return r;
+    admin_saved_print_snapshot(saved, task->call);
+    admin_saved_print_users(saved, identity->source.registry, task->call);
+    return 0;
+}
+
+/* `argument` is the identity, or NULL. */
+static int commit_promotion(struct admin_target *target, const void *argument, struct err *err)
+{
+    int r = 0;
+
+    if (target->registry->backup.is_followed) {
+        r = admin_backup_config_remove(target, err);
+        if (r == 0)
+            r = admin_freeze_set(target, false, err);
+    }
+    if (r == 0 && argument) {
+        admin_identity_warn(argument, target);
+        r = admin_identity_stage(argument, target, err);
+    }
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+static int release_store(struct admin_backup_task *task)
+{
+    int r = backup_job_open(&task->job, BACKUP_TARGET, &task->store.location);
+
+    task->job.may_be_full[BACKUP_TARGET] = true;
+    if (r == 0)
+        r = backup_job_lock(&task->job, BACKUP_TARGET);
+    return r < 0 ? r : backup_mirror_delete_marker(&task->job);
+}
+
+static void print_next_steps(struct admin_backup_task *task, const char *name)
+{
+    const char *location = task->store.registry->backup.location;
+
+    if (!task->reads_key)
+        admin_backup_task_print(
+            task,
+            "This site keeps its own certificate and users. For those of the main site, run:\n"
+            "  reghactl backup promote --confirm --key-stdin <recovery.key");
+    else if (name[0] != '\0')
+        admin_backup_task_print(task, "Point %s to this site in DNS.", name);
+    admin_backup_task_print(
+        task,
+        "This site accepts pushes, and has no backup. If the former one has survived, add its\n"
+        "latest images and take it over:\n"
+        "  reghactl restore --from %s\n"
+        "  reghactl backup init %s --key-stdin <recovery.key",
+        location, location);
+}
+
+int admin_promote_run(struct admin_backup_task *task)
+{
+    CLEANUP(admin_saved_fini) struct admin_saved saved = {.config = NULL};
+    CLEANUP(admin_identity_fini) struct admin_identity identity = {.name = ""};
+    const bool is_second_site = task->store.registry->backup.is_followed;
+
+    /* A repeated command must not bring back users that were removed since the promotion. */
+    if (!is_second_site && !(task->reads_key && task->is_confirmed)) {
+        admin_backup_task_print(task, "Nothing to do: this cluster is not a second site.");
+        if (task->reads_key)
+            admin_backup_task_print(
+                task, "With --confirm, it still takes the other site's certificate and users.");
+        return 0;
+    }
+    int r = admin_backup_task_locate_store(task);
+    if (r == 0 && task->reads_key)
+        r = load_identity(task, &saved, &identity);
+    if (r == 0 && is_second_site)
+        r = admin_backup_task_run(task, "restore", release_store);
+    if (r == 0)
+        r = admin_target_run(task->call, task->registry_name, commit_promotion,
+                             task->reads_key ? &identity : NULL, task->err);
+    if (r == 0 && is_second_site && !task->call->is_dry_run)
+        print_next_steps(task, identity.name);
+    return r;
+}
