@@ -299,6 +299,9 @@ static const struct config_key backup_config_keys[] = {
     {"rebuild_snapshot", CONFIG_KEY_TEXT(settings_backup, rebuild_snapshot),
      CONFIG_KEY_DEFAULT_DESCRIPTION("the newest"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the snapshot from which this cluster is being rebuilt")},
+    {"drill", CONFIG_KEY_BOOL(settings_backup, is_drill), CONFIG_KEY_DEFAULT_DESCRIPTION("false"),
+     CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_HELP("whether this is a drill, which never writes to a backup")},
     {.name = NULL},
 };
 

@@ -29,7 +29,7 @@ ROWS = (
     ("reghactl drain ", {"n1", "n2", "n3", "n4"}),
     ("reghactl --", {"--json", "--socket", "--timeout", "--watch", "--help", "--version"}),
     ("reghactl key ", {"create", "check", "rotate"}),
-    ("reghactl setup --d", {"--dry-run", "--dns-name", "--directory"}),
+    ("reghactl setup --d", {"--dry-run", "--dns-name", "--directory", "--drill"}),
     ("reghactl store ", {"move"}),
     ("reghactl store move --e", {"--end"}),
     ("reghactl qui", set()),

@@ -22,6 +22,7 @@ struct settings_backup {
     /* The source of `setup --restore`, until the cluster takes the backup over; otherwise "". */
     char rebuild_location[256];
     char rebuild_snapshot[32];
+    bool is_drill;
 };
 
 #endif

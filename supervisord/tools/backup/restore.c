@@ -45,7 +45,8 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r != 0)
         return r;
     memcpy(restore->used_snapshot, archive.snapshots[index].name, sizeof(restore->used_snapshot));
-    backup_pin_snapshot(job, restore->used_snapshot);
+    if (!restore->is_source_read_only)
+        backup_pin_snapshot(job, restore->used_snapshot);
     r = backup_archive_load(&archive, index, &job->inventory);
     restore->trust = archive.snapshots[index].trust;
     if (r == 0 && restore->trust == BACKUP_SNAPSHOT_ALTERED && !restore->accepts_altered_list)

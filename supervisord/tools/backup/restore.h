@@ -17,6 +17,7 @@ struct backup_restore {
     const char *image;
     bool accepts_altered_list;
     bool checks_space_first;
+    bool is_source_read_only; /* The snapshot is not pinned, so a prune can end the restore. */
     /* Results. */
     char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* "" after an import. */
     enum backup_snapshot_trust trust;

@@ -22,6 +22,7 @@
 #include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/store.h"
 
 #define KEY_PATH_BYTES 128
@@ -520,5 +521,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = admin_user_enable_login(change, choices->login_user, ret_password, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_ROLES])
         r = admin_roles_enable(change, err);
+    if (r >= 0 && choices->drill)
+        r = setup_drill_stage(choices->drill, change, err);
     return MIN(r, 0);
 }

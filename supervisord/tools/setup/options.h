@@ -17,6 +17,7 @@ struct setup_options {
     bool keeps_join_file;
     /* The backup of a lost cluster, and the start of a snapshot's name; NULL if not given. */
     const char *restore_source, *restore_snapshot;
+    bool is_drill;
     bool forces_reset;
 
     bool opens_firewall;

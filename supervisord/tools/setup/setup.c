@@ -13,6 +13,7 @@
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/move.h"
+#include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/rebuild/rebuild.h"
 #include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/step/state.h"
@@ -164,6 +165,24 @@ static int restore(struct setup_task *task, struct err *err)
     return r;
 }
 
+static int begin_drill(struct setup_task *task, struct err *err)
+{
+    CLEANUP(setup_drill_fini) struct setup_drill drill = {.source.path = NULL};
+    int r = setup_task_inspect(task, NULL, err);
+
+    if (r == 0)
+        r = setup_drill_check_machine(&task->machine, &task->choices.answers, err);
+    if (r == 0)
+        r = setup_drill_prepare(&drill, task->options, &task->choices, task->call, err);
+    if (r == 0)
+        r = setup_task_run(task, SETUP_STEP_RESTORE, err);
+    task->choices.drill = NULL;
+    if (r == 0 && !task->options->dry_run)
+        puts(
+            "\nNext: run `reghactl restore` and `reghactl verify --deep`. `reghactl reset` ends the drill.");
+    return r;
+}
+
 static int join_with_files(struct setup_task *task, struct admin_join *files, struct err *err)
 {
     const int draft_result = setup_draft_leave(files, task->options, err);
@@ -215,7 +234,7 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
     case SETUP_STEP_JOIN:
         return join(task, err);
     case SETUP_STEP_RESTORE:
-        return restore(task, err);
+        return task->options->is_drill ? begin_drill(task, err) : restore(task, err);
     case SETUP_STEP_RECOVER_STORE:
         return setup_garage_recovery_run(task->options, task->call, err);
     case SETUP_STEP_RESET:

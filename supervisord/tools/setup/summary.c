@@ -213,7 +213,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;
-    if (has_registry && !call->json)
+    if (has_registry && !call->json && !plan->choices->drill)
         r = print_client_instructions(plan, call, err);
     setup_password_report(&plan->password, call);
     return r < 0 ? r : invite_other_nodes(plan, call, err);
@@ -321,6 +321,8 @@ void setup_summary_warn(const struct setup_plan *plan)
 {
     const struct registry_config_info *registry = &plan->registry;
 
+    if (plan->choices->drill) /* The advice would direct production's clients here. */
+        return;
     warn_about_directory(plan);
     warn_about_tag_links(plan);
     warn_about_name(plan);

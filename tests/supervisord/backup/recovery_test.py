@@ -112,6 +112,32 @@ class Rebuilds(Recovery):
         self.assertTrue(verifies("-verify_ip", OTHER_VIP))
 
 
+class Drills(Recovery):
+    def test_drill_shares_nothing_with_production(self):
+        admin("backup")
+        own = ("--drill", "--vip", OTHER_VIP, "--directory", self.new_directory().root)
+        self.assertIn("without a configured registry", self.rebuild(*own, status=1)["error"])
+        one_node.erase()
+        push(used := self.new_directory(), "v1")
+        self.check_refusal("of its own", "--drill")
+        for cause, *words in (
+            ("another --vip", "--vip", "192.0.2.100"),
+            ("another --vrid", "--vrid", "051"),
+            ("another --directory", "--directory", self.store.root),
+            ("another --directory", "--directory", self.location / "drill"),
+            ("an empty --directory", "--directory", used.root),
+            ("one node", "--nodes", "192.0.2.11,192.0.2.12"),
+        ):
+            self.check_refusal(cause, *own, *words)
+
+    def test_incomplete_snapshot_fails(self):
+        self.store.remove(pretended.data(push(self.store, "v2")[1]))
+        self.refuses("damaged", "backup")
+        one_node.erase()
+        self.rebuild("--drill", "--vip", OTHER_VIP, "--directory", self.new_directory().root)
+        self.refuses("the drill has failed", "restore")
+
+
 class Takeovers(Recovery):
     def test_key_stays_and_the_former_cluster_is_locked_out(self):
         admin("backup")
@@ -213,6 +239,25 @@ class RebuildsFromBuckets(BehindProxy, Recovery):
         self.rebuild("--nodes", "192.0.2.11", "--directory", (store := self.new_directory()).root)
         admin("restore")
         self.assertEqual(pullable_tags(store), self.tags)
+
+    def test_drill_only_reads_and_fails_without_a_layer(self):
+        layer = push(self.store, "v2")[1]
+        secure("--public-name", NAME)
+        edit(CONFIG_YML, "http:\n", "notifications:\n  endpoints: [{name: ci, url: 'http://127.0.0.1:1/'}]\nhttp:\n")
+        admin("backup")
+        self.archive.remove(pretended.data(layer))
+        before, main_users, methods, store = content(self.store), users(), set(), self.new_directory()
+        self.proxy.choose_fault = lambda method, _: methods.add(method)
+        one_node.erase()
+        self.rebuild("--drill", "--vip", OTHER_VIP, "--directory", store.root)
+        self.assertNotRegex(CONFIG_YML.read_text(), "s3:|notifications")
+        self.assertEqual((users(), re.findall(r"vrid = (\d+)", REGHA_CONF.read_text())), (main_users, ["255"]))
+        self.assertIn("a/b:v2", self.refuses("are damaged", "restore")["damaged"])
+        self.assertEqual(pullable_tags(store), self.tags)
+        self.refuses("is damaged", "backup", "check")
+        for words in ((), ("prune",), ("init", "--force", self.location), ("follow", "--confirm", self.location)):
+            self.refuses("a drill only reads", "backup", *words, status=6)
+        self.assertEqual((methods - {"HEAD"}, content(self.store)), ({"GET"}, before))
 
 
 if __name__ == "__main__":

@@ -245,6 +245,8 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
 
     if (r < 0)
         return r;
+    if (!is_list && !is_check && !task->is_scheduled && task->store.registry->backup.is_drill)
+        return err_set(task->err, EPERM, "a drill only reads the backup; reghactl reset ends it");
     if (!is_standalone && changes_backup(verb) && task->store.registry->backup.is_followed)
         return err_set(
             task->err, EPERM,

@@ -68,6 +68,7 @@ static int restore_images(struct admin_backup_task *task)
         .snapshot = select_snapshot(task),
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
+        .is_source_read_only = task->store.registry->backup.is_drill,
         .checks_space_first =
             !task->call->is_forced && admin_backup_space_is_predictable(&task->store),
     };
@@ -87,6 +88,8 @@ static int restore_images(struct admin_backup_task *task)
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return err_set(task->err, EIO, "the listed images are damaged in %s, and were left out",
                        task->backup.name);
+    if (job->inventory.damaged_count > 0 && task->store.registry->backup.is_drill)
+        return err_set(task->err, EIO, "the drill has failed, because the snapshot is incomplete");
     if (job->outcome_counts[BACKUP_OUTCOME_MOVED] > 0 && !job->is_dry_run)
         return err_set(task->err, EPERM,
                        "the kept tags point to other images; --confirm moves them");

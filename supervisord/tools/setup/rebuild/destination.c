@@ -77,7 +77,7 @@ static bool describe_storage(const struct setup_answers *given, const struct adm
     if (r == -ENOTEMPTY)
         fprintf(stderr,
                 "Warning: %s already has images. If another cluster still uses them, this one can\n"
-                "change and delete them.\n",
+                "change and delete them. To test the backup, use --drill.\n",
                 location.name);
     else if (r < 0)
         fprintf(stderr, "Warning: the storage of \"%s\" cannot be checked for images: %s\n",

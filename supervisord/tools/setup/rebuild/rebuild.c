@@ -97,8 +97,10 @@ int setup_rebuild_install_files(const struct setup_options *options, struct admi
         return r;
     struct admin_join *files = source.saved.config;
     r = admin_join_compare(files, err);
-    if (r == 0)
-        r = admin_living_cluster_check(files->settings, err);
+    if (r == 0 && admin_living_cluster_check(files->settings, err) < 0) {
+        fputs("To test the backup beside a running cluster, use --drill.\n", stderr);
+        return -EPERM;
+    }
     if (r == 0)
         r = check_ports(options, files, err);
     if (r == 0)

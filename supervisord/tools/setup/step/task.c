@@ -111,7 +111,7 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);
-    if (r == 0 && has_summary && !call->json)
+    if (r == 0 && has_summary && !call->json && !plan->choices->drill)
         setup_summary_print_next_step(plan);
     return r;
 }
@@ -129,8 +129,8 @@ int setup_task_run(struct setup_task *task, enum setup_step step, struct err *er
     const struct setup_machine *machine = &task->machine;
     struct setup_plan plan = {
         .machine = machine, .options = task->options, .step = step, .choices = &task->choices};
-    const bool is_interactive =
-        !task->options->assume_yes && step != SETUP_STEP_JOIN && setup_prompt_has_terminal();
+    const bool is_interactive = !task->options->assume_yes && !task->choices.drill &&
+                                step != SETUP_STEP_JOIN && setup_prompt_has_terminal();
     const int has_bucket =
         setup_questions_complete(machine, step, &task->choices, is_interactive, err);
 

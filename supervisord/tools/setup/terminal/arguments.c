@@ -54,6 +54,7 @@ static const char setup_usage[] =
     "      --shared-config     share the configuration, so that any node can change it\n"
     "      --restore BACKUP    rebuild a lost cluster; reads the recovery key from standard input\n"
     "      --snapshot NAME     use this snapshot of BACKUP (the newest)\n"
+    "      --drill             only test BACKUP on this machine, with its own --vip and --directory\n"
     "      --adopt             take over this machine's registry, with its images and users\n" STORAGE_HELP
     "      --recover-store     rebuild that Garage from this node's copy, the only one left\n"
     "Security:\n"
@@ -104,6 +105,7 @@ static const char reset_usage[] =
 static const struct options_abbreviation setup_abbreviations[] = {
     {"ad", "address"},
     {"d", "dry-run"},
+    {"dr", "dry-run"},
     {"f", "folder"},
     {"fo", "folder"},
     {"g", "garage-config"},
@@ -247,6 +249,7 @@ static void add_setup_entries(struct parser *parser)
         {"recover-store", .flag = &parser->recovers_store},
         {"join", .value = &parser->options->join_source},
         {"restore", .value = &parser->options->restore_source},
+        {"drill", .flag = &parser->options->is_drill},
         {"snapshot", .value = &parser->options->restore_snapshot},
     };
 
@@ -376,6 +379,20 @@ static bool has_cluster_setting(const struct setup_choices *given)
            given->selects_recommended || given->dns_name_count > 0 || given->public_name[0] != '\0';
 }
 
+static const char *find_drill_conflict(const struct setup_options *options)
+{
+    const struct setup_choices *given = &options->given;
+
+    if (!options->restore_source || given->answers.directory[0] == '\0' ||
+        given->answers.virtual_address[0] == '\0')
+        return "--drill needs --restore, and a --vip and a --directory of its own";
+    if (given->answers.node_count > 1)
+        return "a drill has one node";
+    if (has_cluster_setting(given) || given->certificate_path)
+        return "--drill takes the TLS and login settings from the backup; omit those options";
+    return NULL;
+}
+
 static const char *find_conflict(const struct parser *parser)
 {
     const struct setup_options *options = parser->options;
@@ -403,7 +420,7 @@ static const char *find_conflict(const struct parser *parser)
     if (options->join_source && has_cluster_setting(given))
         return "--join takes the TLS, login and shared-configuration settings from the cluster; "
                "omit those options";
-    return NULL;
+    return options->is_drill ? find_drill_conflict(options) : NULL;
 }
 
 static enum setup_request find_request(const struct parser *parser, const struct command *command)

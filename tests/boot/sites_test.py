@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The manual's drill and second site beside the recommended cluster. The client is skopeo, and only its DNS changes."""
+import json
+import os
+import tempfile
+import time
+
+import pytest
+
+from client_machine import FreshMachine
+from machine import wait_for
+from operate import REGHA_CONF, blocks, follow, printed_recovery_key
+from recommended import ADDRESSES, NAME, VIP
+from run import say
+
+pytestmark = [pytest.mark.long, pytest.mark.steps]
+OTHER_VIP, REGISTRY = "10.0.0.101", f"{NAME}:5000"
+
+
+class Client(FreshMachine):
+    def resolve_to(self, address):
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n{address} {NAME}\n")
+
+    def pull(self, image):
+        """Returns the digest."""
+        return self.shell(f"""rm -rf /opt/image
+            skopeo copy --quiet --digestfile /opt/digest docker://{REGISTRY}/{image} dir:/opt/image; cat /opt/digest""")
+
+    def copy(self, source, *targets):
+        digest = self.pull(source)
+        for target in targets:
+            self.shell(f"skopeo copy --preserve-digests dir:/opt/image docker://{REGISTRY}/{target}")
+        return digest
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster):
+    with (
+        tempfile.TemporaryDirectory(prefix="regha-sites-", dir="/dev/shm") as shared,
+        open_cluster(nspawn_options=[f"--bind={shared}:/srv/backup"]) as cluster,
+    ):
+        cluster.create("--public-name", NAME).boot("n4")
+        for tag in ("v1", "v2", "v3"):
+            cluster.push("base", tag)
+        output = follow("Back up", cluster.nodes["n1"])
+        key = printed_recovery_key(output)
+        say(output.replace(key, "KEY"))
+        for node in cluster.nodes.values():
+            node.write("/root/recovery.key", key)
+        yield cluster
+
+
+@pytest.fixture(scope="module")
+def client(cluster):
+    with Client(os.environ["PATH"]) as client:
+        client.start(cluster.lan, "10.0.0.201").resolve_to(VIP)
+        client.write(f"/etc/containers/certs.d/{REGISTRY}/ca.crt", cluster.nodes["n1"].read("/etc/regha/ca.crt"))
+        client.shell(f"skopeo login --username admin --password-stdin {REGISTRY}", cluster.client.login[1])
+        yield client
+
+
+def set_interval(node, interval):
+    node.shell(f"""sed -i 's/every = "[^"]*"/every = "{interval}"/' {REGHA_CONF}; reghactl apply""")
+
+
+def test_drill(cluster, client):
+    def backup_files():
+        return spare.shell("find /srv/backup -printf '%p %C@\\n' | sort")
+
+    spare, active = cluster.nodes["n4"], cluster.active()
+    set_up, restore, end = blocks("Run a drill", "sh")
+    set_interval(active, "0s")
+    production = ", ".join([VIP, *(node.address for node in cluster.members)])
+    spare.shell(f"""nft 'add table ip watch; add chain ip watch out {{ type filter hook output priority 0; }}
+        add rule ip watch out ip daddr {{ {production} }} counter'""")
+    digest, before = client.pull("base:v1"), backup_files()
+    say(spare.shell(set_up + restore))
+    client.resolve_to(OTHER_VIP)
+    assert client.copy("base:v1", "base:drill") == digest
+    spare.shell(end)
+    assert backup_files() == before
+
+    layer = json.loads(client.shell("cat /opt/image/manifest.json"))["layers"][0]["digest"].removeprefix("sha256:")
+    path = f"/srv/backup/docker/registry/v2/blobs/sha256/{layer[:2]}/{layer}/data"
+    status, output = spare.try_shell(f"mv {path} layer; {set_up}{restore}")
+    assert status == 1 and f"damaged base:v1: blob sha256:{layer} is missing" in output, output
+    spare.shell(f"mv layer {path}; {end}")
+    assert "counter packets 0 " in spare.shell("nft list table ip watch")
+    assert cluster.active() is active and "drill" not in cluster.client.tags("base")
