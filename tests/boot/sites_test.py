@@ -87,3 +87,43 @@ def test_drill(cluster, client):
     spare.shell(f"mv layer {path}; {end}")
     assert "counter packets 0 " in spare.shell("nft list table ip watch")
     assert cluster.active() is active and "drill" not in cluster.client.tags("base")
+
+
+def test_image_reaches_the_second_site_within_three_minutes(cluster, client):
+    main, second = cluster.nodes["n1"], cluster.nodes["n4"]
+    options = f"--nodes {ADDRESSES['n4']} --vip {OTHER_VIP} --vrid 52 --directory /srv/images"
+    second.shell(f"reghactl setup --recommended --yes {options}")
+    follow("Run a second site", second)
+    for node in (main, second):
+        set_interval(node, "1m")
+    client.resolve_to(VIP)
+    client.copy("base:v1", "app:main", "app:second", "app:both")
+    start, link = time.monotonic(), "/srv/images/docker/registry/v2/repositories/app/_manifests/tags/both/current/link"
+    wait_for("the image", second.path(link).exists, 180, 1)
+    return f"{time.monotonic() - start:.0f} s"
+
+
+def test_promotion_and_way_back(cluster, client):
+    main, second = cluster.nodes["n1"], cluster.nodes["n4"]
+    demote, merge, take_over = blocks("Return to the main site", "sh")
+    set_interval(main, "0s")
+    unsaved = client.copy("base:v2", "app:main", "app:both")
+    cluster.on_all(lambda node: node.cut_power())
+
+    say(follow("Promote the second site", second))
+    client.resolve_to(OTHER_VIP)
+    pushed = client.copy("base:v3", "app:second", "app:both")
+    second.shell("reghactl user add bob --role pull; reghactl certificate renew; reghactl nagios")
+
+    cluster.on_all(lambda node: node.power_on())
+    cluster.wait_healthy()
+    say(second.shell(demote))
+    say(output := main.shell(merge + take_over))
+    assert [line for line in output.splitlines() if line.startswith("conflict")] == [
+        f"conflict app:both: {unsaved} here, {pushed} in the snapshot"
+    ]
+    client.resolve_to(VIP)
+    assert [client.pull(f"app:{tag}") for tag in ("main", "second", "both")] == [unsaved, pushed, unsaved]
+    client.copy("app:second", "app:returned")
+    assert "bob" in main.shell("reghactl backup; reghactl user list")
+    assert "restored app:returned" in second.shell("reghactl backup")

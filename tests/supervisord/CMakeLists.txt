@@ -126,6 +126,7 @@ add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
 set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 
 regha_test(supervisord/backup/loss backup)
+regha_test(supervisord/backup/merge backup)
 regha_test(supervisord/backup/parts store)
 
 regha_test(supervisord/gc/revival gc)

@@ -82,7 +82,8 @@ const struct command_help command_help_entries[] = {
     {"backup follow", "LOCATION [--confirm]", "make this empty cluster a second site of a backup",
      "backup follow /srv/backup"},
     {"backup promote", "[--key-stdin [--confirm]]", "make this second site the main site", NULL},
-    {"restore", "[IMAGE] [--snapshot NAME] [--from LOCATION] [--confirm]",
+    {"backup demote", "[--confirm]", "save all pushes, and make this site a second site", NULL},
+    {"restore", "[IMAGE] [--snapshot NAME] [--from LOCATION] [--confirm] [--merge]",
      "add images from a backup", "restore ci/app:v1 --dry-run"},
 
     {.summary = "Users, TLS and keys"},

@@ -142,7 +142,7 @@ int backup_archive_lock(struct backup_archive *archive, const char *owner)
     if (r == 0 && strcmp(archive->marker.owner, owner) != 0)
         return err_set(
             archive->job->err, EPERM,
-            "the backup in %s belongs to another cluster or key; reghactl backup init with --keep-key or --force takes it over",
+            "the backup in %s belongs to another cluster or key; reghactl backup init takes it over, but after a promotion see regha-recover(7) first",
             get_name(archive));
     return r;
 }
@@ -175,11 +175,19 @@ int backup_archive_test_deletion(const struct backup_archive *archive)
                : 0;
 }
 
+static int write_marker(struct store *store, const struct backup_archive_marker *marker)
+{
+    char text[sizeof(MARKER_HEADER) + sizeof(*marker)];
+
+    snprintf(text, sizeof(text), MARKER_HEADER "%s\n%s\n", marker->owner, marker->key);
+    const int r = store->driver->write_object(store, BACKUP_LAYOUT_BACKUP_MARKER, text);
+    return r < 0 ? r : store->driver->flush(store);
+}
+
 int backup_archive_claim(struct backup_archive *archive, const struct backup_archive_marker *marker)
 {
     const struct store_handlers handlers = {.owner = archive, .on_entry = refuse_entry};
     struct store *store = get_store(archive);
-    char text[sizeof(MARKER_HEADER) + sizeof(*marker)];
     int r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_REPOSITORIES_DIR, &handlers);
 
     /* Pruning would delete blobs that were there before. */
@@ -191,9 +199,18 @@ int backup_archive_claim(struct backup_archive *archive, const struct backup_arc
         r = backup_job_lock(archive->job, archive->side);
     if (r < 0 || archive->job->is_dry_run)
         return r;
-    snprintf(text, sizeof(text), MARKER_HEADER "%s\n%s\n", marker->owner, marker->key);
-    r = store->driver->write_object(store, BACKUP_LAYOUT_BACKUP_MARKER, text);
-    return r < 0 ? r : store->driver->flush(store);
+    return write_marker(store, marker);
+}
+
+int backup_archive_release(struct backup_archive *archive)
+{
+    memset(archive->marker.owner, '0', DIGEST_TEXT_BYTES - 1);
+    return archive->job->is_dry_run ? 0 : write_marker(get_store(archive), &archive->marker);
+}
+
+bool backup_archive_is_released(const struct backup_archive *archive)
+{
+    return strspn(archive->marker.owner, "0") == DIGEST_TEXT_BYTES - 1;
 }
 
 int backup_archive_find(const struct backup_archive *archive, const char *prefix, size_t *ret_index)

@@ -57,6 +57,10 @@ int backup_archive_test_deletion(const struct backup_archive *archive);
 int backup_archive_claim(struct backup_archive *archive,
                          const struct backup_archive_marker *marker);
 
+/* Leaves a locked backup without an owner, for another site to merge and take over. */
+int backup_archive_release(struct backup_archive *archive);
+bool backup_archive_is_released(const struct backup_archive *archive);
+
 /* Finds the newest snapshot whose name starts with `prefix`, which may be NULL. */
 int backup_archive_find(const struct backup_archive *archive, const char *prefix,
                         size_t *ret_index);

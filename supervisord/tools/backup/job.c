@@ -133,6 +133,7 @@ void backup_job_fini(struct backup_job *job)
         job->stores[i] = NULL;
     }
     backup_inventory_fini(&job->inventory);
+    backup_inventory_fini(&job->common);
     *job->err = cause;
 }
 

@@ -19,7 +19,8 @@ enum backup_outcome {
     BACKUP_OUTCOME_PRUNED,
     BACKUP_OUTCOME_SKIPPED,
     BACKUP_OUTCOME_DELETED,
-    BACKUP_OUTCOME_HEALED, /* A blob of an existing snapshot was copied again. */
+    BACKUP_OUTCOME_HEALED,   /* A blob of an existing snapshot was copied again. */
+    BACKUP_OUTCOME_CONFLICT, /* Both sites of a merge have moved the tag. */
     BACKUP_OUTCOME_COUNT,
 };
 
@@ -58,6 +59,8 @@ struct backup_job {
     bool is_gc_deleting;     /* In the source, when its names were last read. */
     struct monotime next_renewal_at, next_pin_at, next_progress_at;
     struct backup_inventory inventory;
+    bool is_merge;
+    struct backup_inventory common; /* In a merge, the last snapshot that both sites had. */
     uint64_t outcome_counts[BACKUP_OUTCOME_COUNT];
     uint64_t bytes_to_read, read_bytes, copied_bytes, freed_bytes, written_link_count;
 };

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/merge.h"
 #include "supervisord/tools/gc/tag_record.h"
 
 /* A tag is read again just before it is written, because a client may have pushed it meanwhile. */
@@ -136,6 +138,23 @@ static bool is_tag_to_write(const struct backup_name *name)
     return name->is_tag && name->state == BACKUP_NAME_COMPLETE;
 }
 
+static void merge_tag(struct backup_job *job, struct backup_name *tag, const char *own)
+{
+    const struct backup_name *common =
+        backup_inventory_find_name(&job->common.names, tag->repository, tag->reference);
+    const char *other = backup_inventory_resolve(tag->manifest)->digest;
+    const enum backup_merge_action action = backup_merge_decide(
+        common ? backup_inventory_resolve(common->manifest)->digest : NULL, own, other);
+    char detail[3 * STORE_KEY_DIGEST_BYTES];
+
+    if (action == BACKUP_MERGE_CONFLICT) {
+        strbuf_format_message(detail, sizeof(detail), "%s here, %s in the snapshot", own, other);
+        backup_job_report_name(job, BACKUP_OUTCOME_CONFLICT, tag, detail);
+    }
+    if (action != BACKUP_MERGE_MOVE)
+        tag->state = BACKUP_NAME_EXCLUDED;
+}
+
 static int exclude_if_present(void *owner, const struct store_request *request, const char *bytes,
                               size_t length)
 {
@@ -145,6 +164,10 @@ static int exclude_if_present(void *owner, const struct store_request *request, 
 
     if (!bytes || !store_key_parse_digest(bytes, length, digest))
         return 0;
+    if (job->is_merge) {
+        merge_tag(job, name, digest);
+        return 0;
+    }
     const bool is_moved = strcmp(digest, backup_inventory_resolve(name->manifest)->digest) != 0;
     if (is_moved && job->is_confirmed)
         return 0;

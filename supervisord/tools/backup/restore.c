@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
@@ -250,6 +251,25 @@ static int copy_images(struct backup_job *job, const struct backup_restore *rest
     return r;
 }
 
+/* The next merge starts from this snapshot, unless some of its images have not arrived. */
+static int finish_merge(struct backup_job *job, const char *snapshot)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
+    size_t index = 0;
+
+    if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return 0;
+    int r = backup_archive_list(&archive);
+    /* Without a baseline, the conflicts may be none, which a merge after the demotion will show. */
+    if (r < 0 || (!job->common.names.first && !backup_archive_is_released(&archive)))
+        return r;
+    r = backup_archive_find(&archive, snapshot, &index);
+    if (r == 0)
+        r = backup_baseline_add(&archive, index);
+    return r < 0 ? r : backup_baseline_advance(job, snapshot);
+}
+
 int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
 {
     int r = backup_job_open(job, BACKUP_TARGET, restore->target);
@@ -258,6 +278,8 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
         r = backup_job_exclude_gc(job, BACKUP_TARGET);
     if (r == 0)
         r = read_source(job, restore);
+    if (r == 0 && job->is_merge)
+        r = backup_baseline_load_common(job);
     if (r == 0 && restore->image)
         r = select_names(job, restore);
     if (r == 0)
@@ -274,5 +296,7 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
         return r;
     backup_copy_report_damage(job);
     r = restore->used_snapshot[0] != '\0' ? backup_links_restore(job) : backup_links_write(job);
+    if (r == 0 && job->is_merge)
+        r = finish_merge(job, restore->used_snapshot);
     return r < 0 ? r : set_marker(job, restore, false);
 }

@@ -220,6 +220,69 @@ class Promotions(TwoSites):
         self.assertEqual(self.promote()["users"], ["bob"])
 
 
+class WayBack(TwoSites):
+    def push_to(self, store, *tags):
+        digests = {tag: push(store, tag)[0] for tag in tags}
+        shell(f"chown -R docker-registry {store.root}")
+        return digests
+
+    def take_over(self, **options):
+        return admin("backup", "init", self.location, "--key-stdin", stdin=self.recovery_key, **options)
+
+    def test_pushes_of_both_sites_are_kept(self):
+        self.push_to(self.store, "saved", "main", "second", "both")
+        self.become_second_site()
+        for cycle in range(2):
+            switch_site("second", "main")
+            saved = self.push_to(self.store, "saved")
+            admin("backup")
+            unsaved = self.push_to(self.store, "main", "both", f"main{cycle}")
+            switch_site("main", "second")
+            self.promote()
+            pushed = self.push_to(self.mirror, "second", "both", f"second{cycle}")
+            self.assertEqual(admin("restore", "--merge", "--from", self.location)["restored"], ["a/b:saved"])
+            self.take_over()
+            admin("backup", "demote")
+            admin("backup", "demote")
+            self.assertIn("readonly", CONFIG_YML.read_text())
+
+            switch_site("second", "main")
+            self.assertIn("restore --merge", self.take_over(status=6)["error"])
+            for words in (("--dry-run",), ()):
+                self.assertEqual(admin("restore", "--merge", *words)["conflict"], ["a/b:both"])
+            self.tags |= saved | pushed | unsaved
+            self.assertEqual(pullable_tags(self.store), self.tags)
+            self.assertIn(pretended.revision(pushed["both"]), self.store.keys())
+            self.take_over()
+            admin("backup")
+            switch_site("main", "second")
+            self.assertNotIn("deleted", admin("backup", "--if-due"))
+            self.assertEqual(pullable_tags(self.mirror), self.tags)
+
+    def test_early_merge_and_failed_demotion_lose_nothing(self):
+        self.become_second_site()
+        self.promote()
+        self.take_over()
+        pushed = self.push_to(self.mirror, "v1")
+        admin("backup")
+        switch_site("second", "main")
+        self.refuses("another cluster", "backup", "demote", status=6)
+        self.assertIn("no common snapshot", admin("restore", "--merge")["output"])
+
+        switch_site("main", "second")
+        pushed |= self.push_to(self.mirror, "late")
+        manifest = self.mirror.tree / pretended.data(pushed["late"])
+        intact = manifest.read_text()
+        manifest.write_text("cut")
+        self.refuses("lacks the damaged images", "backup", "demote")
+        self.refuses("does not follow", "backup", "--if-due", status=6)
+        manifest.write_text(intact)
+        admin("backup", "demote")
+        switch_site("second", "main")
+        self.assertNotIn("conflict", admin("restore", "--merge"))
+        self.assertEqual(pullable_tags(self.store), pushed)
+
+
 class RebuildsFromBuckets(BehindProxy, Recovery):
     def test_new_keys_of_the_backup_are_remembered(self):
         admin("backup")

@@ -17,6 +17,8 @@
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/config/trial.h"
+#include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/create.h"
 #include "supervisord/tools/backup/prune.h"
 #include "supervisord/tools/backup/survey.h"
@@ -230,6 +232,54 @@ static int follow(struct admin_backup_task *task)
     return r < 0 ? r : back_up_and_report(task);
 }
 
+/* An interrupted demotion can be repeated, because the backup is released last. */
+static int save_and_release(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
+
+    task->job.longest_pause_ns = admin_trial_get_timeout_ns(task->settings);
+    int r = admin_backup_task_lock_archive(task, &archive);
+    if (r == -EPERM && backup_archive_is_released(&archive) &&
+        task->store.registry->backup.is_followed)
+        return 0;
+    if (r == 0)
+        r = admin_backup_task_locate_store(task);
+    if (r == 0)
+        r = admin_site_stop_pushes(task);
+    if (r < 0)
+        return r;
+    archive.is_authenticated = admin_daemon_are_nodes_at_least(task->settings, "0.4.0");
+    r = write_snapshot(task, &archive);
+    if (r == 0 && task->job.inventory.damaged_count > 0 && !task->is_confirmed)
+        r = err_set(task->err, EIO, "the snapshot lacks the damaged images");
+    if (r == 0)
+        r = backup_baseline_pass_on(&task->job);
+    if (r == 0)
+        r = backup_archive_release(&archive);
+    if (r < 0 && !task->call->is_dry_run)
+        admin_backup_task_print(
+            task,
+            "This site refuses pushes. Repeat the command, with --confirm if images are missing,\n"
+            "or undo it with reghactl backup promote.");
+    return r;
+}
+
+static int demote(struct admin_backup_task *task)
+{
+    int r = admin_backup_task_run(task, "backup", save_and_release);
+
+    if (r < 0 || task->call->is_dry_run)
+        return r;
+    task->begins_following = task->is_confirmed = true; /* The snapshot has all images. */
+    r = back_up_and_report(task);
+    if (r == 0)
+        admin_backup_task_print(
+            task,
+            "This is now a second site. Next, run reghactl restore --merge at the main site.");
+    return r;
+}
+
 static bool changes_backup(const char *verb)
 {
     return strcmp(verb, "init") == 0 || strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0;
@@ -253,6 +303,8 @@ static int run_verb(struct admin_backup_task *task, const char *verb)
             "a second site only reads the backup; run this at the main site, or run reghactl backup promote first");
     if (task->begins_following)
         return follow(task);
+    if (strcmp(verb, "demote") == 0)
+        return demote(task);
     if (strcmp(verb, "promote") == 0)
         return admin_promote_run(task);
     if (strcmp(verb, "init") == 0)
@@ -292,6 +344,9 @@ int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err 
     } else if (strcmp(verb, "promote") == 0) {
         task.reads_key = admin_target_take_flag(&argc, argv, "--key-stdin");
         task.is_confirmed = task.reads_key && admin_target_take_flag(&argc, argv, "--confirm");
+        is_valid = argc == 1;
+    } else if (strcmp(verb, "demote") == 0) {
+        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
         is_valid = argc == 1;
     } else if (strcmp(verb, "prune") == 0) {
         is_valid = argc == 1;

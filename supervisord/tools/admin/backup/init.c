@@ -10,8 +10,26 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/backup/baseline.h"
 
 #define DEFAULT_INTERVAL "24h"
+
+/* The demoted site follows the next snapshot, and would delete the images that only it has. */
+static int check_merged(struct admin_backup_task *task, const char *snapshot)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive copies = {.job = &task->job, .side = BACKUP_SOURCE};
+    int r = backup_job_open(&task->job, BACKUP_SOURCE, &task->store.location);
+
+    if (r == 0)
+        r = backup_baseline_list(&copies);
+    if (r < 0 || (copies.count == 1 && strcmp(copies.snapshots[0].name, snapshot) == 0))
+        return r;
+    return err_set(
+        task->err, EPERM,
+        "snapshot %s has the pushes of a demoted site; first run reghactl restore --merge, or add --force to drop them",
+        snapshot);
+}
 
 static int check_takeover(struct admin_backup_task *task, const struct backup_archive *archive)
 {
@@ -24,6 +42,8 @@ static int check_takeover(struct admin_backup_task *task, const struct backup_ar
             task->err, EPERM,
             "%s has the snapshots of another cluster or key; --key-stdin, --keep-key or, with a new recovery key, --force takes them over, and will prune them",
             task->backup.name);
+    if (archive->count > 0 && backup_archive_is_released(archive) && !task->call->is_forced)
+        return check_merged(task, archive->snapshots[0].name);
     return 0;
 }
 

@@ -95,7 +95,7 @@ static void print_next_steps(struct admin_backup_task *task, const char *name)
         task,
         "This site accepts pushes, and has no backup. If the former one has survived, add its\n"
         "latest images and take it over:\n"
-        "  reghactl restore --from %s\n"
+        "  reghactl restore --merge --from %s\n"
         "  reghactl backup init %s --key-stdin <recovery.key",
         location, location);
 }

@@ -25,6 +25,17 @@ static void print_summary(struct admin_backup_task *task, const char *snapshot)
                             job->outcome_counts[BACKUP_OUTCOME_RESTORED], job->written_link_count,
                             world_gc_format_size(job->copied_bytes, size),
                             is_import ? task->backup.name : "snapshot ", snapshot);
+    if (job->is_merge && !job->common.names.first)
+        admin_backup_task_print(
+            task,
+            "Warning: no common snapshot is known, so all tags that differ are conflicts.\n"
+            "If the other site runs, run reghactl backup demote there, and repeat this command.");
+    if (job->outcome_counts[BACKUP_OUTCOME_CONFLICT] > 0)
+        admin_backup_task_print(
+            task,
+            "Conflicting tags keep this site's image. To take the other one, run:\n"
+            "  reghactl restore REPOSITORY:TAG --confirm --snapshot %s%s%s",
+            snapshot, task->from ? " --from " : "", task->from ? task->from : "");
     if (job->inventory.damaged_count > 0)
         admin_backup_task_print(
             task, "Warning: this snapshot lacks images that were damaged when it was written");
@@ -53,7 +64,7 @@ static const char *select_snapshot(const struct admin_backup_task *task)
 {
     const struct settings_backup *settings = &task->store.registry->backup;
 
-    if (task->snapshot || task->from || settings->rebuild_location[0] == '\0')
+    if (task->snapshot || task->from || task->merges || settings->rebuild_location[0] == '\0')
         return task->snapshot;
     return settings->rebuild_snapshot;
 }
@@ -64,7 +75,7 @@ static int restore_images(struct admin_backup_task *task)
     struct backup_restore restore = {
         .source = &task->backup,
         .target = &task->store.location,
-        .may_import = task->from != NULL,
+        .may_import = task->from && !task->merges,
         .snapshot = select_snapshot(task),
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
@@ -73,6 +84,8 @@ static int restore_images(struct admin_backup_task *task)
             !task->call->is_forced && admin_backup_space_is_predictable(&task->store),
     };
     const bool has_key = admin_backup_task_load_key(task) == 0; /* A rebuilt cluster has none. */
+
+    job->is_merge = task->merges;
     int r = backup_restore_run(job, &restore);
 
     task->call->is_changed |= job->copied_bytes > 0 || job->written_link_count > 0;
@@ -120,8 +133,13 @@ int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err
     task.from = admin_target_take_value(&argc, argv, "--from");
     task.snapshot = admin_target_take_value(&argc, argv, "--snapshot");
     task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
+    task.merges = admin_target_take_flag(&argc, argv, "--merge");
     if (argc > 1 || (argc == 1 && argv[0][0] == '-'))
         return ADMIN_CALL_USAGE_ERROR;
+    if (task.merges && (argc == 1 || task.snapshot || task.is_confirmed))
+        return err_set(
+            err, EINVAL,
+            "--merge takes the whole newest snapshot; omit the image, --snapshot and --confirm");
     task.image = argc == 1 ? argv[0] : NULL;
     return run_task(&task);
 }

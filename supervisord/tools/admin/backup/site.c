@@ -23,8 +23,7 @@ static bool takes_pushes(const struct admin_backup_task *task)
            !info.readonly;
 }
 
-static int run_with_stores(struct admin_backup_task *task,
-                           int (*step)(struct admin_backup_task *task))
+static int check_no_retention(const struct admin_backup_task *task)
 {
     const struct settings_gc *gc = &task->store.registry->gc;
 
@@ -32,7 +31,16 @@ static int run_with_stores(struct admin_backup_task *task,
         return err_set(
             task->err, EPERM,
             "gc.retention or gc.untagged would delete images of the main site; remove them from regha.conf");
-    int r = admin_backup_task_locate_store(task);
+    return 0;
+}
+
+static int run_with_stores(struct admin_backup_task *task,
+                           int (*step)(struct admin_backup_task *task))
+{
+    int r = check_no_retention(task);
+
+    if (r == 0)
+        r = admin_backup_task_locate_store(task);
     if (r == 0)
         r = admin_backup_task_locate_backup(task);
     /* Later, a missing tree means a missing mount. */
@@ -73,7 +81,7 @@ int admin_site_follow(struct admin_backup_task *task)
     if (settings->location[0] != '\0' && !settings->is_followed)
         return err_set(
             task->err, EPERM,
-            "this cluster writes a backup; remove the group `backup` from regha.conf first");
+            "this cluster writes a backup; to keep its pushes, see \"Return to the main site\" in regha-recover(7), or else remove the group `backup` from regha.conf first");
     const int r = admin_freeze_check_nodes(task);
     return r < 0 ? r : run_with_stores(task, begin_following);
 }
@@ -121,4 +129,27 @@ int admin_site_update(struct admin_backup_task *task)
             task->err, EPERM,
             "config.yml allows pushes, which a second site would delete; run reghactl backup promote");
     return run_with_stores(task, copy_newest_snapshot);
+}
+
+static int commit_demotion(struct admin_target *target, const void *unused, struct err *err)
+{
+    int r = admin_backup_config_set(target, "backup.follow", "true", err);
+
+    (void)unused;
+    if (r == 0)
+        r = admin_backup_config_set_string(target, "backup.every", DEFAULT_INTERVAL, err);
+    if (r == 0)
+        r = admin_freeze_set(target, true, err);
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+int admin_site_stop_pushes(struct admin_backup_task *task)
+{
+    int r = check_no_retention(task);
+
+    if (r == 0)
+        r = admin_freeze_check_nodes(task);
+    if (r == 0)
+        r = admin_target_run(task->call, task->registry_name, commit_demotion, NULL, task->err);
+    return r < 0 || task->call->is_dry_run ? r : admin_freeze_wait(task);
 }

@@ -11,4 +11,10 @@ int admin_site_follow(struct admin_backup_task *task);
 /* Copies the newest snapshot, and sets `task->followed_time_ns`. */
 int admin_site_update(struct admin_backup_task *task);
 
+/*
+ * Makes the registry a second site of its own backup, which is the job's locked target. Nothing is copied
+ * or deleted before admin_site_update() runs with `task->begins_following`.
+ */
+int admin_site_stop_pushes(struct admin_backup_task *task);
+
 #endif

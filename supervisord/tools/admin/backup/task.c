@@ -229,6 +229,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_PRUNED] = {"pruned", "would prune", ""},
         [BACKUP_OUTCOME_SKIPPED] = {"skipped", "would skip", ": "},
         [BACKUP_OUTCOME_DELETED] = {"deleted", "would delete", ""},
+        [BACKUP_OUTCOME_CONFLICT] = {"conflict", "conflict", ": "},
         [BACKUP_OUTCOME_HEALED] = {"healed", "would heal", ": the backup's copy "},
     };
     struct admin_backup_task *task = owner;

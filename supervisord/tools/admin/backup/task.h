@@ -22,7 +22,7 @@ struct admin_backup_task {
     struct err *err;
     /* The operator's arguments; NULL if absent. */
     const char *registry_name, *from, *snapshot, *image;
-    bool is_confirmed, is_scheduled, begins_following, reads_key, keeps_key;
+    bool is_confirmed, is_scheduled, begins_following, reads_key, keeps_key, merges;
     bool lists_only_damage;
     bool fails_fast; /* The command is quick to repeat, so it does not wait out an outage. */
 
