@@ -12,7 +12,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
   policy/replica tools/admin/garage/workers tools/admin/monitor/record settings/syntax/toml_edit
   tools/setup/step/step tools/setup/config tools/setup/minio_volumes tools/store/key
-  policy/backup_pass policy/backup_retention policy/backup_schedule tools/backup/loss tools/backup/merge
+  policy/backup/pass policy/backup/retention policy/backup/schedule policy/backup/loss policy/backup/merge
   policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

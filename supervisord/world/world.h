@@ -16,7 +16,7 @@
 #include "supervisord/cluster/retired.h"
 #include "supervisord/issuer/message.h"
 #include "supervisord/keepalived/other_daemon.h"
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 #include "supervisord/policy/breaker.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/backup_report.h"

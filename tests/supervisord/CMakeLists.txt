@@ -125,8 +125,6 @@ add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 
-regha_test(supervisord/backup/loss backup)
-regha_test(supervisord/backup/merge backup)
 regha_test(supervisord/backup/parts store)
 
 regha_test(supervisord/gc/revival gc)

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "supervisord/policy/backup_retention.h"
+#include "supervisord/policy/backup/retention.h"
 
 #define SETTINGS_BACKUP_DEFAULT_MAX_LAG_HOURS 48
 

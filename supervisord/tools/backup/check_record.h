@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "supervisord/policy/backup_pass.h"
+#include "supervisord/policy/backup/pass.h"
 #include "supervisord/tools/backup/inventory.h"
 
 #define BACKUP_CHECK_RECORD_KEY "regha/check"

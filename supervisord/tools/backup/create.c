@@ -5,9 +5,9 @@
 #include <inttypes.h>
 
 #include "base/wall_clock.h"
+#include "supervisord/policy/backup/loss.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/layout.h"
-#include "supervisord/tools/backup/loss.h"
 #include "supervisord/tools/backup/scan.h"
 
 /* A partial manifest is left out, because the first lists do not show whether it is a referrer. */

@@ -7,8 +7,8 @@
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/policy/backup/merge.h"
 #include "supervisord/tools/backup/layout.h"
-#include "supervisord/tools/backup/merge.h"
 #include "supervisord/tools/gc/tag_record.h"
 
 /* A tag is read again just before it is written, because a client may have pushed it meanwhile. */

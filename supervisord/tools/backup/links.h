@@ -10,7 +10,7 @@
 
 #include "supervisord/tools/backup/job.h"
 
-/* A tag that points to another image is changed only if the job is confirmed, or by merge.h. */
+/* A tag that points to another image is changed only if the job is confirmed, or in a merge. */
 int backup_links_write(struct backup_job *job);
 
 /* Also records the written tags as restored, so that gc does not take them for new pushes. */

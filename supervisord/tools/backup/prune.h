@@ -3,7 +3,7 @@
 #ifndef SUPERVISORD_BACKUP_PRUNE_H
 #define SUPERVISORD_BACKUP_PRUNE_H
 
-#include "supervisord/policy/backup_retention.h"
+#include "supervisord/policy/backup/retention.h"
 #include "supervisord/tools/backup/archive.h"
 
 /* `archive` is the job's locked target. Call after backup_survey_run(), whose result stays valid. */

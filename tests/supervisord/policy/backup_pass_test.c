@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/policy/backup_pass.h"
+#include "supervisord/policy/backup/pass.h"
 
 #define DAY_S      INT64_C(86400)
 #define PERIOD_S   (30 * DAY_S)

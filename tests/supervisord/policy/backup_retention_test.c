@@ -11,7 +11,7 @@
 
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "supervisord/policy/backup_retention.h"
+#include "supervisord/policy/backup/retention.h"
 
 #define HOUR_S        INT64_C(3600)
 #define DAY_S         (24 * HOUR_S)

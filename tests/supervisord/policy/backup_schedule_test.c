@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 
 #define HOUR_S        3600
 #define WALL(seconds) ((20000 * 24 * HOUR_S + (seconds)) * NS_PER_S)

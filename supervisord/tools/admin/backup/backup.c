@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/wall_clock.h"
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/tools/admin/backup/check.h"
 #include "supervisord/tools/admin/backup/init.h"

@@ -8,7 +8,7 @@
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "supervisord/cluster/request_crypto.h"
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 #include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/survey.h"
 #include "supervisord/world/gc.h"

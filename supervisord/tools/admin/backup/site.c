@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "base/wall_clock.h"
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/stage.h"

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "supervisord/tools/backup/merge.h"
+#include "supervisord/policy/backup/merge.h"
 
 static void only_different_changes_conflict(void **state)
 {

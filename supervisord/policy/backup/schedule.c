@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/backup_schedule.h"
+#include "supervisord/policy/backup/schedule.h"
 
 #include "base/duration.h"
 #include "base/macro.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/backup/loss.h"
+#include "supervisord/policy/backup/loss.h"
 
 enum backup_loss backup_loss_evaluate(const struct backup_loss_counts *former,
                                       const struct backup_loss_counts *current,

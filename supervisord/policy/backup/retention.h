@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backup_retention - selects the snapshots that a prune keeps.
+ * retention - selects the snapshots that a prune keeps.
  *
  * Pure: no I/O, clock or global state. The rules count only periods that have a snapshot, and do not
  * use the current time. A pause of the backups or a jump of the clock by years therefore costs about

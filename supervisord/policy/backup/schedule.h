@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backup_schedule - decides when a node starts a scheduled backup, and when a backup is overdue.
+ * schedule - decides when a node starts a scheduled backup, and when a backup is overdue.
  *
  * Pure: no I/O, clock or global state. A backup is due until one that began after the last scheduled
  * time has succeeded. A run that an outage or a failover has prevented is therefore made up.

@@ -4,8 +4,8 @@
  *
  * Pure: no I/O, clock or global state. Snapshots of an emptied or wrong storage would displace the good ones.
  */
-#ifndef SUPERVISORD_BACKUP_LOSS_H
-#define SUPERVISORD_BACKUP_LOSS_H
+#ifndef SUPERVISORD_POLICY_BACKUP_LOSS_H
+#define SUPERVISORD_POLICY_BACKUP_LOSS_H
 
 #include <stdbool.h>
 #include <stdint.h>

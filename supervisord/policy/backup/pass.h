@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * backup_pass - spreads the reading of a whole backup over the scheduled runs of one period.
+ * pass - spreads the reading of a whole backup over the scheduled runs of one period.
  *
  * Pure: no I/O, clock or global state. A blob's position is the first 32 bits of its digest. Each run
  * reads the next slice of the positions, whose length depends on the time since the previous run.

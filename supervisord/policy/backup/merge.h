@@ -4,8 +4,8 @@
  *
  * Pure: no I/O, clock or global state. Times of push are not used, because the sites' clocks can differ.
  */
-#ifndef SUPERVISORD_BACKUP_MERGE_H
-#define SUPERVISORD_BACKUP_MERGE_H
+#ifndef SUPERVISORD_POLICY_BACKUP_MERGE_H
+#define SUPERVISORD_POLICY_BACKUP_MERGE_H
 
 enum backup_merge_action { BACKUP_MERGE_KEEP, BACKUP_MERGE_MOVE, BACKUP_MERGE_CONFLICT };
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/backup_pass.h"
+#include "supervisord/policy/backup/pass.h"
 
 struct backup_pass_slice backup_pass_advance(struct backup_pass *pass, int64_t period_s,
                                              int64_t interval_s, int64_t now_s)

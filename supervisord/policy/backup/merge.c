@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/backup/merge.h"
+#include "supervisord/policy/backup/merge.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/policy/backup_retention.h"
+#include "supervisord/policy/backup/retention.h"
 
 #include <assert.h>
 

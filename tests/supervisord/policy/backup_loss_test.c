@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/tools/backup/loss.h"
+#include "supervisord/policy/backup/loss.h"
 
 static void more_than_half_is_a_loss(void **state)
 {
