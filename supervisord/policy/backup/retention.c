@@ -59,7 +59,8 @@ static void keep_newest(uint32_t limit, struct backup_retention_snapshot *snapsh
 /*
  * If the clock was set back, it is unknown which of the times are wrong. The periods that are out of
  * order or repeated then keep their snapshots without counting against the limit. A gap may be a
- * jump forward, which adds a period, so it raises the limit by one.
+ * jump forward, which adds a period, so it raises the limit by one. A small jump leaves no gap but
+ * begins the next period early, so there is always one spare period.
  */
 static void keep_first_of_periods(enum backup_period kind, uint32_t limit, bool needs_complete,
                                   struct backup_retention_snapshot *snapshots, size_t count)
@@ -75,7 +76,7 @@ static void keep_first_of_periods(enum backup_period kind, uint32_t limit, bool 
         const int64_t period = get_period(kind, snapshots[i].written_ns);
         has_gap |= first && is_gap(kind, first->written_ns - snapshots[i].written_ns);
         if (period < earliest_period) {
-            if (period_count > (has_gap ? limit + 1 : limit))
+            if (period_count > (has_gap ? limit + 2 : limit + 1))
                 break;
             period_count++;
             earliest_period = period;

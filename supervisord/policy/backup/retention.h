@@ -3,8 +3,8 @@
  * retention - selects the snapshots that a prune keeps.
  *
  * Pure: no I/O, clock or global state. The rules count only periods that have a snapshot, and do not
- * use the current time. A pause of the backups or a jump of the clock by years therefore costs about
- * one snapshot of each rule.
+ * use the current time. A pause of the backups or a jump of the clock by years therefore deletes
+ * no snapshot that a rule promises.
  */
 #ifndef SUPERVISORD_POLICY_BACKUP_RETENTION_H
 #define SUPERVISORD_POLICY_BACKUP_RETENTION_H
@@ -24,7 +24,7 @@ enum backup_period {
 struct backup_retention_rules {
     /* Keeps this many complete snapshots, and up to as many incomplete ones between them. Not 0. */
     uint32_t newest_count;
-    /* Unless it is 0, keeps the first snapshot of the latest period and of this many earlier ones. */
+    /* Unless it is 0, keeps the first snapshot of the latest period, this many before it and a spare. */
     uint32_t period_counts[BACKUP_PERIOD_COUNT];
 };
 

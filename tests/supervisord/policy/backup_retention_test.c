@@ -74,12 +74,12 @@ static bool stands_for(const struct history *history, size_t index, enum backup_
            get_true_period(kind, time_s + error_s % lengths_s[kind]) == period;
 }
 
-/* Each past period of each rule has a snapshot, except the `excused_count` oldest ones. */
-static void check_periods(const struct history *history, int64_t excused_count)
+/* Each past period of each rule has a snapshot. */
+static void check_periods(const struct history *history)
 {
     for (enum backup_period kind = 0; kind < BACKUP_PERIOD_COUNT; kind++) {
         const int64_t current = get_true_period(kind, history->true_times_s[0]);
-        const int64_t oldest = MAX(current - history->rules.period_counts[kind] + excused_count, 0);
+        const int64_t oldest = MAX(current - history->rules.period_counts[kind], 0);
         int64_t reached = current;
 
         for (size_t i = 0; i < history->count && reached > oldest; i++)
@@ -101,12 +101,12 @@ static void simulate_year(int64_t clock_error_s)
 
         for (int64_t offset_s = 0; offset_s < DAY_S; offset_s += interval_s) {
             back_up(&history, day * DAY_S + offset_s, day % 47 >= 44 ? clock_error_s : 0, true);
-            check_periods(&history, clock_error_s == 0 ? 0 : 1);
+            check_periods(&history);
         }
     }
     for (int64_t day = 366; day < 500; day++)
         back_up(&history, day * DAY_S, 0, true);
-    assert_in_range(history.count, 15, 15 + 3 + 4); /* No misdated snapshot stays for ever. */
+    assert_in_range(history.count, 16, 16 + 4 + 5); /* No misdated snapshot stays for ever. */
 }
 
 static void year_with_changing_intervals_has_all_periods(void **state)
@@ -115,7 +115,7 @@ static void year_with_changing_intervals_has_all_periods(void **state)
     simulate_year(0);
 }
 
-static void wrong_clock_costs_at_most_the_oldest_period(void **state)
+static void year_with_a_wrong_clock_has_all_periods(void **state)
 {
     static const int64_t errors_s[] = {2 * HOUR_S, DAY_S, 9 * DAY_S + 5 * HOUR_S, 45 * DAY_S,
                                        3650 * DAY_S};
@@ -129,8 +129,8 @@ static void wrong_clock_costs_at_most_the_oldest_period(void **state)
 
 static void first_snapshot_of_each_calendar_period_stays(void **state)
 {
-    /* 6, 5 and 4 March, the Monday before, and the first days of March and of February. */
-    static const int64_t days[] = {65, 64, 63, 60, 56, 31};
+    /* 6, 5 and 4 March, two Mondays before, and the first days of three months. */
+    static const int64_t days[] = {65, 64, 63, 60, 56, 49, 31, 0};
     struct history history = {.rules = {1, {1, 1, 1}}};
 
     (void)state;
@@ -160,7 +160,7 @@ static void lasting_damage_keeps_both_histories(void **state)
     (void)state;
     for (int64_t time_s = 0; time_s < 200 * DAY_S; time_s += 4 * HOUR_S) {
         back_up(&history, time_s, 0, time_s < 10 * DAY_S);
-        check_periods(&history, 0);
+        check_periods(&history);
     }
     for (size_t day = 0; day < 7; day++)
         assert_int_equal(history.true_times_s[history.count - 1 - day], (int64_t)day * DAY_S);
@@ -170,7 +170,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(year_with_changing_intervals_has_all_periods),
-        cmocka_unit_test(wrong_clock_costs_at_most_the_oldest_period),
+        cmocka_unit_test(year_with_a_wrong_clock_has_all_periods),
         cmocka_unit_test(first_snapshot_of_each_calendar_period_stays),
         cmocka_unit_test(count_alone_ignores_the_age),
         cmocka_unit_test(lasting_damage_keeps_both_histories),
