@@ -283,6 +283,27 @@ class WayBack(TwoSites):
         self.assertEqual(pullable_tags(self.store), pushed)
 
 
+@unittest.skipUnless("REGHA_FORMER_BIN" in os.environ, "REGHA_FORMER_BIN must name the programs of 0.3.0")
+class FormerRelease(TwoSites):
+    @staticmethod
+    def former(*words, **options):
+        return one_node.run(pathlib.Path(os.environ["REGHA_FORMER_BIN"], "regha-admin"), *words, **options)
+
+    def test_former_release_follows_and_writes_until_a_takeover(self):
+        self.former("backup")
+        self.become_second_site()
+        switch_site("second", "main")
+        push(self.store, "v2")
+        admin("backup")
+        switch_site("main", "second")
+        self.former("backup", "--if-due")
+        self.assertEqual(pullable_tags(self.mirror), pullable_tags(self.store))
+        self.promote()
+        admin("backup", "init", self.location, "--key-stdin", stdin=self.recovery_key)
+        switch_site("second", "main")
+        self.assertIn("another cluster", self.former("backup", status=6)["error"])
+
+
 class RebuildsFromBuckets(BehindProxy, Recovery):
     def test_new_keys_of_the_backup_are_remembered(self):
         admin("backup")
