@@ -2,6 +2,7 @@
 """The manual's drill and second site beside the recommended cluster. The client is skopeo, and only its DNS changes."""
 import json
 import os
+import re
 import tempfile
 import time
 
@@ -11,10 +12,18 @@ from client_machine import FreshMachine
 from machine import wait_for
 from operate import REGHA_CONF, blocks, follow, printed_recovery_key
 from recommended import ADDRESSES, NAME, VIP
-from run import say
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 OTHER_VIP, REGISTRY = "10.0.0.101", f"{NAME}:5000"
+
+
+def check_sample(samples, output):
+    """The output has each line of the manual's sample, except for numbers, sizes, digests and omissions."""
+
+    def shapes(text):
+        return {" ".join(re.sub(r"sha256:\S+|\d[\d.]*( (Ki)?B)?", "N", line).split()) for line in text.splitlines()}
+
+    assert shapes("".join(samples)) - {"..."} <= shapes(output), output
 
 
 class Client(FreshMachine):
@@ -44,7 +53,7 @@ def cluster(open_cluster):
             cluster.push("base", tag)
         output = follow("Back up", cluster.nodes["n1"])
         key = printed_recovery_key(output)
-        say(output.replace(key, "KEY"))
+        check_sample(blocks("Back up", "text"), output)
         for node in cluster.nodes.values():
             node.write("/root/recovery.key", key)
         yield cluster
@@ -74,7 +83,7 @@ def test_drill(cluster, client):
     spare.shell(f"""nft 'add table ip watch; add chain ip watch out {{ type filter hook output priority 0; }}
         add rule ip watch out ip daddr {{ {production} }} counter'""")
     digest, before = client.pull("base:v1"), backup_files()
-    say(spare.shell(set_up + restore))
+    check_sample(blocks("Run a drill", "text"), spare.shell(set_up + restore))
     client.resolve_to(OTHER_VIP)
     assert client.copy("base:v1", "base:drill") == digest
     spare.shell(end)
@@ -110,15 +119,15 @@ def test_promotion_and_way_back(cluster, client):
     unsaved = client.copy("base:v2", "app:main", "app:both")
     cluster.on_all(lambda node: node.cut_power())
 
-    say(follow("Promote the second site", second))
+    check_sample(blocks("Promote the second site", "text"), follow("Promote the second site", second))
     client.resolve_to(OTHER_VIP)
     pushed = client.copy("base:v3", "app:second", "app:both")
     second.shell("reghactl user add bob --role pull; reghactl certificate renew; reghactl nagios")
 
     cluster.on_all(lambda node: node.power_on())
     cluster.wait_healthy()
-    say(second.shell(demote))
-    say(output := main.shell(merge + take_over))
+    second.shell(demote)
+    check_sample(blocks("Return to the main site", "text"), output := main.shell(merge + take_over))
     assert [line for line in output.splitlines() if line.startswith("conflict")] == [
         f"conflict app:both: {unsaved} here, {pushed} in the snapshot"
     ]
