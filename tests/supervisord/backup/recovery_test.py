@@ -140,12 +140,14 @@ class Drills(Recovery):
 
 class Takeovers(Recovery):
     def test_key_stays_and_the_former_cluster_is_locked_out(self):
+        self.keep(365)
         admin("backup")
         switch_site("former", "new")
         one_node.configure(self.store.yaml)
         words = ("backup", "init", self.location, "--key-stdin")
         self.refuses("no backup with this recovery key", *words, stdin="ab" * 32, status=6)
         self.assertNotIn("recovery_key", admin(*words, stdin=self.recovery_key))
+        self.assertIn("keep = 365;", REGHA_CONF.read_text())
         self.assertFalse(admin(*words, stdin=self.recovery_key)["changed"])
         admin("backup")
         self.assertEqual([row["authenticated"] for row in admin("backup", "list")["snapshots"]], ["yes", "yes"])

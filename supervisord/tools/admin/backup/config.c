@@ -6,7 +6,9 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "supervisord/settings/syntax/edit.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 #define REBUILD_BUCKET_SUFFIX ".rebuild.yml"
 
@@ -121,7 +123,48 @@ int admin_backup_config_set(const struct admin_target *target, const char *key, 
 
 int admin_backup_config_remove(const struct admin_target *target, struct err *err)
 {
-    return edit_key(target, remove_key, "backup", NULL, err);
+    static const char *const keys[] = {"backup.to", "backup.every", "backup.follow",
+                                       "backup.max_lag"};
+    int r = 0;
+
+    for (size_t i = 0; i < ARRAY_SIZE(keys) && r == 0; i++)
+        r = edit_key(target, remove_key, keys[i], NULL, err);
+    return r;
+}
+
+static bool has_own_retention(const struct admin_target *target)
+{
+    const struct backup_retention_rules *rules = &target->registry->backup.retention;
+
+    for (size_t i = 0; i < BACKUP_PERIOD_COUNT; i++)
+        if (value_origin_is_set_in_file(target->settings->origins, &rules->period_counts[i]))
+            return true;
+    return value_origin_is_set_in_file(target->settings->origins, &rules->newest_count);
+}
+
+static int set_count(const struct admin_target *target, const char *key, uint32_t count,
+                     struct err *err)
+{
+    char text[16];
+
+    snprintf(text, sizeof(text), "%u", (unsigned)count);
+    return edit_key(target, settings_edit_set, key, text, err);
+}
+
+int admin_backup_config_inherit(const struct admin_target *target,
+                                const struct settings_backup *saved, struct err *err)
+{
+    static const char *const keys[BACKUP_PERIOD_COUNT] = {"backup.keep_daily", "backup.keep_weekly",
+                                                          "backup.keep_monthly"};
+    const struct backup_retention_rules *rules = &saved->retention;
+
+    if (has_own_retention(target) ||
+        memcmp(rules, &target->registry->backup.retention, sizeof(*rules)) == 0)
+        return 0;
+    int r = set_count(target, "backup.keep", rules->newest_count, err);
+    for (size_t i = 0; i < BACKUP_PERIOD_COUNT && r == 0; i++)
+        r = set_count(target, keys[i], rules->period_counts[i], err);
+    return r;
 }
 
 int admin_backup_config_append(const struct admin_target *target, const char *key,

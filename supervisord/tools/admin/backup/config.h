@@ -11,7 +11,11 @@ int admin_backup_config_set_location(const struct admin_target *target,
                                      const struct admin_backup_task *task,
                                      const char *default_interval);
 
-/* Removes the group. The file of a bucket stays, so that `backup init` can name it. */
+/* Takes the saved rules for keeping snapshots, unless the registry has its own. */
+int admin_backup_config_inherit(const struct admin_target *target,
+                                const struct settings_backup *saved, struct err *err);
+
+/* Removes the location and the schedule. The file of a bucket stays, so that `backup init` can name it. */
 int admin_backup_config_remove(const struct admin_target *target, struct err *err);
 
 /* Records the backup at the path `source`, and one of its snapshots, as the defaults of `restore`. */

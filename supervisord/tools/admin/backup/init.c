@@ -9,6 +9,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/backup/saved.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/backup/baseline.h"
 
@@ -98,6 +99,8 @@ static int commit_settings(struct admin_target *target, const void *argument, st
 
     if (r == 0)
         r = put_owner(target, task);
+    if (r == 0 && task->saved_settings.retention.newest_count > 0)
+        r = admin_backup_config_inherit(target, &task->saved_settings, err);
     if (r == 0)
         r = admin_backup_config_set_location(target, task, DEFAULT_INTERVAL);
     return r < 0 ? r : admin_change_commit(target->change, err);
@@ -131,13 +134,41 @@ static void warn_if_not_mounted(const struct backup_location *backup)
             backup->name);
 }
 
+/* check_takeover() reports a wrong key. */
+static int load_saved_settings(struct admin_backup_task *task, const char *recovery_key)
+{
+    CLEANUP(backup_job_fini) struct backup_job job = {.err = task->err};
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &job, .side = BACKUP_SOURCE};
+    CLEANUP(admin_saved_fini) struct admin_saved saved = {.config = NULL};
+    int r = backup_archive_open(&archive, &task->backup);
+
+    if (r < 0 || archive.count == 0 || strcmp(archive.marker.key, task->key.fingerprint) != 0)
+        return r;
+    r = admin_saved_open(&saved, &archive, 0, recovery_key);
+    if (r < 0)
+        return task->call->is_forced
+                   ? 0
+                   : err_set(task->err, -r,
+                             "%s; with --force, this cluster's own rules prune the snapshots",
+                             task->err->text);
+    const struct settings *settings = saved.config->settings;
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (settings->registry_count == 1 ||
+            strcmp(settings->registries[i].params.name, task->store.registry->params.name) == 0)
+            task->saved_settings = settings->registries[i].backup;
+    return 0;
+}
+
 /* The cluster that had the key may return, so this one gets an owner's ID of its own. */
 static int read_key(struct admin_backup_task *task)
 {
     char recovery_key[ADMIN_RECOVERY_INPUT_BYTES];
     uint8_t id[DIGEST_TEXT_BYTES / 2];
-    const int r = admin_recovery_read_key(recovery_key, &task->key, task->err);
+    int r = admin_recovery_read_key(recovery_key, &task->key, task->err);
 
+    if (r == 0)
+        r = load_saved_settings(task, recovery_key);
     explicit_bzero(recovery_key, sizeof(recovery_key));
     if (r < 0 || strcmp(task->key.fingerprint, task->marker.key) == 0)
         return r;
@@ -176,11 +207,11 @@ int admin_backup_init_run(struct admin_backup_task *task)
     char recovery_key[ADMIN_RECOVERY_TEXT_BYTES] = "";
 
     task->fails_fast = true;
-    int r = select_key(task, recovery_key);
+    int r = admin_backup_task_locate_backup(task);
     if (r == 0)
         r = admin_backup_task_locate_store(task);
     if (r == 0)
-        r = admin_backup_task_locate_backup(task);
+        r = select_key(task, recovery_key);
     if (r == 0)
         r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
     if (r == 0)

@@ -35,6 +35,8 @@ struct admin_backup_task {
     struct admin_recovery_public_key key;
     struct backup_archive_marker marker;        /* Of a backup that belongs to this cluster. */
     struct backup_archive_marker former_marker; /* Of a backup that `init` has taken over. */
+    struct settings_backup
+        saved_settings; /* Of the cluster that had the key; all zero if unknown. */
     struct backup_job job;
     char lock_holder[SETTINGS_NAME_BYTES + 32];
     int64_t snapshot_time_ns; /* When a successful backup, or copy to a second site, began. */
