@@ -344,6 +344,24 @@ bool backup_archive_is_suspect(const struct backup_archive *archive, size_t inde
     return snapshot->trust == BACKUP_SNAPSHOT_ALTERED;
 }
 
+int backup_archive_distrust_if_suspect(struct backup_archive *archive, size_t index)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory earlier = {.arena = NULL};
+
+    if (!archive->job->list_key || archive->snapshots[index].trust == BACKUP_SNAPSHOT_AUTHENTIC)
+        return 0;
+    for (size_t i = index + 1; i < archive->count && !backup_archive_is_suspect(archive, index);
+         i++) {
+        const int r = backup_archive_load(archive, i, &earlier);
+
+        if (r < 0 && !archive->snapshots[i].is_unreadable)
+            return r;
+    }
+    if (backup_archive_is_suspect(archive, index))
+        archive->snapshots[index].trust = BACKUP_SNAPSHOT_ALTERED;
+    return 0;
+}
+
 int backup_archive_delete(struct backup_archive *archive, size_t index)
 {
     struct backup_archive_snapshot *snapshot = &archive->snapshots[index];

@@ -72,6 +72,9 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
 /* Whether a list is altered, or is not authentic although an earlier one is. Load all lists first. */
 bool backup_archive_is_suspect(const struct backup_archive *archive, size_t index);
 
+/* Treats a loaded list as altered if it is suspect, because removing a MAC needs no key. */
+int backup_archive_distrust_if_suspect(struct backup_archive *archive, size_t index);
+
 /* Lists the snapshots again, and fails if `name` is no longer among them. */
 int backup_archive_check_not_pruned(struct backup_archive *archive, const char *name);
 

@@ -49,11 +49,13 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (!restore->is_source_read_only)
         backup_pin_snapshot(job, restore->used_snapshot);
     r = backup_archive_load(&archive, index, &job->inventory);
+    if (r == 0)
+        r = backup_archive_distrust_if_suspect(&archive, index);
     restore->trust = archive.snapshots[index].trust;
     if (r == 0 && restore->trust == BACKUP_SNAPSHOT_ALTERED && !restore->accepts_altered_list)
         return err_set(
             job->err, EPERM,
-            "snapshot %s was altered or renamed; --snapshot selects another one, and --force accepts it",
+            "snapshot %s was altered, or written without this cluster's key; --snapshot selects another one, and --force accepts it",
             restore->used_snapshot);
     if (r == -EBADMSG &&
         backup_archive_check_not_pruned(&archive, restore->used_snapshot) == -ESTALE)

@@ -737,6 +737,7 @@ class Checks(Case):
         self.assertNotIn("Warning", admin("backup")["output"])
         self.assertEqual(pullable_tags(self.restore_elsewhere()), self.tags)
         self.redate(late := admin("backup")["snapshot"], late)
+        self.refuses("was altered", "restore", "--dry-run", status=6)
         self.assertIn(f"{late} is not authentic", admin("backup")["output"])
         self.assertEqual(column("authenticated"), ["yes", "no", "yes", "no"])
 

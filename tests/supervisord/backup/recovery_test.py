@@ -87,6 +87,12 @@ class Rebuilds(Recovery):
         self.assertFalse(REGHA_CONF.exists())
         self.assertIn(f"Warning: {self.store.root} already has images", self.rebuild()["output"])
 
+    def test_list_without_its_mac_counts_as_altered(self):
+        admin("backup")
+        self.redate(name := admin("backup")["snapshot"], name)
+        one_node.erase()
+        self.check_refusal("was altered")
+
     def test_altered_snapshot_needs_its_full_name(self):
         self.rewrite_list(name := admin("backup")["snapshot"], lambda text: text.replace(" v1 ", " v2 "))
         one_node.erase()

@@ -25,8 +25,13 @@ int admin_saved_open(struct admin_saved *saved, struct backup_archive *archive, 
         return err_set(job->err, EINVAL, "a recovery key has 64 hexadecimal digits");
     job->list_key = key.bytes;
     int r = backup_archive_load(archive, index, &job->inventory);
+    if (r == 0)
+        r = backup_archive_distrust_if_suspect(archive, index);
     job->list_key = NULL;
     saved->snapshot = archive->snapshots[index];
+    /* A list has its MAC and its configuration from the same key. */
+    if (saved->snapshot.trust == BACKUP_SNAPSHOT_UNKNOWN_KEY)
+        saved->snapshot.trust = BACKUP_SNAPSHOT_ALTERED;
 
     const char *sealed = job->inventory.configuration;
     if (r == 0)
