@@ -285,11 +285,11 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
     if (r == 0 && restore->image)
         r = select_names(job, restore);
     if (r == 0)
-        r = set_marker(job, restore, true);
-    if (r == 0)
         r = backup_copy_measure(job, &job->bytes_to_read);
     if (r == 0 && restore->checks_space_first && job->bytes_to_read > 0)
         r = check_space(job);
+    if (r == 0)
+        r = set_marker(job, restore, true);
     if (r == 0)
         r = copy_images(job, restore);
     if (r == 0)

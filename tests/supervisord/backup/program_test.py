@@ -520,7 +520,7 @@ class Guards(Case):
         shell(f"mount -o remount,nr_inodes=1000 {self.archive.root}")
         admin("backup")
         self.lose_store("4m")
-        self.refuses("below its reserve", "restore")
+        self.refuses("below its reserve", "restore", "--force")
         self.assertEqual(content(self.store), {})
         push(self.store, "v1")
         self.refuses("a restore is not finished", "backup", status=6)
@@ -538,6 +538,7 @@ class Guards(Case):
         for words in (("--dry-run",), ()):
             self.refuses("the images need 33 MiB", "restore", *words)
         self.assertEqual(content(self.store), {})
+        self.assertFalse((self.store.tree / "regha/restoring").exists())
         self.refuses("below its reserve", "restore", "--force")
         self.assertEqual(len(pullable_tags(self.store).keys() & {"large1", "large2"}), 1)
         self.assertEqual(content(self.restore_elsewhere()), saved)
