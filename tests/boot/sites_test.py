@@ -79,6 +79,7 @@ def test_drill(cluster, client):
     spare, active = cluster.nodes["n4"], cluster.active()
     set_up, restore, end = blocks("Run a drill", "sh")
     set_interval(active, "0s")
+    spare.shell(f"echo {VIP} {NAME} >>/etc/hosts")
     production = ", ".join([VIP, *(node.address for node in cluster.members)])
     spare.shell(f"""nft 'add table ip watch; add chain ip watch out {{ type filter hook output priority 0; }}
         add rule ip watch out ip daddr {{ {production} }} counter'""")
@@ -93,7 +94,7 @@ def test_drill(cluster, client):
     path = f"/srv/backup/docker/registry/v2/blobs/sha256/{layer[:2]}/{layer}/data"
     status, output = spare.try_shell(f"mv {path} layer; {set_up}{restore}")
     assert status == 1 and f"damaged base:v1: blob sha256:{layer} is missing" in output, output
-    spare.shell(f"mv layer {path}; {end}")
+    spare.shell(f"mv layer {path}; sed -i /{NAME}/d /etc/hosts; {end}")
     assert "counter packets 0 " in spare.shell("nft list table ip watch")
     assert cluster.active() is active and "drill" not in cluster.client.tags("base")
 
@@ -114,7 +115,7 @@ def test_image_reaches_the_second_site_within_three_minutes(cluster, client):
 
 def test_promotion_and_way_back(cluster, client):
     main, second = cluster.nodes["n1"], cluster.nodes["n4"]
-    demote, merge, take_over = blocks("Return to the main site", "sh")
+    demote, merge, take_users, take_over = blocks("Return to the main site", "sh")
     set_interval(main, "0s")
     unsaved = client.copy("base:v2", "app:main", "app:both")
     cluster.on_all(lambda node: node.cut_power())
@@ -127,7 +128,7 @@ def test_promotion_and_way_back(cluster, client):
     cluster.on_all(lambda node: node.power_on())
     cluster.wait_healthy()
     second.shell(demote)
-    check_sample(blocks("Return to the main site", "text"), output := main.shell(merge + take_over))
+    check_sample(blocks("Return to the main site", "text"), output := main.shell(merge + take_users + take_over))
     assert [line for line in output.splitlines() if line.startswith("conflict")] == [
         f"conflict app:both: {unsaved} here, {pushed} in the snapshot"
     ]

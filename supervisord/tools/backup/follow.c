@@ -30,11 +30,35 @@ static int lock_target(struct backup_job *job)
     return r;
 }
 
+/* For release 0.3.0, the origin is the backup's owner. */
+static int read_marker(struct backup_mirror *mirror, const struct backup_archive *archive)
+{
+    int r = backup_mirror_read_marker(mirror);
+
+    if (r < 0 || mirror->is_claimed)
+        return r;
+    mirror->origin = archive->marker.owner;
+    r = backup_mirror_read_marker(mirror);
+    mirror->origin = archive->marker.key;
+    return r;
+}
+
+/* Release 0.3.0 has kept no copy of the list. */
+static bool has_baseline(struct backup_job *job, const char *snapshot)
+{
+    CLEANUP(backup_archive_fini) struct backup_archive copies = {.job = job, .side = BACKUP_TARGET};
+    size_t index;
+
+    return backup_baseline_list(&copies) == 0 &&
+           backup_archive_find(&copies, snapshot, &index) == 0;
+}
+
 /* The origin is the backup's key, because a reinstalled main site would delete all images here. */
-static int check_claim(struct backup_mirror *mirror, const struct backup_follow *follow)
+static int check_claim(struct backup_mirror *mirror, const struct backup_archive *archive,
+                       const struct backup_follow *follow)
 {
     struct backup_job *job = mirror->job;
-    int r = backup_mirror_read_marker(mirror);
+    int r = read_marker(mirror, archive);
 
     if (r < 0 || (mirror->is_claimed && !follow->took_pushes))
         return r;
@@ -61,12 +85,13 @@ int backup_follow_check(struct backup_job *job, const struct backup_follow *foll
 
     if (r == 0)
         r = lock_target(job);
-    return r < 0 ? r : check_claim(&mirror, follow);
+    return r < 0 ? r : check_claim(&mirror, &archive, follow);
 }
 
-static int claim_target(struct backup_mirror *mirror, const struct backup_follow *follow)
+static int claim_target(struct backup_mirror *mirror, const struct backup_archive *archive,
+                        const struct backup_follow *follow)
 {
-    const int r = check_claim(mirror, follow);
+    const int r = check_claim(mirror, archive, follow);
 
     if (r < 0)
         return r;
@@ -118,17 +143,18 @@ int backup_follow_run(struct backup_job *job, struct backup_follow *follow)
     int r = open_stores(&archive, follow);
 
     if (r == 0)
-        r = backup_mirror_read_marker(&mirror);
+        r = read_marker(&mirror, &archive);
     if (r != 0)
         return r;
     follow->snapshot = archive.snapshots[0];
-    follow->was_current =
-        follow->trusts_marker && strcmp(mirror.snapshot, follow->snapshot.name) == 0;
+    follow->was_current = follow->trusts_marker &&
+                          strcmp(mirror.snapshot, follow->snapshot.name) == 0 &&
+                          has_baseline(job, mirror.snapshot);
     if (follow->was_current)
         return correct_future_time(&archive, follow);
     r = lock_target(job);
     if (r == 0)
-        r = claim_target(&mirror, follow);
+        r = claim_target(&mirror, &archive, follow);
     if (r == 0)
         r = copy_snapshot(&archive, follow);
     if (r < 0 || job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)

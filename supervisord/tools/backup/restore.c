@@ -254,8 +254,9 @@ static int copy_images(struct backup_job *job, const struct backup_restore *rest
 }
 
 /* The next merge starts from this snapshot, unless some of its images have not arrived. */
-static int finish_merge(struct backup_job *job, const char *snapshot)
+static int finish_merge(struct backup_job *job, struct backup_restore *restore)
 {
+    const char *snapshot = restore->used_snapshot;
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = job, .side = BACKUP_SOURCE};
     size_t index = 0;
@@ -263,8 +264,9 @@ static int finish_merge(struct backup_job *job, const char *snapshot)
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return 0;
     int r = backup_archive_list(&archive);
-    /* Without a baseline, the conflicts may be none, which a merge after the demotion will show. */
-    if (r < 0 || (!job->common.names.first && !backup_archive_is_released(&archive)))
+    /* Only a demotion passes the right baseline on. An older one shows conflicts that are none. */
+    restore->is_merge_early = !restore->was_promoted && !backup_archive_is_released(&archive);
+    if (r < 0 || restore->is_merge_early)
         return r;
     r = backup_archive_find(&archive, snapshot, &index);
     if (r == 0)
@@ -299,6 +301,6 @@ int backup_restore_run(struct backup_job *job, struct backup_restore *restore)
     backup_copy_report_damage(job);
     r = restore->used_snapshot[0] != '\0' ? backup_links_restore(job) : backup_links_write(job);
     if (r == 0 && job->is_merge)
-        r = finish_merge(job, restore->used_snapshot);
+        r = finish_merge(job, restore);
     return r < 0 ? r : set_marker(job, restore, false);
 }

@@ -17,10 +17,12 @@ struct backup_restore {
     const char *image;
     bool accepts_altered_list;
     bool checks_space_first;
+    bool was_promoted; /* The site has no backup yet, so a merge is from the lost main site. */
     bool is_source_read_only; /* The snapshot is not pinned, so a prune can end the restore. */
     /* Results. */
     char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* "" after an import. */
     enum backup_snapshot_trust trust;
+    bool is_merge_early; /* The other site has not been demoted. */
 };
 
 /* Damaged images and moved tags are reported, and are no error. */

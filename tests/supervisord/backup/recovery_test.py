@@ -193,7 +193,8 @@ class Promotions(TwoSites):
         self.assertEqual((CA.read_text(), users()), (ca, main_users))
         self.assertIn(f"https://{NAME}:5002/", CONFIG_YML.read_text())
         self.assertRegex(REGHA_CONF.read_text(), r'"public/\*",\s*"base"')
-        shell(f"! grep -rq {self.recovery_key} /etc/regha /etc/docker /run/regha {self.mirror.root}")
+        search = ["grep", "-rq", self.recovery_key, "/etc/regha", "/etc/docker", "/run/regha", "/var/lib"]
+        self.assertEqual(subprocess.run(search, check=False).returncode, 1)
         admin("certificate", "renew")
         self.assertTrue(verifies("-verify_hostname", NAME))
         self.assertFalse(self.promote()["changed"])
@@ -204,7 +205,10 @@ class Promotions(TwoSites):
         setup("--certificate", "/run/own.crt", "--certificate-key", "/run/own.key", "--port", "5443")
         certificate = CERTIFICATE.read_text()
         self.become_second_site()
+        shell(f"rm -r {self.mirror.tree}/regha/baseline")  # as after an upgrade from 0.3.0
+        admin("backup", "--if-due")
         self.assertIn("--confirm --key-stdin", admin("backup", "promote")["output"])
+        setup("--move", "--directory", self.new_directory().root)
         self.assertIn("setup --port 5443", self.promote("--confirm")["output"])
         self.assertEqual(CERTIFICATE.read_text(), certificate)
 
@@ -250,6 +254,10 @@ class WayBack(TwoSites):
             pushed = self.push_to(self.mirror, "second", "both", f"second{cycle}")
             self.assertEqual(admin("restore", "--merge", "--from", self.location)["restored"], ["a/b:saved"])
             self.take_over()
+            admin("backup")
+            switch_site("second", "main")
+            self.assertIn("is not demoted", admin("restore", "--merge")["output"])
+            switch_site("main", "second")
             admin("backup", "demote")
             admin("backup", "demote")
             self.assertIn("readonly", CONFIG_YML.read_text())
@@ -275,7 +283,7 @@ class WayBack(TwoSites):
         admin("backup")
         switch_site("second", "main")
         self.refuses("another cluster", "backup", "demote", status=6)
-        self.assertIn("no common snapshot", admin("restore", "--merge")["output"])
+        self.assertIn("is not demoted", admin("restore", "--merge")["output"])
 
         switch_site("main", "second")
         pushed |= self.push_to(self.mirror, "late")
@@ -289,6 +297,9 @@ class WayBack(TwoSites):
         switch_site("second", "main")
         self.assertNotIn("conflict", admin("restore", "--merge"))
         self.assertEqual(pullable_tags(self.store), pushed)
+        one_node.erase()
+        self.rebuild("--directory", self.new_directory().root)
+        self.assertNotRegex(CONFIG_YML.read_text() + REGHA_CONF.read_text(), "readonly|follow")
 
 
 @unittest.skipUnless("REGHA_FORMER_BIN" in os.environ, "REGHA_FORMER_BIN must name the programs of 0.3.0")

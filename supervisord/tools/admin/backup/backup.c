@@ -261,7 +261,7 @@ static int save_and_release(struct admin_backup_task *task)
         admin_backup_task_print(
             task,
             "This site refuses pushes. Repeat the command, with --confirm if images are missing,\n"
-            "or undo it with reghactl backup promote.");
+            "or undo it with reghactl backup promote and reghactl backup init.");
     return r;
 }
 

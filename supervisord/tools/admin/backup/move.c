@@ -9,6 +9,7 @@
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/config/trial.h"
+#include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/mirror.h"
 #include "supervisord/tools/backup/scan.h"
@@ -168,6 +169,8 @@ static int copy_changes(struct admin_backup_task *task)
             "the listed images are damaged; repair or delete them first (see reghactl verify --deep)");
     mover->tag_count = backup_inventory_count_tags(&job->inventory.names, BACKUP_NAME_COMPLETE);
     r = backup_mirror_write_names(job);
+    if (r == 0)
+        r = backup_baseline_pass_on(job);
     if (r == 0)
         admin_backup_task_print(task, "The new store has %" PRIu64 " tags; copied %s so far",
                                 mover->tag_count, world_gc_format_size(job->copied_bytes, size));

@@ -25,11 +25,6 @@ static void print_summary(struct admin_backup_task *task, const char *snapshot)
                             job->outcome_counts[BACKUP_OUTCOME_RESTORED], job->written_link_count,
                             world_gc_format_size(job->copied_bytes, size),
                             is_import ? task->backup.name : "snapshot ", snapshot);
-    if (job->is_merge && !job->common.names.first)
-        admin_backup_task_print(
-            task,
-            "Warning: no common snapshot is known, so all tags that differ are conflicts.\n"
-            "If the other site runs, run reghactl backup demote there, and repeat this command.");
     if (job->outcome_counts[BACKUP_OUTCOME_CONFLICT] > 0)
         admin_backup_task_print(
             task,
@@ -80,6 +75,7 @@ static int restore_images(struct admin_backup_task *task)
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
         .is_source_read_only = task->store.registry->backup.is_drill,
+        .was_promoted = task->store.registry->backup.location[0] == '\0',
         .checks_space_first =
             !task->call->is_forced && admin_backup_space_is_predictable(&task->store),
     };
@@ -94,6 +90,11 @@ static int restore_images(struct admin_backup_task *task)
     if (r < 0)
         return r;
     print_summary(task, restore.used_snapshot);
+    if (restore.is_merge_early)
+        admin_backup_task_print(
+            task,
+            "Warning: the other site is not demoted, so the tags that it has moved can show as conflicts.\n"
+            "If it runs, run reghactl backup demote there, and repeat this command.");
     if (restore.used_snapshot[0] != '\0' && restore.trust != BACKUP_SNAPSHOT_AUTHENTIC &&
         (has_key || restore.trust != BACKUP_SNAPSHOT_UNKNOWN_KEY))
         admin_backup_task_print(

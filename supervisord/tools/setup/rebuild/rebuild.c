@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
@@ -24,7 +25,13 @@ static int record_source(const struct setup_source *source,
 
     if (location[0] == '\0')
         return 0;
-    const int r = admin_target_open(change, registry->params.name, &target, err);
+    int r = admin_target_open(change, registry->params.name, &target, err);
+    /* A repeated demotion saves the files of a second site. */
+    if (r == 0 && registry == source->registry && registry->backup.is_followed) {
+        r = admin_backup_config_set(&target, "backup.follow", NULL, err);
+        if (r == 0)
+            r = admin_freeze_set(&target, false, err);
+    }
     if (r < 0)
         return r;
     if (registry == source->registry)
