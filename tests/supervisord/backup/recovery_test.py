@@ -83,7 +83,7 @@ class Rebuilds(Recovery):
         admin("backup")
         one_node.erase()
         result = one_node.run(BIN / "regha-setup", "--restore", self.location, stdin=self.recovery_key, status=1)
-        self.assertIn("although it has images? [y/N]", result["output"])
+        self.assertIn("Use this storage anyway? [y/N]", result["output"])
         self.assertFalse(REGHA_CONF.exists())
         self.assertIn(f"Warning: {self.store.root} already has images", self.rebuild()["output"])
 

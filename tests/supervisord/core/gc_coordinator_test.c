@@ -414,6 +414,8 @@ static void due_gc_is_postponed_while_healing_or_paused(void **state)
                       "healing");
     EXPECT_WITH_VALUE(world->overrides.paused_until_wall_ns, INT64_MAX, tick_at(due_ns + NS_PER_S),
                       "paused");
+    EXPECT_WITH_VALUE(registry->settings.backup.rebuild_location[0], '/',
+                      tick_at(due_ns + 2 * NS_PER_S), "rebuild");
     assert_int_equal(collectors, 0);
     assert_string_equal(tick_at(due_ns + NS_PER_MINUTE), "");
     assert_int_equal(collectors, 1);

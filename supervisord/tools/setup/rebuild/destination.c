@@ -52,7 +52,7 @@ static int check_no_images(const struct admin_join *saved, struct backup_locatio
     return r == -ENOENT ? 0 : r;
 }
 
-/* Returns true if the storage has images. The options concern only the first registry. */
+/* Returns true if the storage may have images. The options concern only the first registry. */
 static bool describe_storage(const struct setup_answers *given, const struct admin_join *saved,
                              size_t index)
 {
@@ -84,7 +84,7 @@ static bool describe_storage(const struct setup_answers *given, const struct adm
                 params->name, err.text);
     explicit_bzero(&storage, sizeof(storage));
     explicit_bzero(&location, sizeof(location));
-    return r == -ENOTEMPTY;
+    return r < 0;
 }
 
 int setup_destination_confirm(const struct setup_options *options, const struct admin_join *saved,
@@ -105,7 +105,7 @@ int setup_destination_confirm(const struct setup_options *options, const struct 
     for (size_t i = creates_garage ? 1 : 0; i < saved->settings->registry_count; i++)
         has_images |= describe_storage(given, saved, i);
     if (has_images && !options->assume_yes && !options->dry_run &&
-        !setup_prompt_confirm("Use this storage although it has images?", false))
+        !setup_prompt_confirm("Use this storage anyway?", false))
         return err_set(err, ECANCELED, "nothing was changed");
     return 0;
 }
