@@ -72,7 +72,9 @@ static bool should_stand_in(const struct world *world, const struct world_regist
             nodes[i] =
                 status->cannot_back_up ? BACKUP_SCHEDULE_PEER_FAILED : BACKUP_SCHEDULE_PEER_ABLE;
     }
-    return backup_schedule_should_stand_in(nodes, world->node_count, self_index);
+    /* A backup that hangs on its mount reports no failure. */
+    return registry->backup.is_overdue ||
+           backup_schedule_should_stand_in(nodes, world->node_count, self_index);
 }
 
 void core_backup_poll(struct world *world, struct monotime now)

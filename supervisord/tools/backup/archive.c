@@ -324,8 +324,10 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
     if (inventory->written_ns != 0)
         snapshot->written_ns = inventory->written_ns;
     if (r == -EBADMSG)
-        return err_set(archive->job->err, -r, "%s in %s is damaged; delete it",
-                       get_key(archive, snapshot).text, get_name(archive));
+        return err_set(
+            archive->job->err, -r,
+            "%s in %s is damaged or cannot be read; if the mount or the bucket works, delete it",
+            get_key(archive, snapshot).text, get_name(archive));
     if (r == -EPROTONOSUPPORT)
         return err_set(archive->job->err, -r, "snapshot %s is from a later release of regha",
                        snapshot->name);

@@ -50,12 +50,12 @@ static int keep_pinned_snapshots(struct backup_archive *archive)
     return r;
 }
 
-/* The blobs of an unreadable list would seem unused. Another load gives the cause. */
-static int check_kept_lists(struct backup_archive *archive)
+/* An unreadable list among the newest ones must not displace another. A second load gives the cause. */
+static int check_newest_lists(struct backup_archive *archive, size_t count)
 {
     CLEANUP(backup_inventory_fini) struct backup_inventory inventory = {.arena = NULL};
 
-    for (size_t i = 0; i < archive->count; i++) {
+    for (size_t i = 0; i < archive->count && i < count; i++) {
         if (!archive->snapshots[i].is_kept || !archive->snapshots[i].is_unreadable)
             continue;
         const int r = backup_archive_load(archive, i, &inventory);
@@ -83,6 +83,15 @@ static int delete_lists(struct backup_archive *archive)
         backup_job_report(archive->job, BACKUP_OUTCOME_PRUNED, snapshot.name, "");
     }
     return backup_job_flush(archive->job);
+}
+
+/* The blobs of such a list would seem unused. */
+static bool has_unreadable_list(const struct backup_archive *archive)
+{
+    for (size_t i = 0; i < archive->count; i++)
+        if (archive->snapshots[i].is_unreadable)
+            return true;
+    return false;
 }
 
 static bool is_used(const struct backup_job *job, const char *digest)
@@ -154,7 +163,7 @@ int backup_prune_run(struct backup_archive *archive, const struct backup_retenti
     if (r == 0)
         r = keep_pinned_snapshots(archive);
     if (r == 0)
-        r = check_kept_lists(archive);
+        r = check_newest_lists(archive, rules->newest_count);
     if (r < 0)
         return err_set(job->err, -r, "nothing was pruned: %s", job->err->text);
     r = delete_lists(archive);
@@ -163,6 +172,8 @@ int backup_prune_run(struct backup_archive *archive, const struct backup_retenti
     if (r == 0 && has_unkept_pin)
         backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unused blobs",
                           "a pruned snapshot is being restored");
+    else if (r == 0 && has_unreadable_list(archive))
+        backup_job_report(job, BACKUP_OUTCOME_SKIPPED, "unused blobs", "a list cannot be read");
     else if (r == 0)
         r = store_run_request(store, STORE_LIST_RECURSIVE, STORE_KEY_BLOBS_DIR, &handlers);
     if (r == 0 && store->bucket && !job->is_dry_run)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/fsuid.h>
 #include <sys/sendfile.h>
+#include <sys/statvfs.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
@@ -166,11 +167,20 @@ static int list_directory(struct store *store, const struct store_request *reque
     return r;
 }
 
+/* A soft mount also fails with EIO while its server is down. statvfs() then fails too. */
+static bool is_outage(const struct store *store)
+{
+    struct statvfs status;
+
+    return store->policy.tolerated_outage_ns > 0 && statvfs(".", &status) < 0;
+}
+
 /* File systems report a failed checksum as EBADMSG, and damaged metadata as EUCLEAN. */
 static int handle_read_error(struct store *store, const struct store_request *request,
                              const struct store_handlers *handlers, int error)
 {
-    const bool is_damage = error == -EIO || error == -EBADMSG || error == -EUCLEAN;
+    const bool is_damage =
+        (error == -EIO && !is_outage(store)) || error == -EBADMSG || error == -EUCLEAN;
     struct store_read_failure failure = {.kind =
                                              is_damage ? STORE_FAILURE_DATA : STORE_FAILURE_OTHER};
 

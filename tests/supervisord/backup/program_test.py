@@ -593,6 +593,14 @@ class Guards(Case):
         self.assertEqual(self.refuses("nothing was pruned", "backup")["tags"], 3)
         self.check_first_snapshot()
 
+    def test_old_damaged_list_keeps_only_the_blobs(self):
+        self.configure_backup("keep_monthly = 1;")
+        self.list_path(self.first).rename(self.list_path("20200101T000000Z")).write_text("cut")
+        self.replace_first_image()
+        results = [admin("backup") for _ in range(3)]
+        self.assertEqual((results[2]["pruned"], results[2]["skipped"]), ([results[1]["snapshot"]], ["unused blobs"]))
+        self.assertIn(pretended.data(self.images[0][1]), self.archive.keys())
+
     def test_unreadable_layer_is_not_deleted(self):
         (self.archive.tree / pretended.data(self.images[0][1])).chmod(0o1644)
         result = self.refuses("damaged", "backup", "check", environment=preload("bad_sectors"))

@@ -203,7 +203,10 @@ static int back_up_and_report(struct admin_backup_task *task)
         report.failure_wall_ns = wall_clock_ns();
         report.failure = *task->err;
     }
-    report.findings = task->findings;
+    /* A run that has failed before its check must not hide known damage. */
+    if (task->findings.found_wall_ns != 0)
+        report.findings = task->findings;
+    report.findings.needs_other_node = task->findings.needs_other_node;
     report.is_of_second_site = is_second_site;
     (void)backup_report_save(registry->params.name, &report); /* Else the backup becomes overdue. */
     return r;
