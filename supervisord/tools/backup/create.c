@@ -104,13 +104,17 @@ static int check_for_loss(struct backup_job *job, const struct backup_loss_count
             job->err, EPERM,
             "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
             source);
-    const bool is_about_tags = loss == BACKUP_LOSS_TAGS;
-    return err_set(job->err, EPERM,
-                   "%s has %" PRIu64 " %s, but the last snapshot has %" PRIu64
-                   "; run reghactl restore, or if that is intended, reghactl backup --confirm",
-                   source, is_about_tags ? counts.tag_count : counts.image_count,
-                   is_about_tags ? "tags" : "images",
-                   is_about_tags ? former->tag_count : former->image_count);
+    if (loss == BACKUP_LOSS_TAGS)
+        return err_set(job->err, EPERM,
+                       "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
+                       "; run reghactl restore, or if that is intended, reghactl backup --confirm",
+                       source, counts.tag_count, former->tag_count);
+    /* A refusal would stop the backups of every site whose own script deletes untagged images. */
+    (void)err_set(&job->loss_warning, EPERM,
+                  "%s has %" PRIu64 " images, but the previous snapshot has %" PRIu64
+                  "; unless that is intended, restore that snapshot",
+                  source, counts.image_count, former->image_count);
+    return 0;
 }
 
 static int keep_previous_images(struct backup_job *job)

@@ -49,6 +49,7 @@ struct backup_job {
     bool expires_untagged;               /* gc removes untagged images from the source. */
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
+    struct err loss_warning; /* Empty unless most images are gone. */
     struct store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];
     bool is_archive[BACKUP_SIDE_COUNT]; /* The store is opened as a backup. */

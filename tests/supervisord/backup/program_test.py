@@ -481,9 +481,9 @@ class Guards(Case):
         admin("backup")
         for digest in pinned:
             self.store.remove(pretended.revision(digest))
-        self.refuses("has 3 images, but the last snapshot has 7", "backup", status=6)
+        self.assertIn("has 3 images, but the previous snapshot has 7", admin("backup", "--dry-run")["output"])
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("config =", 'gc = { untagged = "24h"; }; config ='))
-        admin("backup")
+        self.assertNotIn("previous snapshot", admin("backup")["output"])
 
     def test_tag_with_a_lost_link_stays_in_the_backup(self):
         self.store.remove(pretended.revision(self.images[0][0]))

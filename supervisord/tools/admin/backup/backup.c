@@ -85,6 +85,8 @@ static int write_snapshot(struct admin_backup_task *task, struct backup_archive 
         r = backup_create_snapshot(archive, &task->store.location, configuration);
     if (r < 0)
         return r;
+    if (task->job.loss_warning.text[0] != '\0')
+        admin_backup_task_print(task, "Warning: %s", task->job.loss_warning.text);
     const uint64_t tag_count =
         backup_inventory_count_tags(&task->job.inventory.names, BACKUP_NAME_COMPLETE);
     task->call->is_changed = true;
