@@ -160,6 +160,9 @@ class Takeovers(Recovery):
         admin("backup", "check", "--key-stdin", stdin=self.recovery_key)
         switch_site("new", "former")
         self.refuses("another cluster", "backup", status=6)
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep = 365;", "keep = 3;"))
+        admin(*words, stdin=self.recovery_key)
+        self.assertIn("keep = 365;", REGHA_CONF.read_text())
 
 
 class TwoSites(Recovery):

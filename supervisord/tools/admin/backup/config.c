@@ -156,14 +156,20 @@ int admin_backup_config_inherit(const struct admin_target *target,
 {
     static const char *const keys[BACKUP_PERIOD_COUNT] = {"backup.keep_daily", "backup.keep_weekly",
                                                           "backup.keep_monthly"};
-    const struct backup_retention_rules *rules = &saved->retention;
+    const struct backup_retention_rules *own = &target->registry->backup.retention;
+    struct backup_retention_rules rules = saved->retention;
 
-    if (has_own_retention(target) ||
-        memcmp(rules, &target->registry->backup.retention, sizeof(*rules)) == 0)
+    /* The own rules may stem from an earlier takeover, and must not prune a longer history. */
+    if (has_own_retention(target)) {
+        rules.newest_count = MAX(rules.newest_count, own->newest_count);
+        for (size_t i = 0; i < BACKUP_PERIOD_COUNT; i++)
+            rules.period_counts[i] = MAX(rules.period_counts[i], own->period_counts[i]);
+    }
+    if (memcmp(&rules, own, sizeof(rules)) == 0)
         return 0;
-    int r = set_count(target, "backup.keep", rules->newest_count, err);
+    int r = set_count(target, "backup.keep", rules.newest_count, err);
     for (size_t i = 0; i < BACKUP_PERIOD_COUNT && r == 0; i++)
-        r = set_count(target, keys[i], rules->period_counts[i], err);
+        r = set_count(target, keys[i], rules.period_counts[i], err);
     return r;
 }
 

@@ -11,7 +11,7 @@ int admin_backup_config_set_location(const struct admin_target *target,
                                      const struct admin_backup_task *task,
                                      const char *default_interval);
 
-/* Takes the saved rules for keeping snapshots, unless the registry has its own. */
+/* Takes the saved rules for keeping snapshots, except where the registry's own keep more. */
 int admin_backup_config_inherit(const struct admin_target *target,
                                 const struct settings_backup *saved, struct err *err);
 
