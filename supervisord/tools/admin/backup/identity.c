@@ -48,7 +48,11 @@ void admin_identity_warn(const struct admin_identity *identity, const struct adm
     if (identity->name[0] == '\0')
         fputs("Warning: the main site has no DNS name, so its clients need this site's address\n",
               out);
-    if (saved->is_behind_proxy && !own->is_behind_proxy)
+    if (saved->has_node_proxy && !own->is_behind_proxy)
+        fputs(
+            "Warning: the main site serves port 443 through the node proxy, but this site does not; see \"Only port 443\" in regha-install(7)\n",
+            out);
+    else if (saved->is_behind_proxy && !own->is_behind_proxy)
         fputs("Warning: the main site is behind a reverse proxy, but this site is not\n", out);
     else if (saved->port != own->port)
         fprintf(out, "Warning: the main site has another port; run `reghactl setup --port %u`\n",
