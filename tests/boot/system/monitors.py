@@ -8,6 +8,7 @@ import re
 import subprocess
 
 from faults import process_ids
+from machine import wait_for
 from operate import CONFIG_YML
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
@@ -34,7 +35,7 @@ def watch_removals(cluster, history):
 
 def make_deletion_check(cluster):
     """Returns a function that finds out from Garage whether a blob's data is gone. The registry shows only links."""
-    settings = dict(re.findall(r'^ +(\w+): "?([^"\n]*)"?$', cluster.members[0].read(CONFIG_YML), re.M))
+    settings = dict(re.findall(r"^ +(\w+): '?([^'\n]*)'?$", cluster.members[0].read(CONFIG_YML), re.M))
     curl = ("ip", "netns", "exec", cluster.lan.name, "curl", "--silent", "--head", "--max-time", "3", "--config", "-")
     options = f"""
         noproxy = "*"
@@ -50,6 +51,7 @@ def make_deletion_check(cluster):
         answer = subprocess.run([*curl, url], input=options, capture_output=True, text=True, check=False).stdout
         return answer.startswith("HTTP/1.1 404")
 
+    wait_for("Garage to accept the check for deleted blobs", lambda: is_deleted("0" * 64), every=0.5)
     return is_deleted
 
 
