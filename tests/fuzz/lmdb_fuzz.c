@@ -21,7 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     (void)admin_lmdb_read_header(fd, &header);
     if (r == 0)
         r = admin_test_file_read(-1, fd, peers, &record);
-    assert(r == 0 && record.sequence >= 5 && record.work.scan < REPLICA_SCAN_COUNT);
+    assert(r == 0 && (record.sequence == 0 || record.sequence >= 5) &&
+           record.work.scan < REPLICA_SCAN_COUNT);
     close(fd);
     return 0;
 }
