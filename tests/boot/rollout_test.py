@@ -9,7 +9,6 @@ import hashlib
 import os
 import re
 import resource
-import threading
 import time
 
 import pytest
@@ -24,8 +23,6 @@ SHORT_LAYER_BYTES = 16_000_000  # still fills the buffers of a download with the
 CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
 READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
 SLOW_CLIENT_PAUSE_S = 20
-# With hundreds of threads reading at once, another one waits longer for Python's lock than the issuer for its login.
-READING = threading.Semaphore(4)
 ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
 
 
@@ -62,11 +59,7 @@ def make_client(cluster):
 
 def read_layer(response, layer, pause_s):
     time.sleep(pause_s)
-    checksum = hashlib.sha256()
-    while response.peek(1):
-        with READING:
-            checksum.update(response.read(1 << 19))
-    if layer != "sha256:" + checksum.hexdigest():
+    if layer != "sha256:" + hashlib.file_digest(response, "sha256").hexdigest():
         raise ContentError("the download was cut")
 
 
