@@ -19,7 +19,6 @@ from resources import server_mib
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
-SHORT_LAYER_BYTES = 16_000_000  # still fills the buffers of a download with the default block size
 CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
 READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
 SLOW_CLIENT_PAUSE_S = 20
@@ -46,8 +45,8 @@ class PullingClient(RegistryClient):
         return connection
 
 
-def push_layers(cluster, layer_bytes):
-    images = [make_image(os.urandom(8).hex(), layer_bytes) for _ in range(LAYER_COUNT)]
+def push_layers(cluster):
+    images = [make_image(os.urandom(8).hex(), LAYER_BYTES) for _ in range(LAYER_COUNT)]
     for number, image in enumerate(images):
         cluster.client.push("large", f"v{number}", image)
     return [digest(image.blobs[-1]) for image in images]
@@ -114,13 +113,13 @@ def run_downloads(cluster, jobs):
     return result
 
 
-def roll_out(cluster, client_count, pause_s, layer_bytes=LAYER_BYTES):
-    client, layers = make_client(cluster), push_layers(cluster, layer_bytes) * client_count
+def roll_out(cluster, client_count, pause_s):
+    client, layers = make_client(cluster), push_layers(cluster) * client_count
     return run_downloads(cluster, [functools.partial(download, client, layer, pause_s) for layer in layers])
 
 
-def roll_out_on_idle_connections(cluster, client_count, pause_s, layer_bytes=LAYER_BYTES):
-    client, layers = make_client(cluster), push_layers(cluster, layer_bytes) * client_count
+def roll_out_on_idle_connections(cluster, client_count, pause_s):
+    client, layers = make_client(cluster), push_layers(cluster) * client_count
 
     def log_in(layer):
         command = Command(client, "large")
@@ -201,7 +200,7 @@ class TestTwoGib:
 
     @pytest.mark.parametrize("start", [roll_out, roll_out_on_idle_connections], ids=["new", "idle"])
     def test_three_hundred_clients_take_turns(self, cluster, start):
-        result = start(cluster, 300, SLOW_CLIENT_PAUSE_S, SHORT_LAYER_BYTES)
+        result = start(cluster, 300, SLOW_CLIENT_PAUSE_S)
         assert result.was_degraded, result
         return str(result)
 
