@@ -15,7 +15,7 @@
 /* What the last run has found in the backup. */
 struct backup_findings {
     bool is_misdated;      /* The name of the newest snapshot is in the future. */
-    bool needs_other_node; /* No snapshot was written, for a cause that may be local. */
+    bool needs_other_node; /* This node failed to write a snapshot; another may succeed. */
     bool has_archived_blobs;
     int64_t found_wall_ns;   /* The time of these findings. */
     int64_t checked_wall_ns; /* When a check last finished reading all data; 0 if never. */

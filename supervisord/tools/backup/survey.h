@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * survey - collects the blobs of all snapshots in the job's inventory, for a prune or a check.
+ * survey - adds every snapshot's blobs to the job's inventory before pruning or checking.
  *
  * A blob's `snapshot_count` is the number of readable lists that name it.
  */

@@ -93,7 +93,7 @@ static void print_next_steps(struct admin_backup_task *task, const char *name)
         admin_backup_task_print(task, "Point %s to this site in DNS.", name);
     admin_backup_task_print(
         task,
-        "This site accepts pushes, and has no backup. If the former one has survived, add its\n"
+        "This site accepts pushes, and has no backup. If the old backup still exists, add its\n"
         "latest images and take it over:\n"
         "  reghactl restore --merge --from %s\n"
         "  reghactl backup init %s --key-stdin <recovery.key",
