@@ -20,10 +20,10 @@
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
-#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/store.h"
+#include "supervisord/tools/setup/takeover/files.h"
 
 #define KEY_PATH_BYTES 128
 #define EDIT_BY_HAND   "edit the files by hand and run `reghactl apply`"
@@ -516,7 +516,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
     if (r >= 0)
         r = stage_certificate(machine, choices, change, err);
     if (r >= 0 && choices->keeps_client_access && !change->is_shared)
-        r = setup_adopt_files_stage(change, err);
+        r = setup_takeover_files_stage(change, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN])
         r = admin_user_enable_login(change, choices->login_user, ret_password, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_ROLES])

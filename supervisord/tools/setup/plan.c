@@ -15,13 +15,13 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
-#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
 #include "supervisord/tools/setup/system/ports.h"
+#include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/terminal/admins.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 #include "supervisord/tools/setup/terminal/outline.h"
@@ -198,8 +198,9 @@ static bool joins_without_images(const struct setup_plan *plan)
 {
     const struct admin_join *join = plan->machine->join;
     const char *directory = plan->machine->configured_values.directory;
-    const bool awaits_move = join && (plan->garage.settings ||
-                                      admin_snapshot_find(&join->files, SETUP_ADOPT_FILES_MARKER));
+    const bool awaits_move =
+        join &&
+        (plan->garage.settings || admin_snapshot_find(&join->files, SETUP_TAKEOVER_FILES_MARKER));
     char tree[PATH_MAX];
 
     snprintf(tree, sizeof(tree), "%s/docker/registry/v2/repositories/regha/any", directory);
@@ -384,7 +385,7 @@ static void print_roles(const struct setup_plan *plan, FILE *out)
 static void print_takeover(const struct setup_plan *plan, FILE *out)
 {
     fputs("  adopt this machine's registry, which stops for some seconds\n"
-          "  keep its images, and copy its configuration to " SETUP_ADOPT_FILES_DIR "\n",
+          "  keep its images, and copy its configuration to " SETUP_TAKEOVER_FILES_DIR "\n",
           out);
     if (plan->choices->is_move_pending)
         fputs("  use its storage until all nodes have joined, and then move the images\n", out);

@@ -7,9 +7,6 @@
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/setup/adopt/adopt.h"
-#include "supervisord/tools/setup/adopt/files.h"
-#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/move.h"
@@ -18,6 +15,9 @@
 #include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/step/state.h"
 #include "supervisord/tools/setup/step/task.h"
+#include "supervisord/tools/setup/takeover/files.h"
+#include "supervisord/tools/setup/takeover/report.h"
+#include "supervisord/tools/setup/takeover/takeover.h"
 
 #define OWN_REGISTRY_TEXT                                                                          \
     "regha already runs this registry; `reghactl store move` changes its storage, and `reghactl import` adds images"
@@ -30,7 +30,7 @@ static int run_move(struct setup_task *task, enum setup_step step, struct err *e
 
     if (r < 0 || task->options->dry_run)
         return r;
-    return setup_adopt_finish(&task->machine, &task->choices, task->call, err);
+    return setup_takeover_finish(&task->machine, &task->choices, task->call, err);
 }
 
 static int move(struct setup_task *task, struct err *err)
@@ -48,9 +48,9 @@ static int move_adopted_images(struct setup_task *task, struct err *err)
 
     if (r < 0)
         return r;
-    if (setup_adopt_can_move(&task->machine, &task->choices))
+    if (setup_takeover_can_move(&task->machine, &task->choices))
         return run_move(task, SETUP_STEP_MOVE_ADOPTED, err);
-    setup_adopt_report_pending_move(task->call);
+    setup_takeover_report_pending_move(task->call);
     return 0;
 }
 
@@ -59,8 +59,8 @@ static int run_takeover_and_move(struct setup_task *task, enum setup_step step, 
     CLEANUP(setup_task_fini)
     struct setup_task next = {.options = task->options, .call = task->call};
 
-    setup_adopt_split_choices(&task->machine, &task->choices, &next.choices);
-    const bool can_move = setup_adopt_can_move(&task->machine, &next.choices);
+    setup_takeover_split_choices(&task->machine, &task->choices, &next.choices);
+    const bool can_move = setup_takeover_can_move(&task->machine, &next.choices);
     const int r = setup_task_run(task, can_move ? SETUP_STEP_FINISH_TAKEOVER : step, err);
     if (r < 0 || !task->choices.is_move_pending || (task->options->dry_run && !can_move))
         return r;
@@ -72,17 +72,17 @@ static int take_over(struct setup_task *task, struct err *err)
     int r = setup_task_inspect(task, NULL, err);
 
     if (r == 0)
-        r = setup_adopt_prepare_takeover(&task->machine, task->options, &task->choices, err);
+        r = setup_takeover_prepare(&task->machine, task->options, &task->choices, err);
     return r < 0 ? r : run_takeover_and_move(task, SETUP_STEP_TAKE_OVER, err);
 }
 
-static int resume_adoption(struct setup_task *task, struct err *err)
+static int resume_takeover(struct setup_task *task, struct err *err)
 {
     int r = setup_task_inspect(task, NULL, err);
 
     if (r == 0)
-        r = setup_adopt_resume(&task->machine, task->options->request, &task->choices, err);
-    return r < 0 ? r : run_takeover_and_move(task, SETUP_STEP_RESUME_ADOPTION, err);
+        r = setup_takeover_resume(&task->machine, task->options->request, &task->choices, err);
+    return r < 0 ? r : run_takeover_and_move(task, SETUP_STEP_RESUME_TAKEOVER, err);
 }
 
 static int repeat_takeover(struct setup_task *task, struct err *err)
@@ -91,7 +91,7 @@ static int repeat_takeover(struct setup_task *task, struct err *err)
 
     if (r < 0)
         return r;
-    if (!setup_adopt_is_repetition(&task->machine, &task->choices))
+    if (!setup_takeover_is_repetition(&task->machine, &task->choices))
         return err_set(err, EEXIST, OWN_REGISTRY_TEXT);
     return run_takeover_and_move(task, SETUP_STEP_REPEAT_TAKEOVER, err);
 }
@@ -100,7 +100,7 @@ static int refuse_other_node(struct err *err)
 {
     char node[SETTINGS_NAME_BYTES] = "";
 
-    (void)setup_adopt_files_read_marker(node);
+    (void)setup_takeover_files_read_marker(node);
     return err_set(err, EPERM, "node %s has the images; run this command there", node);
 }
 
@@ -115,7 +115,7 @@ static int inspect_and_run(struct setup_task *task, enum setup_step step, struct
 
 static int create(struct setup_task *task, struct err *err)
 {
-    const int adopts = setup_adopt_offer(task->options, err);
+    const int adopts = setup_takeover_offer(task->options, err);
 
     if (adopts < 0)
         return adopts;
@@ -225,8 +225,8 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
         return review_draft(task, err);
     case SETUP_STEP_TAKE_OVER:
         return take_over(task, err);
-    case SETUP_STEP_RESUME_ADOPTION:
-        return resume_adoption(task, err);
+    case SETUP_STEP_RESUME_TAKEOVER:
+        return resume_takeover(task, err);
     case SETUP_STEP_REPEAT_TAKEOVER:
         return repeat_takeover(task, err);
     case SETUP_STEP_MOVE:

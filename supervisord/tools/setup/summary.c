@@ -19,8 +19,8 @@
 #include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
-#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/takeover/report.h"
 
 #define JOIN_PATH             "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
 #define REGISTRY_TIMEOUT_NS   (30 * NS_PER_S)
@@ -348,7 +348,7 @@ void setup_summary_print_next_step(const struct setup_plan *plan)
 {
     const bool is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
 
-    if (setup_adopt_report_next_step(plan))
+    if (setup_takeover_report_next_step(plan))
         return;
     if (plan->machine->join) {
         if (plan->is_layout_postponed)

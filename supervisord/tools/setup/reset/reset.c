@@ -17,12 +17,12 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 
 static const char *const garage_names[] = {"meta", "data", SETUP_GARAGE_ID_FILE_NAME};
@@ -96,8 +96,8 @@ int setup_reset_inspect(struct setup_reset *reset, struct err *err)
     *reset = (struct setup_reset){.settings = read_settings(),
                                   .has_config = access(ADMIN_REGHA_CONF, F_OK) == 0 ||
                                                 admin_shared_is_enabled(),
-                                  .undoes_adoption = setup_adopt_files_are_kept() ||
-                                                     setup_adopt_files_name_current_storage()};
+                                  .undoes_adoption = setup_takeover_files_are_kept() ||
+                                                     setup_takeover_files_name_current_storage()};
     find_garage(reset);
     strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
     snprintf(name, sizeof(name), "reset-%s-%d", date, (int)getpid());
@@ -117,7 +117,8 @@ void setup_reset_print_plan(const struct setup_reset *reset, FILE *out)
     fputs("  stop regha and its registry on this node\n", out);
     fprintf(out, "  move this node's configuration, users and keys to %s\n", reset->target);
     if (reset->undoes_adoption)
-        fputs("  put back the adopted registry's files and users from " SETUP_ADOPT_FILES_DIR ",\n"
+        fputs("  put back the adopted registry's files and users from " SETUP_TAKEOVER_FILES_DIR
+              ",\n"
               "    which undoes all later changes of the users, the login and TLS\n",
               out);
     if (reset->garage_directory[0] != '\0')
@@ -250,7 +251,7 @@ static int move_registry_file(const struct setup_reset *reset, const char *path,
 {
     const int r = move_path(reset, path, err);
 
-    return r == 0 && reset->undoes_adoption ? setup_adopt_files_put_back(path, err) : r;
+    return r == 0 && reset->undoes_adoption ? setup_takeover_files_put_back(path, err) : r;
 }
 
 /* A new setup would adopt these files. It reads no config.yml at another path. */
@@ -266,7 +267,7 @@ static int move_registry_files(const struct setup_reset *reset, struct err *err)
     for (size_t i = 0; settings && i < settings->registry_count; i++)
         is_used |=
             strcmp(settings->registries[i].params.config_path, SETUP_CONFIG_REGISTRY_PATH) == 0;
-    if (is_used && reset->undoes_adoption && setup_adopt_files_find_users(path) &&
+    if (is_used && reset->undoes_adoption && setup_takeover_files_find_users(path) &&
         strcmp(path, SETUP_CONFIG_REGISTRY_DIR "/htpasswd") != 0)
         r = move_registry_file(reset, path, err);
     for (size_t i = 0; is_used && r == 0 && i < ARRAY_SIZE(names); i++) {
@@ -323,5 +324,5 @@ int setup_reset_move(const struct setup_reset *reset, struct err *err)
         r = restore_system(err);
     if (r == 0)
         r = move_path(reset, ADMIN_REGHA_CONF, err);
-    return r < 0 ? r : setup_adopt_files_mark_reset(err);
+    return r < 0 ? r : setup_takeover_files_mark_reset(err);
 }

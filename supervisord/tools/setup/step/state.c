@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/setup/adopt/files.h"
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/reset/reset.h"
+#include "supervisord/tools/setup/takeover/files.h"
 
 static enum setup_state classify(const struct settings *settings)
 {
@@ -18,11 +18,12 @@ static enum setup_state classify(const struct settings *settings)
         return draft ? SETUP_STATE_ANSWERS_SAVED : SETUP_STATE_NEW;
     if (draft)
         return SETUP_STATE_DRAFT;
-    if (setup_adopt_files_read_marker(node))
+    if (setup_takeover_files_read_marker(node))
         return strcmp(node, settings_get_local_node_name(settings)) == 0
-                   ? SETUP_STATE_ADOPTING_HERE
-                   : SETUP_STATE_ADOPTING_ELSEWHERE;
-    return access(SETUP_ADOPT_FILES_DIR, F_OK) == 0 ? SETUP_STATE_ADOPTED : SETUP_STATE_CONFIGURED;
+                   ? SETUP_STATE_TAKEOVER_HERE
+                   : SETUP_STATE_TAKEOVER_ELSEWHERE;
+    return access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0 ? SETUP_STATE_TAKEN_OVER
+                                                       : SETUP_STATE_CONFIGURED;
 }
 
 enum setup_state setup_state_read(void)

@@ -16,11 +16,11 @@ static const struct {
     [SETUP_STATE_DRAFT] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_REFUSE_OWN_REGISTRY,
                            SETUP_STEP_MOVE},
     [SETUP_STATE_CONFIGURED] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
-    [SETUP_STATE_ADOPTING_HERE] = {SETUP_STEP_RESUME_ADOPTION, SETUP_STEP_RESUME_ADOPTION,
+    [SETUP_STATE_TAKEOVER_HERE] = {SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_RESUME_TAKEOVER,
                                    SETUP_STEP_MOVE},
-    [SETUP_STATE_ADOPTING_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OTHER_NODE,
+    [SETUP_STATE_TAKEOVER_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OTHER_NODE,
                                         SETUP_STEP_MOVE},
-    [SETUP_STATE_ADOPTED] = {SETUP_STEP_CHANGE, SETUP_STEP_REPEAT_TAKEOVER, SETUP_STEP_MOVE},
+    [SETUP_STATE_TAKEN_OVER] = {SETUP_STEP_CHANGE, SETUP_STEP_REPEAT_TAKEOVER, SETUP_STEP_MOVE},
 };
 _Static_assert(ARRAY_SIZE(steps_by_state) == SETUP_STATE_COUNT, "each state has a row");
 
@@ -29,7 +29,7 @@ enum setup_step setup_step_choose(enum setup_request request, enum setup_state s
     switch (request) {
     case SETUP_REQUEST_SET_UP:
         return steps_by_state[state].set_up;
-    case SETUP_REQUEST_ADOPT:
+    case SETUP_REQUEST_TAKE_OVER:
         return steps_by_state[state].adopt;
     case SETUP_REQUEST_MOVE:
         return steps_by_state[state].move;
@@ -50,7 +50,7 @@ enum setup_step setup_step_choose(enum setup_request request, enum setup_state s
 
 bool setup_step_is_takeover(enum setup_step step)
 {
-    return step == SETUP_STEP_TAKE_OVER || step == SETUP_STEP_RESUME_ADOPTION ||
+    return step == SETUP_STEP_TAKE_OVER || step == SETUP_STEP_RESUME_TAKEOVER ||
            step == SETUP_STEP_REPEAT_TAKEOVER || step == SETUP_STEP_FINISH_TAKEOVER;
 }
 

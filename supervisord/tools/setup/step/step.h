@@ -11,7 +11,7 @@
 
 enum setup_request {
     SETUP_REQUEST_SET_UP,
-    SETUP_REQUEST_ADOPT,
+    SETUP_REQUEST_TAKE_OVER,
     SETUP_REQUEST_MOVE,
     SETUP_REQUEST_JOIN,
     SETUP_REQUEST_RESTORE,
@@ -27,9 +27,9 @@ enum setup_state {
     SETUP_STATE_ANSWERS_SAVED, /* A draft that has no regha.conf yet. */
     SETUP_STATE_DRAFT,
     SETUP_STATE_CONFIGURED,
-    SETUP_STATE_ADOPTING_HERE, /* This node has adopted images that have yet to move. */
-    SETUP_STATE_ADOPTING_ELSEWHERE,
-    SETUP_STATE_ADOPTED,
+    SETUP_STATE_TAKEOVER_HERE, /* This node has adopted images that have yet to move. */
+    SETUP_STATE_TAKEOVER_ELSEWHERE,
+    SETUP_STATE_TAKEN_OVER,
     SETUP_STATE_COUNT,
 };
 
@@ -38,7 +38,7 @@ enum setup_step {
     SETUP_STEP_CHANGE,
     SETUP_STEP_REVIEW_DRAFT,
     SETUP_STEP_TAKE_OVER,
-    SETUP_STEP_RESUME_ADOPTION,
+    SETUP_STEP_RESUME_TAKEOVER,
     SETUP_STEP_REPEAT_TAKEOVER,
     SETUP_STEP_MOVE,
     SETUP_STEP_JOIN,

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "supervisord/tools/setup/adopt/adopt.h"
-#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
 #include "supervisord/tools/setup/summary.h"
+#include "supervisord/tools/setup/takeover/report.h"
+#include "supervisord/tools/setup/takeover/takeover.h"
 
 static bool joins_with_token(const struct setup_options *options)
 {
@@ -57,7 +57,7 @@ static void warn_about_new_node(const struct setup_plan *plan)
     if (plan->garage.settings)
         setup_check_warn_memory();
     setup_check_warn_clock(plan->machine);
-    setup_adopt_report_abandoned_images(plan);
+    setup_takeover_report_abandoned_images(plan);
 }
 
 static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
@@ -87,7 +87,7 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
         return 0;
     if (setup_step_is_move(plan->step))
         return setup_move_apply(plan, call, err);
-    r = setup_adopt_begin(plan, err);
+    r = setup_takeover_begin(plan, err);
     if (r == 0)
         r = setup_draft_begin(plan->machine, plan->step, plan->choices, err);
     return r < 0 ? r : setup_plan_apply(plan, call, err);

@@ -433,7 +433,7 @@ static enum setup_request find_request(const struct parser *parser, const struct
         return SETUP_REQUEST_RESTORE;
     if (parser->moves)
         return SETUP_REQUEST_MOVE;
-    return parser->adopts ? SETUP_REQUEST_ADOPT : command->request;
+    return parser->adopts ? SETUP_REQUEST_TAKE_OVER : command->request;
 }
 
 /* Returns like options_read(). */

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/adopt/report.h"
+#include "supervisord/tools/setup/takeover/report.h"
 
 #include <string.h>
 
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/setup/adopt/files.h"
-#include "supervisord/tools/setup/adopt/old_registry.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/takeover/files.h"
+#include "supervisord/tools/setup/takeover/old_registry.h"
 #include "supervisord/tools/setup/terminal/admins.h"
 
 #define OLD_CONFIG_COPY SETUP_CONFIG_REGISTRY_PATH ".before-setup"
 
-void setup_adopt_report_abandoned_images(const struct setup_plan *plan)
+void setup_takeover_report_abandoned_images(const struct setup_plan *plan)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     struct err ignored_err;
@@ -31,21 +31,21 @@ void setup_adopt_report_abandoned_images(const struct setup_plan *plan)
         backup_location_is_directory(&old.location) ? old.location.name : OLD_CONFIG_COPY);
 }
 
-bool setup_adopt_report_next_step(const struct setup_plan *plan)
+bool setup_takeover_report_next_step(const struct setup_plan *plan)
 {
     char node[SETTINGS_NAME_BYTES];
 
-    if (plan->machine->join && setup_adopt_files_read_marker(node)) {
+    if (plan->machine->join && setup_takeover_files_read_marker(node)) {
         printf("\nNext: when all nodes have joined, repeat setup on %s, which moves the images.\n",
                node);
         return true;
     }
     if (setup_step_is_takeover(plan->step) && !plan->choices->is_move_pending && plan->is_new_node)
-        setup_adopt_report_end(plan->machine);
+        setup_takeover_report_end(plan->machine);
     return plan->choices->is_move_pending;
 }
 
-void setup_adopt_report_pending_move(struct admin_call *call)
+void setup_takeover_report_pending_move(struct admin_call *call)
 {
     if (call->json)
         json_object_object_add(call->json, "move_pending", json_object_new_boolean(true));
@@ -55,9 +55,9 @@ void setup_adopt_report_pending_move(struct admin_call *call)
         "Next: join the other nodes, and then repeat this command here, with the same storage.");
 }
 
-void setup_adopt_report_end(const struct setup_machine *machine)
+void setup_takeover_report_end(const struct setup_machine *machine)
 {
-    puts("\nThe registry is adopted. Its former configuration is in " SETUP_ADOPT_FILES_DIR ".\n"
+    puts("\nThe registry is adopted. Its former configuration is in " SETUP_TAKEOVER_FILES_DIR ".\n"
          "For failover, clients must use the VIP: point the registry's DNS name at it.");
     if (!machine->has_login || strcmp(machine->registry.auth_backend, "htpasswd") != 0)
         return;

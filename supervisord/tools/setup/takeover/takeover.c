@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/adopt/adopt.h"
+#include "supervisord/tools/setup/takeover/takeover.h"
 
 #include <errno.h>
 #include <string.h>
@@ -10,10 +10,10 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/adopt/files.h"
-#include "supervisord/tools/setup/adopt/old_registry.h"
-#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/takeover/files.h"
+#include "supervisord/tools/setup/takeover/old_registry.h"
+#include "supervisord/tools/setup/takeover/report.h"
 
 /* Whether the options leave the registry in the directory or the bucket that `current` has. */
 static bool keeps_location(const struct setup_choices *choices, const struct setup_answers *current)
@@ -60,8 +60,8 @@ static int take_over(struct setup_machine *machine, const struct setup_old_regis
     return setup_old_registry_check_unit(old, err);
 }
 
-int setup_adopt_prepare_takeover(struct setup_machine *machine, const struct setup_options *options,
-                                 struct setup_choices *choices, struct err *err)
+int setup_takeover_prepare(struct setup_machine *machine, const struct setup_options *options,
+                           struct setup_choices *choices, struct err *err)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     int r = setup_old_registry_load(&old, err);
@@ -90,7 +90,7 @@ static int refuse_replacement(const struct setup_old_registry *old, bool has_ima
                    old->location.name);
 }
 
-int setup_adopt_offer(const struct setup_options *options, struct err *err)
+int setup_takeover_offer(const struct setup_options *options, struct err *err)
 {
     const struct setup_choices *choices = &options->given;
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
@@ -118,29 +118,29 @@ static bool is_pending_here(const struct setup_machine *machine)
 {
     char node[SETTINGS_NAME_BYTES];
 
-    return setup_adopt_files_read_marker(node) &&
+    return setup_takeover_files_read_marker(node) &&
            strcmp(node, settings_get_local_node_name(machine->settings)) == 0;
 }
 
-int setup_adopt_resume(const struct setup_machine *machine, enum setup_request request,
-                       struct setup_choices *choices, struct err *err)
+int setup_takeover_resume(const struct setup_machine *machine, enum setup_request request,
+                          struct setup_choices *choices, struct err *err)
 {
-    if (request == SETUP_REQUEST_ADOPT && !setup_choices_name_storage(choices) &&
+    if (request == SETUP_REQUEST_TAKE_OVER && !setup_choices_name_storage(choices) &&
         !admin_garage_files_get_directory(machine->settings))
         return err_set(err, EINVAL, "the images have yet to move; repeat the storage's options");
     choices->is_move_pending = true;
     return 0;
 }
 
-bool setup_adopt_is_repetition(const struct setup_machine *machine,
-                               const struct setup_choices *choices)
+bool setup_takeover_is_repetition(const struct setup_machine *machine,
+                                  const struct setup_choices *choices)
 {
     return choices->store_directory[0] != '\0' ||
            !names_other_storage(choices, &machine->configured_values);
 }
 
-void setup_adopt_split_choices(const struct setup_machine *machine, struct setup_choices *choices,
-                               struct setup_choices *ret_move)
+void setup_takeover_split_choices(const struct setup_machine *machine,
+                                  struct setup_choices *choices, struct setup_choices *ret_move)
 {
     const char *garage_directory = admin_garage_files_get_directory(machine->settings);
     struct setup_answers *answers = &choices->answers;
@@ -161,7 +161,7 @@ void setup_adopt_split_choices(const struct setup_machine *machine, struct setup
     }
 }
 
-int setup_adopt_begin(const struct setup_plan *plan, struct err *err)
+int setup_takeover_begin(const struct setup_plan *plan, struct err *err)
 {
     const struct setup_choices *choices = plan->choices;
     const char *node = settings_get_local_node_name(plan->settings);
@@ -169,17 +169,18 @@ int setup_adopt_begin(const struct setup_plan *plan, struct err *err)
     if (plan->machine->join ? !plan->is_new_node : setup_machine_is_configured(plan->machine))
         return 0;
     /* After an interrupted takeover, the files in use may no longer be the originals. */
-    const bool needs_copies = plan->step == SETUP_STEP_TAKE_OVER && !setup_adopt_files_are_kept();
-    int r = needs_copies ? setup_adopt_files_keep(plan->machine, err) : 0;
+    const bool needs_copies =
+        plan->step == SETUP_STEP_TAKE_OVER && !setup_takeover_files_are_kept();
+    int r = needs_copies ? setup_takeover_files_keep(plan->machine, err) : 0;
     /* A takeover that was interrupted before it wrote regha.conf may have left a marker. */
     if (r == 0)
-        r = setup_adopt_files_write_marker(choices->is_move_pending ? node : NULL, err);
+        r = setup_takeover_files_write_marker(choices->is_move_pending ? node : NULL, err);
     if (r == 0 && plan->step == SETUP_STEP_TAKE_OVER)
-        r = setup_adopt_files_replace_links(plan->settings, err);
+        r = setup_takeover_files_replace_links(plan->settings, err);
     return r;
 }
 
-bool setup_adopt_can_move(const struct setup_machine *machine, const struct setup_choices *move)
+bool setup_takeover_can_move(const struct setup_machine *machine, const struct setup_choices *move)
 {
     const struct settings *settings = machine->settings;
     struct err ignored_err;
@@ -196,18 +197,18 @@ bool setup_adopt_can_move(const struct setup_machine *machine, const struct setu
     return true;
 }
 
-int setup_adopt_finish(const struct setup_machine *machine, const struct setup_choices *move,
-                       struct admin_call *call, struct err *err)
+int setup_takeover_finish(const struct setup_machine *machine, const struct setup_choices *move,
+                          struct admin_call *call, struct err *err)
 {
     if (!is_pending_here(machine) || !setup_choices_name_storage(move) ||
         move->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return 0;
     const int r =
-        setup_adopt_files_commit_end(call, machine->settings->registries[0].params.name, err);
+        setup_takeover_files_commit_end(call, machine->settings->registries[0].params.name, err);
     if (r < 0)
         return r;
     call->is_changed = true;
     call->invite->node_count = 0; /* All nodes have joined. */
-    setup_adopt_report_end(machine);
+    setup_takeover_report_end(machine);
     return 0;
 }

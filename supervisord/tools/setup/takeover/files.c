@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/adopt/files.h"
+#include "supervisord/tools/setup/takeover/files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,11 +16,11 @@
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/login.h"
-#include "supervisord/tools/setup/adopt/old_registry.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/takeover/old_registry.h"
 
-#define KEPT_CONFIG SETUP_ADOPT_FILES_DIR SETUP_CONFIG_REGISTRY_PATH
-#define RESET_MARK  SETUP_ADOPT_FILES_DIR "/.reset" /* The copies belong to an earlier cluster. */
+#define KEPT_CONFIG SETUP_TAKEOVER_FILES_DIR SETUP_CONFIG_REGISTRY_PATH
+#define RESET_MARK  SETUP_TAKEOVER_FILES_DIR "/.reset" /* The copies belong to an earlier cluster. */
 #define LINK_SUFFIX ".link" /* A symbolic link is kept beside the copy of its target. */
 
 static bool is_link(const char *path)
@@ -58,7 +58,7 @@ static int copy_link(const char *source, const char *target, struct err *err)
 
 static const char *format_copy_path(const char *path, const char *suffix, char copy[PATH_MAX])
 {
-    snprintf(copy, PATH_MAX, SETUP_ADOPT_FILES_DIR "/%s%s", path + (path[0] == '/'), suffix);
+    snprintf(copy, PATH_MAX, SETUP_TAKEOVER_FILES_DIR "/%s%s", path + (path[0] == '/'), suffix);
     return copy;
 }
 
@@ -71,12 +71,12 @@ static int keep_file(const char *path, struct err *err)
     return r == 0 && is_link(path) && is_regular_file(path) ? copy_link(path, copy, err) : r;
 }
 
-int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
+int setup_takeover_files_keep(const struct setup_machine *machine, struct err *err)
 {
     const struct registry_config_info *info = &machine->registry;
 
-    if (mkdir(SETUP_ADOPT_FILES_DIR, 0700) < 0 && errno != EEXIST)
-        return err_set_from_errno(err, "cannot create " SETUP_ADOPT_FILES_DIR);
+    if (mkdir(SETUP_TAKEOVER_FILES_DIR, 0700) < 0 && errno != EEXIST)
+        return err_set_from_errno(err, "cannot create " SETUP_TAKEOVER_FILES_DIR);
     int r = keep_file(machine->registry_path, err);
     STRING_LIST_FOR_EACH (path, info->referenced_files, info->referenced_files_bytes)
         if (r == 0)
@@ -84,15 +84,16 @@ int setup_adopt_files_keep(const struct setup_machine *machine, struct err *err)
     if (r == 0 && unlink(RESET_MARK) < 0 && errno != ENOENT)
         return err_set_from_errno(err, "cannot remove " RESET_MARK);
     /* The copies must be on the disk before setup replaces the originals. */
-    CLEANUP(cleanup_close) const int fd = open(SETUP_ADOPT_FILES_DIR, O_RDONLY | O_CLOEXEC);
+    CLEANUP(cleanup_close) const int fd = open(SETUP_TAKEOVER_FILES_DIR, O_RDONLY | O_CLOEXEC);
     if (r == 0 && (fd < 0 || syncfs(fd) < 0))
-        return err_set_from_errno(err, "cannot flush " SETUP_ADOPT_FILES_DIR);
+        return err_set_from_errno(err, "cannot flush " SETUP_TAKEOVER_FILES_DIR);
     return r;
 }
 
-bool setup_adopt_files_are_kept(void)
+bool setup_takeover_files_are_kept(void)
 {
-    return access(SETUP_ADOPT_FILES_MARKER, F_OK) == 0 && access(SETUP_ADOPT_FILES_DIR, F_OK) == 0;
+    return access(SETUP_TAKEOVER_FILES_MARKER, F_OK) == 0 &&
+           access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0;
 }
 
 static bool parse_config(const char *path, struct registry_config_info *ret_info)
@@ -105,7 +106,7 @@ static bool parse_config(const char *path, struct registry_config_info *ret_info
     return admin_stage_parse_registry(&no_files, &params, ret_info, &ignored_err) == 0;
 }
 
-bool setup_adopt_files_name_current_storage(void)
+bool setup_takeover_files_name_current_storage(void)
 {
     struct registry_config_info kept, current;
 
@@ -116,7 +117,7 @@ bool setup_adopt_files_name_current_storage(void)
            setup_old_registry_has_same_storage(&kept, &current);
 }
 
-bool setup_adopt_files_find_users(char ret_path[PATH_MAX])
+bool setup_takeover_files_find_users(char ret_path[PATH_MAX])
 {
     struct registry_config_info kept;
 
@@ -127,7 +128,7 @@ bool setup_adopt_files_find_users(char ret_path[PATH_MAX])
     return true;
 }
 
-int setup_adopt_files_put_back(const char *path, struct err *err)
+int setup_takeover_files_put_back(const char *path, struct err *err)
 {
     char copy[PATH_MAX];
 
@@ -136,12 +137,12 @@ int setup_adopt_files_put_back(const char *path, struct err *err)
     return copy_file(format_copy_path(path, "", copy), path, err);
 }
 
-int setup_adopt_files_mark_reset(struct err *err)
+int setup_takeover_files_mark_reset(struct err *err)
 {
     const struct file_replace_params params = {
         .path = RESET_MARK, .mode = 0600, .flags = FILE_REPLACE_FSYNC_DIRECTORY};
 
-    if (access(SETUP_ADOPT_FILES_DIR, F_OK) < 0)
+    if (access(SETUP_TAKEOVER_FILES_DIR, F_OK) < 0)
         return 0;
     const int r = file_replace(AT_FDCWD, &params, "", 0);
     return r < 0 ? err_set(err, -r, "cannot write " RESET_MARK ": %s", strerror(-r)) : 0;
@@ -165,7 +166,7 @@ static int replace_certbot_link(const struct settings *settings, const char *pat
     return admin_disk_write_file(settings, &copy, err);
 }
 
-int setup_adopt_files_replace_links(const struct settings *settings, struct err *err)
+int setup_takeover_files_replace_links(const struct settings *settings, struct err *err)
 {
     const int r = replace_certbot_link(settings, SETUP_CONFIG_REGISTRY_DIR "/tls.crt", err);
 
@@ -202,7 +203,7 @@ static int stage_certificate(struct admin_target *target, struct err *err)
     return admin_certificate_set(target, &pair, err);
 }
 
-int setup_adopt_files_stage(struct admin_change *change, struct err *err)
+int setup_takeover_files_stage(struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
     int r = admin_target_open(change, NULL, &target, err);
@@ -212,9 +213,9 @@ int setup_adopt_files_stage(struct admin_change *change, struct err *err)
     return r < 0 ? r : stage_certificate(&target, err);
 }
 
-int setup_adopt_files_write_marker(const char *node, struct err *err)
+int setup_takeover_files_write_marker(const char *node, struct err *err)
 {
-    const struct file_replace_params params = {.path = SETUP_ADOPT_FILES_MARKER,
+    const struct file_replace_params params = {.path = SETUP_TAKEOVER_FILES_MARKER,
                                                .mode = 0644,
                                                .flags = FILE_REPLACE_FSYNC_FILE |
                                                         FILE_REPLACE_FSYNC_DIRECTORY};
@@ -231,9 +232,9 @@ int setup_adopt_files_write_marker(const char *node, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", params.path, strerror(-r)) : 0;
 }
 
-bool setup_adopt_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])
+bool setup_takeover_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])
 {
-    if (file_read_start(SETUP_ADOPT_FILES_MARKER, ret_node, SETTINGS_NAME_BYTES) <= 0)
+    if (file_read_start(SETUP_TAKEOVER_FILES_MARKER, ret_node, SETTINGS_NAME_BYTES) <= 0)
         return false;
     ret_node[strcspn(ret_node, "\r\n")] = '\0';
     return true;
@@ -242,12 +243,12 @@ bool setup_adopt_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])
 static int commit_removal(struct admin_target *target, const void *unused, struct err *err)
 {
     (void)unused;
-    admin_change_remove(target->change, SETUP_ADOPT_FILES_MARKER);
+    admin_change_remove(target->change, SETUP_TAKEOVER_FILES_MARKER);
     return admin_change_commit(target->change, err);
 }
 
-int setup_adopt_files_commit_end(const struct admin_call *call, const char *registry_name,
-                                 struct err *err)
+int setup_takeover_files_commit_end(const struct admin_call *call, const char *registry_name,
+                                    struct err *err)
 {
     struct admin_call brief_call = *call;
 

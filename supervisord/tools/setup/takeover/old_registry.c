@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/adopt/old_registry.h"
+#include "supervisord/tools/setup/takeover/old_registry.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* old_registry - the docker-registry that a machine has before regha. Changes nothing. */
-#ifndef SUPERVISORD_SETUP_ADOPT_OLD_REGISTRY_H
-#define SUPERVISORD_SETUP_ADOPT_OLD_REGISTRY_H
+#ifndef SUPERVISORD_SETUP_TAKEOVER_OLD_REGISTRY_H
+#define SUPERVISORD_SETUP_TAKEOVER_OLD_REGISTRY_H
 
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/tools/backup/location.h"
