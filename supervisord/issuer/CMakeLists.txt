@@ -10,6 +10,7 @@ target_link_libraries(issuer_token PUBLIC supervisord_issuer_pure base PkgConfig
   PkgConfig::SODIUM)
 
 add_library(issuer STATIC forwarded.c login.c request.c service.c statistics.c)
-target_link_libraries(issuer PUBLIC issuer_message issuer_token http_listener PkgConfig::CRYPT)
+target_link_libraries(issuer PUBLIC issuer_message issuer_token http_listener PkgConfig::CRYPT PRIVATE ${APRUTIL_LIBRARY})
+target_include_directories(issuer SYSTEM PRIVATE ${APRUTIL_INCLUDE_DIRS})
 regha_program(regha-issuer main.c)
 target_link_libraries(regha-issuer PRIVATE issuer)

@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include <apr_md5.h>
 #include <sodium.h>
 
 #include "base/net/node_proxy.h"
 #include "base/os/system.h"
+#include "base/strbuf.h"
 
 /* A bucket holds this many failures, and loses one in each interval. */
 #define USER_FAILURES_MAX           10
@@ -56,18 +58,30 @@ static size_t find_bucket(const struct issuer_logins *logins, const struct addre
     return ((size_t)digest[0] << 8 | digest[1]) % ISSUER_LOGIN_BUCKETS;
 }
 
+/* Returns false, and leaves `hash` alone, if no password can match the entry. */
+static bool copy_hash(const struct htpasswd_entry *entry, char hash[HTPASSWD_HASH_LENGTH + 1])
+{
+    const size_t mark_length = strlen(HTPASSWD_ADOPTED_MARK);
+
+    if (htpasswd_is_bcrypt(entry))
+        memcpy(hash, entry->hash, HTPASSWD_HASH_LENGTH);
+    else if (htpasswd_is_adopted_apr1(entry))
+        memcpy(hash, entry->hash + mark_length, entry->hash_length - mark_length);
+    else
+        return false;
+    return true;
+}
+
 /* An unknown user is checked against another user's hash, so that the rejection takes as long. */
 static void prepare(struct issuer_logins *logins, struct issuer_login *login, const char *users)
 {
     struct htpasswd_entry entry;
-    bool has_hash = htpasswd_find(users, login->name, &entry) && htpasswd_is_bcrypt(&entry);
 
+    memset(login->hash, 0, sizeof(login->hash));
+    bool has_hash = htpasswd_find(users, login->name, &entry) && copy_hash(&entry, login->hash);
     login->is_known_user = has_hash && strlen(login->name) <= HTPASSWD_NAME_LENGTH_MAX;
     while (!has_hash && htpasswd_next(&users, &entry))
-        has_hash = htpasswd_is_bcrypt(&entry);
-    memset(login->hash, 0, sizeof(login->hash));
-    if (has_hash)
-        memcpy(login->hash, entry.hash, HTPASSWD_HASH_LENGTH);
+        has_hash = copy_hash(&entry, login->hash);
     compute_digest(logins,
                    (const char *[]){login->name, login->password, login->hash,
                                     login->is_known_user ? "known" : "", NULL},
@@ -76,7 +90,7 @@ static void prepare(struct issuer_logins *logins, struct issuer_login *login, co
     login->user_bucket = &logins->user_buckets[find_bucket(logins, &login->address, login->name)];
 }
 
-static enum issuer_login_result verify_password(const struct issuer_login *login)
+static bool matches_bcrypt(const struct issuer_login *login)
 {
     struct crypt_data data = {.initialized = 0};
     const char *hash = crypt_rn(login->password, login->hash, &data, sizeof(data));
@@ -84,6 +98,27 @@ static enum issuer_login_result verify_password(const struct issuer_login *login
                             sodium_memcmp(hash, login->hash, HTPASSWD_HASH_LENGTH) == 0;
 
     sodium_memzero(&data, sizeof(data));
+    return is_correct;
+}
+
+/* apr_password_validate() would also accept SHA-1 and DES, and does not compare in constant time. */
+static bool matches_apr1(const struct issuer_login *login)
+{
+    char hash[sizeof(login->hash)] = "";
+
+    return apr_md5_encode(login->password, login->hash, hash, sizeof(hash)) == APR_SUCCESS &&
+           sodium_memcmp(hash, login->hash, sizeof(hash)) == 0;
+}
+
+static bool is_apr1(const char *hash)
+{
+    return string_has_prefix(hash, HTPASSWD_APR1_PREFIX);
+}
+
+static enum issuer_login_result verify_password(const struct issuer_login *login)
+{
+    const bool is_correct = is_apr1(login->hash) ? matches_apr1(login) : matches_bcrypt(login);
+
     return is_correct && login->is_known_user ? ISSUER_LOGIN_ACCEPTED : ISSUER_LOGIN_REJECTED;
 }
 
@@ -278,7 +313,8 @@ static void handle_worker_done(void *argument, int status, struct monotime now)
 
 static bool is_cheap_to_verify(const char *hash)
 {
-    return hash[0] == '\0' || memcmp(hash + strlen("$2y$"), CHEAP_COST, strlen(CHEAP_COST)) == 0;
+    return hash[0] == '\0' || is_apr1(hash) ||
+           memcmp(hash + strlen("$2y$"), CHEAP_COST, strlen(CHEAP_COST)) == 0;
 }
 
 void issuer_login_check(struct issuer_logins *logins, struct issuer_login *login, const char *users,

@@ -23,6 +23,9 @@
 #define ISSUER_LOGIN_BUCKETS       16384
 #define ISSUER_LOGIN_RETRY_AFTER_S 6 /* After this time a limited client has another attempt. */
 
+/* Unlike bcrypt, apr1 uses the whole password, of which htpasswd(1) accepts 255 bytes. */
+#define ISSUER_LOGIN_PASSWORD_BYTES 256
+
 enum issuer_login_result {
     ISSUER_LOGIN_UNCHECKED,
     ISSUER_LOGIN_PENDING,
@@ -37,7 +40,7 @@ struct issuer_login {
     /* Set by the caller. */
     struct address address;
     char name[HTPASSWD_NAME_LENGTH_MAX + 2]; /* A name that was truncated is too long to exist. */
-    char password[HTPASSWD_PASSWORD_BYTES];
+    char password[ISSUER_LOGIN_PASSWORD_BYTES];
     void (*on_done)(void *owner); /* A pending login has its result. */
     void *owner;
 

@@ -13,7 +13,7 @@ CONFIG = run.CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12";
 
 @pytest.mark.long
 def test_issuer():
-    def ask():
+    def ask(login="alice:chosen password"):
         words = [
             "curl",
             "-sk",
@@ -24,7 +24,7 @@ def test_issuer():
             "-w",
             "%{http_code}",
             "-u",
-            "alice:chosen password",
+            login,
             f"https://{run.VIP}:5002/token?scope=repository:team/app:push",
         ]
         command = ["ip", "netns", "exec", machine.client, *words]
@@ -43,6 +43,9 @@ def test_issuer():
             seconds=300,
         )
         wait_for("a token", lambda: ask() == "200", 60, 0.1)
+        line = "adopted:{ADOPTED}$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0"
+        machine.run("sh", "-ec", f"echo '{line}' >>/etc/docker/registry/htpasswd; reghactl apply", seconds=300)
+        wait_for("a token for the apr1 password", lambda: ask("adopted:secret") == "200", 60, 0.1)
         before = machine.pid("regha-issuer")
         machine.run("systemctl", "kill", "--signal=KILL", "regha-issuer")
         assert "200" in (ask(), ask())

@@ -7,6 +7,7 @@ namespaces, its cgroups, its mounts.
 """
 import contextlib
 import fcntl
+import hashlib
 import itertools
 import json
 import os
@@ -23,7 +24,9 @@ BASE = "systemd,systemd-sysv,libpam-systemd,dbus,iproute2,procps,sudo,openssh-se
 PACKAGES = ("libpam-systemd", "polkitd", "ca-certificates", "nftables", "libcap-ng0", "libev4",
             "libconfig9", "libyaml-0-2", "libjson-c5", "libsodium23", "libmd0", "libmicrohttpd12", "libcurl4",
             "libnl-3-200", "libnl-route-3-200", "libnftables1", "libmnl0", "docker-registry",
-            "podman", "crun")
+            "libaprutil1", "podman", "crun")
+# Part of the roots' names, so that a checkout with another list does not replace a root that is in use.
+PACKAGES_DIGEST = hashlib.sha256(" ".join(PACKAGES).encode()).hexdigest()[:8]
 # None of them concerns a test, and Debian starts its registry as soon as it is installed.
 MASKED = ("docker-registry.service", "apt-daily.timer", "apt-daily-upgrade.timer",
           "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service", "fstrim.timer",
@@ -131,7 +134,7 @@ def make_root(say):
         in_root(folder, "systemctl", "mask", *MASKED)
         (folder / "etc/resolv.conf").unlink(missing_ok=True)
         (folder / "etc/machine-id").write_text("")
-    return cached(f"boot-{codename()}", [BASE, PACKAGES, MASKED], say, fill)
+    return cached(f"boot-{codename()}-{PACKAGES_DIGEST}", [BASE, PACKAGES, MASKED], say, fill)
 
 
 def root_with(say, *packages):
@@ -145,7 +148,7 @@ def root_with(say, *packages):
         for package in packages:
             (folder / f"etc/systemd/system/multi-user.target.wants/{package}.service").unlink(missing_ok=True)
         (folder / "etc/resolv.conf").unlink()
-    return cached(f"{packages[0]}-{codename()}", [BASE, PACKAGES, MASKED, packages], say, fill)
+    return cached(f"{packages[0]}-{codename()}-{PACKAGES_DIGEST}", [BASE, PACKAGES, MASKED, packages], say, fill)
 
 
 def own_cgroups(name):

@@ -7,8 +7,21 @@
 
 #include "supervisord/tools/admin/tls/ca.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
+#include "supervisord/tools/admin/users/import.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* No imported user may add a line or a role to the registry's file. */
+static void import_users(const char *bytes, size_t size, enum admin_import_server server)
+{
+    struct admin_import_users users;
+    struct err err;
+
+    (void)admin_import_parse_users(bytes, size, server, &users, &err);
+    for (size_t i = 0; i < users.count; i++)
+        assert(!strpbrk(users.items[i].name, ":\r\n") && !strpbrk(users.items[i].hash, ": \r\n"));
+    admin_import_free_users(&users);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
@@ -23,6 +36,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         admin_ca_add_certificate_names(&names, objects.certificates[0], true);
     admin_pem_free_objects(&objects);
     (void)admin_ca_add_name(&names, text, &err);
+    import_users((const char *)bytes, size, ADMIN_IMPORT_SERVER_NGINX);
+    import_users((const char *)bytes, size, ADMIN_IMPORT_SERVER_DISTRIBUTION);
     const bool has_other_user = admin_htpasswd_has_user(text, "b");
     assert(admin_htpasswd_remove_user(&text, "a", &err) >= 0);
     assert(!admin_htpasswd_has_user(text, "a"));

@@ -54,6 +54,7 @@ add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
 set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/admin/ca admin)
 regha_test(supervisord/admin/htpasswd admin)
+regha_test(supervisord/admin/import admin)
 regha_test(supervisord/issuer/grant supervisord_issuer_pure)
 regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)

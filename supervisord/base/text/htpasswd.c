@@ -7,6 +7,9 @@
 
 #define WHITE_SPACE " \t\r\v\f"
 
+#define APR1_SALT_LENGTH_MAX 8
+#define APR1_DIGEST_LENGTH   22
+
 const char *htpasswd_get_role_name(enum htpasswd_role role)
 {
     static const char *const names[HTPASSWD_ROLE_COUNT] = {"pull", "push", "admin"};
@@ -87,6 +90,30 @@ bool htpasswd_find(const char *text, const char *name, struct htpasswd_entry *re
 bool htpasswd_is_bcrypt(const struct htpasswd_entry *entry)
 {
     return entry->hash_length >= HTPASSWD_HASH_LENGTH && memcmp(entry->hash, "$2", 2) == 0;
+}
+
+bool htpasswd_is_apr1(const char *hash, size_t length)
+{
+    const size_t salt_start = strlen(HTPASSWD_APR1_PREFIX);
+
+    if (length <= salt_start + APR1_DIGEST_LENGTH ||
+        memcmp(hash, HTPASSWD_APR1_PREFIX, salt_start) != 0)
+        return false;
+    const size_t salt_end = length - APR1_DIGEST_LENGTH - 1;
+    /* Some generators take the salt from the alphabet of base64. */
+    for (size_t i = salt_start; i < length; i++)
+        if (i != salt_end && !ascii_is_alnum_or(hash[i], i < salt_end ? "./+=_-" : "./"))
+            return false;
+    return hash[salt_end] == '$' && salt_end - salt_start <= APR1_SALT_LENGTH_MAX;
+}
+
+bool htpasswd_is_adopted_apr1(const struct htpasswd_entry *entry)
+{
+    const size_t mark_length = strlen(HTPASSWD_ADOPTED_MARK);
+
+    return entry->hash_length > mark_length &&
+           memcmp(entry->hash, HTPASSWD_ADOPTED_MARK, mark_length) == 0 &&
+           htpasswd_is_apr1(entry->hash + mark_length, entry->hash_length - mark_length);
 }
 
 bool htpasswd_is_unlimited(const struct htpasswd_rights *rights)

@@ -10,6 +10,9 @@
  *
  * Among the patterns, "ROLE=PATTERN" grants another role, and "+catalog" the list of repositories.
  * Version 0.2.0 reads both as patterns that no valid name matches, so it can only grant less.
+ *
+ * An adoption writes "{ADOPTED}" before each apr1 hash that the operator has confirmed. Only
+ * regha-issuer accepts such a hash; the registry and versions before 0.4.0 find it invalid.
  */
 #ifndef SUPERVISORD_BASE_TEXT_HTPASSWD_H
 #define SUPERVISORD_BASE_TEXT_HTPASSWD_H
@@ -21,6 +24,8 @@
 #define HTPASSWD_PROBE_USER "regha-probe"
 
 #define HTPASSWD_CATALOG_ITEM "+catalog"
+#define HTPASSWD_ADOPTED_MARK "{ADOPTED}"
+#define HTPASSWD_APR1_PREFIX  "$apr1$"
 
 #define HTPASSWD_NAME_LENGTH_MAX 255
 #define HTPASSWD_HASH_LENGTH     60
@@ -63,6 +68,12 @@ bool htpasswd_find(const char *text, const char *name, struct htpasswd_entry *re
 
 /* Returns false for the MD5, SHA-1 and crypt hashes of htpasswd(1), which the registry rejects. */
 bool htpasswd_is_bcrypt(const struct htpasswd_entry *entry);
+
+/* Whether the `length` bytes are exactly one apr1 hash, the MD5 scheme of htpasswd(1). */
+bool htpasswd_is_apr1(const char *hash, size_t length);
+
+/* Whether the hash is HTPASSWD_ADOPTED_MARK and an apr1 hash. */
+bool htpasswd_is_adopted_apr1(const struct htpasswd_entry *entry);
 
 /* Whether the rights are those of a line without a role. */
 bool htpasswd_is_unlimited(const struct htpasswd_rights *rights);

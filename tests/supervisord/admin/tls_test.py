@@ -320,6 +320,26 @@ def keeps_foreign_authentication(stage):
     stage.refuses("user add alice", "token authentication", 6)
 
 
+def adopted_apr1_users_are_not_locked_out_silently(stage):
+    def marked():
+        return [user["name"] for user in stage.ctl("user list")["users"] if user["adopted_apr1"]]
+
+    stage.reset()
+    password = stage.ctl("user add alice")["password"]
+    with stage.path(f"{DIRECTORY}/htpasswd").open("a") as users:
+        users.write("carol:{ADOPTED}$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0\n")
+    for program in registries():
+        with stage.serving(program):
+            seen = [stage.status(f"-u {login}", "http") for login in (f"alice:{password}", "carol:secret")]
+            expect(seen == ["200", "401"], seen)
+    expect("cannot log in while roles are off" in stage.sh("reghactl user list").stdout, "no note in the list")
+    expect("cannot log in, such as carol" in stage.sh("reghactl user add bob").stdout, "no warning")
+    stage.ctl("user enable-roles")
+    expect(marked() == ["carol"] and "cannot log in" not in stage.sh("reghactl user list").stdout, "not listed")
+    stage.ctl("user passwd carol")
+    expect(marked() == [], "the mark outlived the password")
+
+
 def realm_follows_the_certificate(stage):
     def realm():
         return re.search("realm: '(.*)'", stage.path(YAML).read_text())[1]
@@ -369,7 +389,7 @@ def main():
             for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
                          refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
                          last_user_leaves_the_registry_closed, keeps_foreign_authentication,
-                         realm_follows_the_certificate,
+                         adopted_apr1_users_are_not_locked_out_silently, realm_follows_the_certificate,
                          clients_work_after_pasting_the_instructions):
                 case(stage)
                 print(f"ok {case.__name__}", flush=True)

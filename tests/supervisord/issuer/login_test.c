@@ -16,7 +16,13 @@
 /* The password of both hashes is "secret". Only the second one needs a child process. */
 #define CHEAP "$2b$04$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG"
 #define SLOW  "$2b$05$hdK.BA1ZLbXPjtOrfX0EJ.NbRZipZad359KMcy0odtfgDVSTq58Oy"
-#define USERS "alice:" CHEAP "\nbob:" CHEAP "\ncarol:" SLOW "\nold:$apr1$x\n"
+/* From openssl passwd -apr1, for "secret" and for 100 times "x". */
+#define APR1      "$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0"
+#define LONG_APR1 "$apr1$ab$fJbkU2xnhI6N1bBb8S9kI1"
+#define USERS                                                                                      \
+    "alice:" CHEAP "\nbob:" CHEAP "\ncarol:" SLOW "\nold:" APR1 "\nadopted:{ADOPTED}" APR1         \
+    "\nlong:pull:a:{ADOPTED}" LONG_APR1 "\nplain:{ADOPTED}secret\ndes:{ADOPTED}abNANd1rDfiNc"      \
+    "\nsha:{ADOPTED}{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=\n"
 
 static struct issuer_logins *logins;
 static struct loop *loop;
@@ -93,6 +99,33 @@ static void test_only_the_right_password_of_a_known_user_is_accepted(void **stat
     assert_int_equal(check("192.0.2.1", "carol", "Secret"), ISSUER_LOGIN_REJECTED);
     assert_int_equal(check("192.0.2.1", "nobody", "secret"), ISSUER_LOGIN_REJECTED);
     assert_int_equal(check("192.0.2.1", "old", "secret"), ISSUER_LOGIN_REJECTED);
+}
+
+static void test_only_marked_apr1_hashes_are_accepted(void **state)
+{
+    static const char *const rejected_names[] = {"old", "plain", "des", "sha"};
+    struct issuer_login unknown = make_login("192.0.2.1", "nobody", "secret");
+    char password[101] = "";
+
+    (void)state;
+    assert_int_equal(check("192.0.2.1", "adopted", "secret"), ISSUER_LOGIN_ACCEPTED);
+    assert_int_equal(check("192.0.2.1", "adopted", "secre"), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "adopted", APR1), ISSUER_LOGIN_REJECTED);
+    for (size_t i = 0; i < ARRAY_SIZE(rejected_names); i++)
+        assert_int_equal(check("192.0.2.1", rejected_names[i], "secret"), ISSUER_LOGIN_REJECTED);
+    memset(password, 'x', sizeof(password) - 1);
+    assert_int_equal(check("192.0.2.1", "long", password), ISSUER_LOGIN_ACCEPTED);
+    assert_int_equal(check("192.0.2.1", "long", password + 1), ISSUER_LOGIN_REJECTED);
+    issuer_login_check(logins, &unknown, "adopted:{ADOPTED}" APR1, now);
+    assert_int_equal(unknown.result, ISSUER_LOGIN_REJECTED);
+}
+
+static void test_failed_apr1_logins_are_limited(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 10; i++)
+        assert_int_equal(check("192.0.2.1", "adopted", new_guess()), ISSUER_LOGIN_REJECTED);
+    assert_int_equal(check("192.0.2.1", "adopted", "secret"), ISSUER_LOGIN_LIMITED);
 }
 
 static void test_cache_ends_with_the_users_line(void **state)
@@ -235,6 +268,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_only_the_right_password_of_a_known_user_is_accepted,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_only_marked_apr1_hashes_are_accepted, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_failed_apr1_logins_are_limited, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_cache_ends_with_the_users_line, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_failures_limit_one_user_at_one_address, set_up,
                                         tear_down),

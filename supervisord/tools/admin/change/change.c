@@ -21,6 +21,7 @@
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/tls/certificate_check.h"
+#include "supervisord/tools/admin/users/apr1_check.h"
 #include "supervisord/tools/admin/users/grant_check.h"
 
 static int load_base(struct admin_change *change, struct err *err)
@@ -365,6 +366,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_paths(change, settings, err);
     if (r == 0)
         r = check_grants(change, settings, err);
+    if (r == 0)
+        r = admin_apr1_check_run(call, &change->base, &change->files, settings, err);
     if (r == 0)
         r = admin_clients_check_proxy(settings, err);
     if (r < 0)

@@ -136,6 +136,18 @@ static int replace_lines(char **text, const char *name, const struct htpasswd_en
     return 1;
 }
 
+int admin_htpasswd_set_hash(char **text, const char *name, const char *hash, struct err *err)
+{
+    struct htpasswd_entry user = {.rights.role = HTPASSWD_ROLE_ADMIN};
+
+    if (htpasswd_find(*text, name, &user) && user.hash_length == strlen(hash) &&
+        memcmp(user.hash, hash, user.hash_length) == 0)
+        return 0;
+    user.hash = hash;
+    user.hash_length = strlen(hash);
+    return replace_lines(text, name, &user, err);
+}
+
 int admin_htpasswd_set_user(char **text, const char *name,
                             const struct admin_htpasswd_password *password, struct err *err)
 {
@@ -148,11 +160,7 @@ int admin_htpasswd_set_user(char **text, const char *name,
     if (!crypt_gensalt_rn("$2y$", cost, NULL, 0, salt, sizeof(salt)) ||
         !compute_hash(password->text, salt, hash))
         return err_set_from_errno(err, "cannot compute a bcrypt hash");
-    struct htpasswd_entry user = {.rights.role = HTPASSWD_ROLE_ADMIN};
-    (void)htpasswd_find(*text, name, &user);
-    user.hash = hash;
-    user.hash_length = HTPASSWD_HASH_LENGTH;
-    return replace_lines(text, name, &user, err);
+    return admin_htpasswd_set_hash(text, name, hash, err);
 }
 
 int admin_htpasswd_set_rights(char **text, const char *name, const struct htpasswd_rights *rights,

@@ -22,6 +22,21 @@ bool admin_login_is_on(const struct admin_login *login)
     return login->target->info.auth_backend[0] != '\0';
 }
 
+bool admin_login_is_probe_user(const struct admin_login *login, const char *name, size_t length)
+{
+    const char *credential = login->credential ? login->credential : "";
+
+    return strcspn(credential, ":") == length && strncmp(credential, name, length) == 0;
+}
+
+int admin_login_refuse_probe_user(const struct admin_login *login, const char *name,
+                                  struct err *err)
+{
+    if (!admin_login_is_probe_user(login, name, strlen(name)))
+        return 0;
+    return err_set(err, EPERM, "regha's probes log in as %s; see %s", name, login->credential_path);
+}
+
 static bool is_regular_file(const char *path)
 {
     struct stat status;

@@ -17,6 +17,12 @@ int admin_login_load(struct admin_login *login, struct err *err);
 void admin_login_free(struct admin_login *login);
 bool admin_login_is_on(const struct admin_login *login);
 
+bool admin_login_is_probe_user(const struct admin_login *login, const char *name, size_t length);
+
+/* Returns -EPERM if the probes log in as `name`. */
+int admin_login_refuse_probe_user(const struct admin_login *login, const char *name,
+                                  struct err *err);
+
 /*
  * Puts the files into the change and turns the login on. An htpasswd file in a directory that regha
  * may not write is copied next to config.yml. Returns 1 if anything changed.

@@ -26,20 +26,6 @@ struct user_arguments {
     struct admin_roles_realm realm;
 };
 
-static bool is_probe_user(const struct admin_login *login, const char *name, size_t length)
-{
-    const char *credential = login->credential ? login->credential : "";
-
-    return strcspn(credential, ":") == length && strncmp(credential, name, length) == 0;
-}
-
-static int refuse_probe_user(const struct admin_login *login, const char *name, struct err *err)
-{
-    if (!is_probe_user(login, name, strlen(name)))
-        return 0;
-    return err_set(err, EPERM, "regha's probes log in as %s; see %s", name, login->credential_path);
-}
-
 static void print_default_role(const struct admin_target *target, const char *name)
 {
     fprintf(stderr, "Note: %s becomes an admin, who can pull, push and delete all images. %s\n",
@@ -76,7 +62,7 @@ static int add_user(struct admin_target *target, struct user_arguments *user, st
     if (password->text[0] == '\0' && (user->resets_password || is_new))
         admin_htpasswd_generate_password(password);
     if (password->text[0] != '\0' || !user->rights.is_given)
-        r = refuse_probe_user(&login, user->name, err);
+        r = admin_login_refuse_probe_user(&login, user->name, err);
     if (r == 0 && password->text[0] != '\0')
         r = admin_htpasswd_set_user(&login.htpasswd, user->name, password, err);
     if (r >= 0 && user->rights.is_given)
@@ -216,7 +202,7 @@ static size_t count_users(const struct admin_login *login)
     size_t count = 0;
 
     for (const char *cursor = login->htpasswd; htpasswd_next(&cursor, &entry);)
-        count += !is_probe_user(login, entry.name, entry.name_length);
+        count += !admin_login_is_probe_user(login, entry.name, entry.name_length);
     return count;
 }
 
@@ -228,7 +214,7 @@ static int run_remove(struct admin_target *target, const void *argument, struct 
     int r = admin_login_load(&login, err);
 
     if (r == 0)
-        r = refuse_probe_user(&login, name, err);
+        r = admin_login_refuse_probe_user(&login, name, err);
     if (r < 0)
         return r;
     if (!admin_login_is_on(&login))
@@ -251,12 +237,19 @@ static int run_remove(struct admin_target *target, const void *argument, struct 
     return r;
 }
 
+static const char *describe_hash(const struct htpasswd_entry *entry)
+{
+    if (htpasswd_is_adopted_apr1(entry))
+        return "  (adopted apr1 hash, which is weak: `reghactl user passwd` replaces it)";
+    return htpasswd_is_bcrypt(entry) ? "" : "  (cannot log in: the hash is not bcrypt)";
+}
+
 static void print_user(const struct admin_login *login, struct htpasswd_entry *entry,
                        struct json_object *users)
 {
     const bool has_roles = login->target->info.has_roles;
-    const bool is_probe = is_probe_user(login, entry->name, entry->name_length);
-    const bool is_bcrypt = htpasswd_is_bcrypt(entry);
+    const bool is_probe = admin_login_is_probe_user(login, entry->name, entry->name_length);
+    const bool is_apr1 = htpasswd_is_adopted_apr1(entry);
     FILE *out = login->target->change->call->out;
 
     if (has_roles && htpasswd_has_name(entry, HTPASSWD_PROBE_USER))
@@ -265,9 +258,8 @@ static void print_user(const struct admin_login *login, struct htpasswd_entry *e
         fprintf(out, "%.*s%s", (int)entry->name_length, entry->name, has_roles ? "  " : "");
         if (has_roles)
             admin_rights_print(&entry->rights, out);
-        fprintf(out, "%s%s%s\n", is_probe ? "  (regha's probes)" : "",
-                is_bcrypt ? "" : "  (cannot log in: the hash is not bcrypt)",
-                has_roles || htpasswd_is_unlimited(&entry->rights)
+        fprintf(out, "%s%s%s\n", is_probe ? "  (regha's probes)" : "", describe_hash(entry),
+                has_roles || (htpasswd_is_unlimited(&entry->rights) && !is_apr1)
                     ? ""
                     : "  (cannot log in while roles are off)");
         return;
@@ -276,7 +268,8 @@ static void print_user(const struct admin_login *login, struct htpasswd_entry *e
     json_object_object_add(user, "name",
                            json_object_new_string_len(entry->name, (int)entry->name_length));
     json_object_object_add(user, "probe", json_object_new_boolean(is_probe));
-    json_object_object_add(user, "bcrypt", json_object_new_boolean(is_bcrypt));
+    json_object_object_add(user, "bcrypt", json_object_new_boolean(htpasswd_is_bcrypt(entry)));
+    json_object_object_add(user, "adopted_apr1", json_object_new_boolean(is_apr1));
     admin_rights_add_to_json(&entry->rights, user);
     json_object_array_add(users, user);
 }
