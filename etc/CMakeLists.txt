@@ -10,6 +10,7 @@ set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.ser
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
 install(PROGRAMS after-install garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
+install(DIRECTORY garage-patches DESTINATION lib/regha PATTERN README.md EXCLUDE)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
 install(FILES nginx/nginx.conf DESTINATION lib/regha)
 install(FILES sysusers.d/regha.conf DESTINATION /usr/lib/sysusers.d)

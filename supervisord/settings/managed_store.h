@@ -25,6 +25,8 @@
 #define MANAGED_STORE_CRATE_VERSION    "2.5"
 #define MANAGED_STORE_TESTED_VERSIONS                                                              \
     MANAGED_STORE_PREBUILT_VERSION " and " MANAGED_STORE_CRATE_VERSION
+/* In the version of a Garage that etc/garage-package has patched. A number follows. */
+#define MANAGED_STORE_PATCHED_SUFFIX "+regha"
 
 #define MANAGED_STORE_USER       "garage"
 #define MANAGED_STORE_UNIT       "garage.service"

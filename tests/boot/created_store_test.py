@@ -17,7 +17,6 @@ import time
 
 import pytest
 
-from asker import newer
 from machine import run, wait_for
 from operate import follow, inline, under_load
 from recommended import DIRECTORY, garage_package
@@ -216,20 +215,35 @@ def test_change_the_secrets(cluster):
     check_images(cluster, images + push_images(cluster, "new-secrets"))
 
 
-def test_upgrade_garage(cluster, tmp_path):
-    """To the newest release. If the cluster already runs that, only the package's version changes."""
-    package = newer(garage_package(from_lab("garage.find_compiled()")), tmp_path)
-    images, before = push_images(cluster, "upgrade"), garage_version(cluster.members[0])
+def running_garages(cluster):
+    return set(re.findall(r'"garageVersion": "(.*)"', cluster.members[0].shell("garage json-api GetClusterStatus")))
+
+
+def change_garage(cluster, build, repository):
+    """Gives the nodes a Garage of the lab's BUILDS under load. Returns images that were pushed after each node."""
+    package, images = garage_package(from_lab(f"garage.require({build!r})")), []
+    version = run("dpkg-deb", "--field", package, "Version").strip()
     with under_load(cluster):
         for node in cluster.members:
             server = node.pid("garage")
             shutil.copy(package, node.root / "root/garage_NEW.deb")
             follow("Upgrade the storage", node)
             assert node.pid("garage") != server
-            assert garage_version(node).startswith("1:")
-    check_images(cluster, images)
-    assert "garage-version-untested" not in cluster.members[0].shell("reghactl show health")
-    return f"from {before} to {garage_version(cluster.members[0]).removeprefix('1:')} without a failed transfer"
+            assert garage_version(node) == version
+            images += push_images(cluster, f"{repository}/{node.node_name}")
+    wait_for(f"Garage {version} on all nodes", lambda: running_garages(cluster) == {f"v{version}"}, 60, 1)
+    return images
+
+
+def test_upgrade_garage(cluster):
+    """From the lab's Garage, which is 2.2 with micromamba, to the patched build, to plain 2.5 and back."""
+    images, versions = push_images(cluster, "upgrade"), [garage_version(cluster.members[0])]
+    for step, build in enumerate(("crate", "plain-crate", "crate")):
+        images += change_garage(cluster, build, f"upgrade{step}")
+        versions.append(garage_version(cluster.members[0]))
+        check_images(cluster, images)
+        assert "garage-version-untested" not in cluster.members[0].shell("reghactl show health")
+    return f"{' to '.join(versions)} without a failed transfer; {len(images)} images kept"
 
 
 def test_take_over(cluster):

@@ -17,7 +17,7 @@ STAND_INS = {
     "dpkg-checkbuilddeps": "",
     "dpkg-buildpackage": "version=$(cat version) && touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
     "garage-package": """case $1 in --choose) echo default ;; --build-depends) ;;
-        *) touch "garage_${1#--}.deb" ;; esac""",
+        *crate) touch "garage_${1#--}.deb" "garage_${1#--}.tar.gz" ;; *) touch "garage_${1#--}.deb" ;; esac""",
 }
 
 
@@ -35,11 +35,11 @@ class BuildPackages(unittest.TestCase):
         (self.tree / "version").write_text("1")
 
     def build(self, *arguments, status=0):
-        """Returns all packages in the tree."""
+        """Returns all packages and source archives in the tree."""
         environment = {"PATH": f"{self.etc}:/usr/bin:/bin"}
         done = subprocess.run([self.etc / SCRIPT.name, *arguments], env=environment, capture_output=True, check=False)
         self.assertEqual(done.returncode, status, done.stderr)
-        return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*.deb")}
+        return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*_*.*")}
 
     def test_second_build_moves_regha_aside_and_keeps_garage(self):
         self.assertEqual(self.build(), {"regha_1.deb", "garage_default.deb"})
@@ -48,8 +48,13 @@ class BuildPackages(unittest.TestCase):
 
     def test_named_source_replaces_garage(self):
         (self.tree / "garage_own.deb").touch()
-        expected = {"regha_1.deb", "garage_crate.deb", "old-packages/garage_own.deb"}
+        expected = {"regha_1.deb", "garage_crate.deb", "garage_crate.tar.gz", "old-packages/garage_own.deb"}
         self.assertEqual(self.build("--garage", "crate"), expected)
+
+    def test_source_archive_moves_aside_with_its_package(self):
+        self.build("--garage", "plain-crate")
+        expected = {"garage_prebuilt.deb", *(f"old-packages/garage_plain-crate.{kind}" for kind in ("deb", "tar.gz"))}
+        self.assertEqual({name for name in self.build("--garage", "prebuilt") if "garage" in name}, expected)
 
     def test_failed_build_keeps_the_previous_package(self):
         self.assertEqual(self.build("--garage", "none"), {"regha_1.deb"})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/garage-package packages a program only if it has the expected checksum: garage_package_test.py TREE
+"""etc/garage-package patches and packages only what has the expected checksum: garage_package_test.py TREE
 
 The programs here are stand-ins. tests/boot/first_pull_garage_test.py packages and installs the real Garage.
 """
@@ -14,6 +14,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tarfile
 import tempfile
 import threading
 import unittest
@@ -32,6 +33,12 @@ STAND_INS = {
     "rustc": 'echo "rustc $RUST (a stand-in)"',
     **dict.fromkeys(("dpkg-shlibdeps", "pkg-config"), ""),
 }
+# A tiny Garage, which prints the text of a library that a patch edits.
+MAIN = r"""fn main() {
+    println!("garage {} [{}]", env!("GIT_VERSION"), garage_table::TEXT.concat());
+    println!("    \"version\": \"v2.5.0\"");
+}"""
+LIBRARY = 'pub const TEXT: &[&str] = &[\n"a",\n"b",\n"c",\n];\n'
 
 
 def sha256(text):
@@ -51,21 +58,34 @@ def write_files(directory, files):
         (directory / name).write_text(text)
 
 
-def fill_mirror(directory, url):
-    """Writes a sparse registry with a tiny crate named garage. Returns the crate's checksum."""
-    package = 'name = "garage"\nversion = "2.5.0"\n'
-    source = {
-        "Cargo.toml": f"[package]\n{package}[features]\nsystem-libs = []\nlmdb = []\nsqlite = []\nmetrics = []\n",
-        "Cargo.lock": f"version = 3\n[[package]]\n{package}",
-        "src/main.rs": r'fn main() { println!("    \"version\": \"v2.5.0\""); }',
-    }
-    write_files(directory / "garage-2.5.0", source)
-    archive = pathlib.Path(shutil.make_archive(directory / "garage", "gztar", directory, "garage-2.5.0"))
+def publish_crate(mirror, name, files):
+    """Returns the crate's checksum."""
+    write_files(mirror / f"{name}-2.5.0", files)
+    archive = pathlib.Path(shutil.make_archive(mirror / name, "gztar", mirror, f"{name}-2.5.0"))
     checksum = hashlib.sha256(archive.read_bytes()).hexdigest()
-    entry = {"name": "garage", "vers": "2.5.0", "deps": [], "features": {}, "cksum": checksum}
-    config = {"dl": url + "{crate}.tar.gz"}
-    write_files(directory, {"config.json": json.dumps(config), "ga/ra/garage": json.dumps(entry)})
+    entry = {"name": name, "vers": "2.5.0", "deps": [], "features": {}, "cksum": checksum}
+    write_files(mirror, {f"ga/ra/{name}": json.dumps(entry)})
     return checksum
+
+
+def fill_mirror(mirror, url):
+    """Writes a sparse registry with the tiny Garage. Returns the checksum of the crate garage."""
+    garage, table = (f'name = "{name}"\nversion = "2.5.0"\n' for name in ("garage", "garage_table"))
+    checksum = publish_crate(mirror, "garage_table", {"Cargo.toml": f"[package]\n{table}", "src/lib.rs": LIBRARY})
+    features = "".join(f"{name} = []\n" for name in ("system-libs", "lmdb", "sqlite", "metrics"))
+    origin = f'source = "registry+https://github.com/rust-lang/crates.io-index"\nchecksum = "{checksum}"\n'
+    files = {
+        "Cargo.toml": f'[package]\n{garage}[dependencies]\ngarage_table = "2.5.0"\n[features]\n{features}',
+        "Cargo.lock": f'version = 3\n[[package]]\n{garage}dependencies = ["garage_table"]\n\n'
+        f"[[package]]\n{table}{origin}",
+        "src/main.rs": MAIN,
+    }
+    write_files(mirror, {"config.json": json.dumps({"dl": url + "{crate}.tar.gz"})})
+    return publish_crate(mirror, "garage", files)
+
+
+def make_patch(original, edits):
+    return f"Date: 2026-01-02\nSubject: Edit the text\n\nFile: garage_table/src/lib.rs {sha256(original)}\n{edits}"
 
 
 class GaragePackage(unittest.TestCase):
@@ -149,7 +169,8 @@ class GaragePackage(unittest.TestCase):
         self.addCleanup(server.shutdown)
         return f"http://127.0.0.1:{server.server_port}/"
 
-    def test_crate_comes_from_cargos_mirror(self):
+    def use_mirror(self, *patches):
+        """The real cargo gets the tiny Garage from a mirror, and a copy of the script has these patches."""
         toolchain = find_toolchain() or self.skipTest("no recent cargo is installed")
         (self.inputs / "cargo").unlink()
         (self.inputs / "cargo").symlink_to(toolchain / "cargo")
@@ -157,6 +178,8 @@ class GaragePackage(unittest.TestCase):
         checksum = fill_mirror(self.inputs / "mirror", url)
         self.script = pathlib.Path(shutil.copy(SCRIPT, self.inputs))
         self.script.write_text(re.sub(r"(?<=\nCRATE_SHA256=)\w+", checksum, SCRIPT.read_text()))
+        write_files(self.inputs, {f"garage-patches/{number}.edits": text for number, text in enumerate(patches)})
+        shutil.copy(SCRIPT.with_name("garage-patches") / "apply.awk", self.inputs / "garage-patches")
         files = {
             "config.toml": f'source.crates-io.replace-with = "company"\nsource.company.registry = "sparse+{url}"\n',
             "registry/cache/0-former/garage-2.5.0.crate": "damaged",
@@ -166,8 +189,56 @@ class GaragePackage(unittest.TestCase):
         self.machine |= {"CARGO_HOME": self.inputs / "cargo home", "RUSTC": toolchain / "rustc"}
         # Any request past the mirror fails on loopback.
         self.machine["https_proxy"] = url
-        done = self.run_script("--crate")
-        self.assertEqual(done.stdout, "garage_2.5.0_amd64.deb\n", done.stderr)
+
+    def build(self, source, version):
+        """Returns the first line that the packaged program prints, and the copyright file."""
+        done = self.run_script(source)
+        self.assertEqual(done.stdout, f"garage_{version}_amd64.deb\n", done.stderr)
+        package, root = self.output / done.stdout.strip(), self.inputs / "root"
+        self.assertEqual(set(self.output.iterdir()), {package, self.output / f"garage_{version}.tar.gz"})
+        self.assertEqual(subprocess.check_output(["dpkg-deb", "-f", package, "Version"], text=True), version + "\n")
+        subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
+        output = subprocess.check_output(root / "usr/bin/garage", text=True)
+        return output.splitlines()[0], (root / "usr/share/doc/garage/copyright").read_text()
+
+    def compile_source_archive(self, version):
+        """Follows the archive's instructions without the mirror. Returns what the program prints."""
+        with tarfile.open(self.output / f"garage_{version}.tar.gz") as archive:
+            archive.extractall(self.inputs)
+        tree = self.inputs / f"garage-{version}"
+        command = (tree / "BUILDING").read_text().splitlines()[-1] + " --offline --quiet && target/release/garage"
+        environment = {"PATH": f"{find_toolchain()}:/usr/bin:/bin", "HOME": tree}
+        return subprocess.check_output(command, shell=True, cwd=tree, env=environment, text=True)
+
+    def test_patches_apply_in_order_and_are_named(self):
+        edited = LIBRARY.replace('"a",\n"b",\n', '"x",\n')
+        self.use_mirror(make_patch(LIBRARY, 'd2 2\na3 1\n"x",\n'), make_patch(edited, 'a3 2\n"\\\\",\n"d1 1",\n'))
+        version = "2.5.0" + re.search(r"^PATCHED_SUFFIX=(.*)", SCRIPT.read_text(), re.M)[1]
+        line, notice = self.build("--crate", version)
+        self.assertEqual(line, f"garage v{version} [xc\\d1 1]")
+        self.assertIn("- 2026-01-02: Edit the text", notice)
+        self.assertIn(f"garage_{version}.tar.gz", notice)
+        self.assertIn(line, self.compile_source_archive(version))
+
+    def test_plain_crate_is_not_patched(self):
+        self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
+        line, notice = self.build("--plain-crate", "2.5.0")
+        self.assertEqual(line, "garage v2.5.0 [abc]")
+        self.assertNotIn("modified", notice)
+        self.assertIn(line, self.compile_source_archive("2.5.0"))
+
+    def test_patch_that_does_not_fit_is_refused(self):
+        self.use_mirror("")
+        for patch, message in (
+            (make_patch("another release", "d2 1\n"), "wrong checksum: garage_table/src/lib.rs, which .*0.edits"),
+            (make_patch(LIBRARY, "d2 1\n").replace("lib.rs", "gone.rs"), "gone.rs, which does not exist"),
+            (make_patch(LIBRARY, "d5 2\n"), "has no line 6"),
+            (make_patch(LIBRARY, "a2 2\none\n"), "the last edit is incomplete"),
+            (make_patch(LIBRARY, "a2 1\none\ntwo\n"), "line 7 is not an edit"),
+            ("Subject: Nothing\n", "edits no file"),
+        ):
+            write_files(self.inputs, {"garage-patches/0.edits": patch})
+            self.assert_refused(["--crate"], message)
 
     def test_unattended_build_warns_unless_it_names_the_source(self):
         self.assert_refused([], "(?s)full disk.*warning: using prebuilt.*/conda/bin/garage")

@@ -2,6 +2,7 @@
 """A real Garage: one node on loopback (`Loopback`), or three nodes of the lab (`GarageCluster`)."""
 import contextlib
 import fcntl
+import hashlib
 import itertools
 import os
 import pathlib
@@ -37,15 +38,19 @@ md-5.opt-level = 3
 sha2.opt-level = 3
 """
 # Name: the source for etc/garage-package, and Cargo's configuration.
-BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "unoptimized": ("crate", UNOPTIMIZED_PROFILE)}
+BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "plain-crate": ("plain-crate", ""),
+          "unoptimized": ("crate", UNOPTIMIZED_PROFILE)}
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
 def cache_directory(build):
-    """For a key of BUILDS. Another pin in etc/garage-package gets another directory."""
+    """For a key of BUILDS. Another pin in etc/garage-package, or another patch, gets another directory."""
     source, _ = BUILDS[build]
-    sha256 = re.search(rf"^{source.upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
+    sha256 = re.search(rf"^{source.removeprefix('plain-').upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
+    if source == "crate":
+        patches = sorted(PACKAGE_SCRIPT.with_name("garage-patches").glob("*.edits"))
+        sha256 = hashlib.sha256(sha256.encode() + b"".join(patch.read_bytes() for patch in patches)).hexdigest()
     return golang.FOLDER / f"garage-{build}-{sha256[:12]}"
 
 
@@ -78,11 +83,11 @@ def find_or_make(build):
     return find_cached(build)
 
 
-def find_compiled():
-    """Path of the newest supported Garage, which is compiled once."""
-    path = find_or_make("crate")
+def require(build):
+    """Path of a Garage of BUILDS, which is fetched or compiled once."""
+    path = find_or_make(build)
     if not path:
-        raise LabError("etc/garage-package could not compile Garage")
+        raise LabError(f"etc/garage-package could not provide the Garage '{build}'")
     return path
 
 
@@ -106,12 +111,12 @@ def find():
         path = find_without_compiling()
     elif selected == "any":
         path = find_without_compiling() or find_cached("unoptimized")
-    elif selected == "crate":
-        path = find_compiled()
+    elif selected in BUILDS:
+        path = require(selected)
     elif os.path.isabs(selected) and selected.endswith("/garage") and shutil.which(selected):
         path = selected
     else:
-        raise LabError(f"REGHA_GARAGE={selected} is not any, crate, or the absolute path of a program named garage")
+        raise LabError(f"REGHA_GARAGE={selected} is not any, {', '.join(BUILDS)}, or the absolute path of a program named garage")
     if not path and os.environ.get("CI") == "true":
         raise LabError(MISSING)
     return path
