@@ -3,13 +3,13 @@
 # of the programs is; DESTDIR goes before all of it.
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service regha-issuer.service
   regha-orphan.service regha-drain.service regha-registry@.service
-  regha-renew.service regha-renew.timer regha-sync.service regha-sync.path
+  regha-renew.service regha-renew.timer regha-certbot.service regha-sync.service regha-sync.path
   regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
   regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
-install(PROGRAMS after-install garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
+install(PROGRAMS after-install certbot-request garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
 install(DIRECTORY garage-patches DESTINATION lib/regha PATTERN README.md EXCLUDE)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
 install(FILES nginx/nginx.conf DESTINATION lib/regha)

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Fuzzes the readers of users' certificate, key and htpasswd files. */
+/* Fuzzes the readers of users' certificate, key, htpasswd and renewal files. */
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisord/tools/admin/certbot/renewal_file.h"
 #include "supervisord/tools/admin/tls/ca.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/admin/users/import.h"
@@ -27,6 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct admin_pem_objects objects = {.key = NULL};
     struct admin_ca_names names = {.count = 0};
+    struct admin_certbot_parameters parameters;
     char *text = strndup((const char *)bytes, size);
     struct err err;
 
@@ -36,6 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         admin_ca_add_certificate_names(&names, objects.certificates[0], true);
     admin_pem_free_objects(&objects);
     (void)admin_ca_add_name(&names, text, &err);
+    (void)admin_renewal_file_parse(text, &parameters, &err);
     import_users((const char *)bytes, size, ADMIN_IMPORT_SERVER_NGINX);
     import_users((const char *)bytes, size, ADMIN_IMPORT_SERVER_DISTRIBUTION);
     const bool has_other_user = admin_htpasswd_has_user(text, "b");

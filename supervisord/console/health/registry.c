@@ -542,7 +542,7 @@ static void check_vip_reachability(struct health_report *report,
 
 /*
  * Reports an expired or soon expiring TLS certificate. The warning comes weeks ahead because
- * renewal is manual.
+ * renewal may be manual, and certbot may have failed for days.
  */
 static void check_certificate_expiry(struct health_report *report,
                                      const struct world_registry *registry)

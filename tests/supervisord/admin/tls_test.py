@@ -280,6 +280,45 @@ def survives_a_wrong_clock(stage):
         expect([stage.status(f"--cacert {name}.crt") for name in ("first", "second")] == ["200", "200"], "not valid now")
 
 
+def certbot_takes_the_settings_of_a_renewal_file(stage):
+    def options():
+        return stage.path("etc/regha/certbot/registry.ini").read_text().splitlines()[1:]
+
+    def write_renewal_file(*lines):
+        stage.path("le/renewal/a.test.conf").write_text("\n".join(("[renewalparams]", *lines)))
+
+    stage.reset()
+    stage.sh("mkdir -p le/renewal le/live/a.test; echo token >dns.ini")
+    command = "certificate certbot --from le/renewal/a.test.conf"
+    stage.refuses(command, "No such file")
+    write_renewal_file("authenticator = nginx", "post_hook = reboot", "key_type = ecdsa")
+    stage.refuses(command, "cannot find the certificate's names")
+    stage.issue("public", f"{EC} -addext subjectAltName=DNS:a.test,DNS:b.test")
+    stage.sh("cp public.crt le/live/a.test/cert.pem; reghactl certificate install public.crt public.key")
+    expect(stage.ctl(command)["changed"] and not stage.ctl(command)["changed"], "not idempotent")
+    expect(options() == ["domains = a.test, b.test", "authenticator = standalone", "key-type = ecdsa"], options())
+    expect("certbot_renews" in stage.ctl("certificate show"), "no date of renewal")
+    stage.refuses("certificate renew", "on the Active node", 6)
+    stage.refuses("certificate certbot", "needs a DNS name")
+    stage.refuses(f"certificate certbot --name {VIP}", "not a DNS name")
+    stage.refuses(f"{command} --name '*.a.test'", "needs a DNS plugin")
+    stage.refuses(f"{command} --credentials dns.ini", "only a DNS plugin")
+    stage.refuses(f"{command} --server http://a.test", "https://")
+    stage.refuses(f"{command} --off", "usage", 2)
+    write_renewal_file("authenticator = manual")
+    stage.refuses(command, "manual cannot run on the nodes")
+    write_renewal_file("authenticator = dns-ovh", "dns_ovh_credentials = missing.ini")
+    stage.refuses(command, "missing.ini")
+    stage.ctl(f"{command} --name '*.a.test' --credentials dns.ini")
+    expect(options()[-1] == "dns-ovh-credentials = /run/regha/certbot/credentials", options())
+    copy = stage.path("etc/regha/certbot/registry.credentials")
+    expect((copy.read_text(), copy.stat().st_mode & 0o777) == ("token\n", 0o600), "the copy of the credentials")
+    stage.ctl(f"{command} --authenticator standalone")
+    expect(not copy.exists(), "unused credentials stay")
+    stage.ctl("certificate certbot --off")
+    expect("certbot_renews" not in stage.ctl("certificate show"), "still on")
+
+
 def last_user_leaves_the_registry_closed(stage):
     stage.reset()
     stage.refuses("user remove alice", "requires no login", 6)
@@ -388,6 +427,7 @@ def main():
             certificates.make(stage.path("pki"))
             for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
                          refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
+                         certbot_takes_the_settings_of_a_renewal_file,
                          last_user_leaves_the_registry_closed, keeps_foreign_authentication,
                          adopted_apr1_users_are_not_locked_out_silently, realm_follows_the_certificate,
                          clients_work_after_pasting_the_instructions):

@@ -366,7 +366,7 @@ int admin_certificate_enable(struct admin_change *change,
 }
 
 /* The addresses do not show this, because load balancing puts the VIP on every node. */
-static bool is_active(const struct admin_target *target)
+bool admin_certificate_is_active(const struct admin_target *target)
 {
     struct err ignored_err;
 
@@ -384,8 +384,9 @@ static int renew_if_due(struct admin_change *change, const char *name, bool only
 
     if (r < 0 || !target.info.uses_tls || target.info.uses_letsencrypt)
         return r;
-    return only_if_active && !is_active(&target) ? 0
-                                                 : admin_certificate_set(&target, &options, err);
+    return only_if_active && !admin_certificate_is_active(&target)
+               ? 0
+               : admin_certificate_set(&target, &options, err);
 }
 
 int admin_certificate_renew_due(struct admin_change *change, bool only_if_active, struct err *err)

@@ -45,6 +45,9 @@ int admin_certificate_import(struct admin_target *target, const struct admin_tar
 int admin_certificate_enable(struct admin_change *change,
                              const struct admin_certificate_options *options, struct err *err);
 
+/* Whether reghad reports this node as Active for the target, or the target follows no router. */
+bool admin_certificate_is_active(const struct admin_target *target);
+
 /*
  * Renews each certificate of the own CA that expires soon or lacks a VIP. With `only_if_active` it
  * skips the registries for which reghad does not report this node as Active.

@@ -11,6 +11,8 @@
 
 #include "base/cleanup.h"
 #include "base/net/certificate.h"
+#include "supervisord/tools/admin/certbot/command.h"
+#include "supervisord/tools/admin/certbot/request.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/client.h"
 
@@ -81,6 +83,16 @@ static void show_own_ca(const struct admin_call *call, const struct admin_certif
         show_fingerprint(call, "next_ca_sha256", "Next CA SHA-256", ca.certificates[0]);
 }
 
+static void show_certbot(const struct admin_target *target)
+{
+    const time_t due_at = admin_certbot_request_get_due_time(target);
+    char text[CERTIFICATE_TIME_BYTES];
+
+    if (due_at != 0)
+        show_value(target->change->call, "certbot_renews", "Renewal by certbot",
+                   certificate_format_time(due_at, text));
+}
+
 static int show(struct admin_target *target, const void *unused, struct err *err)
 {
     CLEANUP(admin_certificate_free)
@@ -117,6 +129,7 @@ static int show(struct admin_target *target, const void *unused, struct err *err
     show_expiry(call, "expires", "Expires", certificate);
     if (files.is_from_own_ca)
         show_own_ca(call, &files, certificate);
+    show_certbot(target);
     return 0;
 }
 
@@ -200,7 +213,17 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
     if (r > 0)
         r = admin_change_commit(change, err);
     admin_change_free(change);
-    return r;
+    return r < 0 ? r : admin_certbot_request_if_due(call, err);
+}
+
+static int renew_now(struct admin_call *call, const char *registry, struct err *err)
+{
+    const struct set_arguments own_ca = {.options.renews_early = true};
+    const int r = admin_certbot_request_now(call, registry, err);
+
+    if (r == 0)
+        return admin_target_run(call, registry, set_and_commit, &own_ca, err);
+    return r < 0 ? r : admin_target_run(call, registry, show, NULL, err);
 }
 
 static int replace_ca(struct admin_call *call, bool finishes,
@@ -245,12 +268,15 @@ int admin_certificate_command_run(struct admin_call *call, int argc, char **argv
     const bool is_install = strcmp(verb, "install") == 0;
     const char *public_name =
         is_install ? admin_target_take_value(&argc, argv, "--public-name") : NULL;
-    struct admin_certificate_options options = {.renews_early =
-                                                    argc == 1 && strcmp(verb, "renew") == 0};
+    const bool is_renew = argc == 1 && strcmp(verb, "renew") == 0;
+    struct admin_certificate_options options = {.certificate_path = NULL};
 
     if (if_due)
-        return options.renews_early && !registry ? renew_due(call, if_active, err)
-                                                 : ADMIN_CALL_USAGE_ERROR;
+        return is_renew && !registry ? renew_due(call, if_active, err) : ADMIN_CALL_USAGE_ERROR;
+    if (is_renew)
+        return renew_now(call, registry, err);
+    if (strcmp(verb, "certbot") == 0)
+        return admin_certbot_command_run(call, registry, argc, argv, err);
     if (strcmp(verb, "replace-ca") == 0)
         return registry ? ADMIN_CALL_USAGE_ERROR : run_replace_ca(call, argc, argv, err);
     if (argc == 1 && strcmp(verb, "show") == 0)
@@ -262,7 +288,7 @@ int admin_certificate_command_run(struct admin_call *call, int argc, char **argv
     } else if (is_install && argc == 3 && argv[1][0] != '-' && argv[2][0] != '-') {
         options.certificate_path = argv[1];
         options.key_path = argv[2];
-    } else if (!options.renews_early) {
+    } else {
         return ADMIN_CALL_USAGE_ERROR;
     }
     return admin_target_run(call, registry, set_and_commit,

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/certbot/command.h"
+
+#include <errno.h>
+
+#include "base/cleanup.h"
+#include "supervisord/tools/admin/certbot/certbot.h"
+#include "supervisord/tools/admin/certbot/request.h"
+#include "supervisord/tools/admin/config/daemon.h"
+
+static void print_next_steps(const struct admin_target *target,
+                             const struct admin_certbot_settings *settings)
+{
+    FILE *out = target->change->call->out;
+
+    admin_certbot_print_requirements(settings, out);
+    if (admin_certbot_request_get_due_time(target) == 0)
+        fputs(
+            "The renewals begin once `reghactl certificate renew` on the Active node has obtained "
+            "the first certificate.\n",
+            out);
+    else
+        fputs("To test the renewal, run `reghactl certificate renew` on the Active node.\n", out);
+    if (admin_daemon_is_running(target->settings) &&
+        !admin_daemon_are_nodes_at_least(target->settings, "0.4.0"))
+        fputs(
+            "Warning: a node is down or runs a release before 0.4.0, which does not run certbot.\n",
+            out);
+}
+
+static int set_and_commit(struct admin_target *target, const void *settings, struct err *err)
+{
+    int r =
+        admin_certbot_stage_settings(target->change, target->registry->params.name, settings, err);
+
+    if (r >= 0)
+        r = admin_change_commit(target->change, err);
+    if (r == 0 && settings)
+        print_next_steps(target, settings);
+    return r;
+}
+
+int admin_certbot_command_run(struct admin_call *call, const char *registry, int argc, char **argv,
+                              struct err *err)
+{
+    CLEANUP(admin_certbot_free_settings)
+    struct admin_certbot_settings settings = {.credentials = NULL};
+    struct admin_certbot_options options = {.names.count = 0};
+    const char *name;
+
+    if (argc == 2 && admin_target_take_flag(&argc, argv, "--off"))
+        return admin_target_run(call, registry, set_and_commit, NULL, err);
+    options.renewal_path = admin_target_take_value(&argc, argv, "--from");
+    options.server = admin_target_take_value(&argc, argv, "--server");
+    options.authenticator = admin_target_take_value(&argc, argv, "--authenticator");
+    options.credentials_path = admin_target_take_value(&argc, argv, "--credentials");
+    while ((name = admin_target_take_value(&argc, argv, "--name")))
+        if (admin_ca_add_name(&options.names, name, err) < 0)
+            return -EINVAL;
+    if (argc != 1)
+        return ADMIN_CALL_USAGE_ERROR;
+    const int r = admin_certbot_load_settings(&options, &settings, err);
+    return r < 0 ? r : admin_target_run(call, registry, set_and_commit, &settings, err);
+}

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""certbot renews the recommended cluster's certificate from Pebble, an ACME server for tests.
+
+The tests run in order. The first node stands for the old registry's machine, to which the name points at first.
+"""
+
+import contextlib
+import http.client
+import json
+import pathlib
+import shutil
+import ssl
+import subprocess
+
+import pytest
+
+from machine import root_with, run, wait_for
+from operate import blocks
+from recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
+from registry_client import REQUEST_ERRORS
+from run import say
+from traffic import in_namespace
+
+ACME_PORT, PEBBLE_MANAGEMENT_PORT, DNS_MANAGEMENT_PORT = 14000, 15000, 8055
+SERVER = f"https://{CLIENT_ADDRESS}:{ACME_PORT}/dir"
+TURN_ON, RENEW_NOW = (block.strip() for block in blocks("Renew with certbot", "sh"))
+TAKE_OVER = f"reghactl certificate certbot --from /etc/letsencrypt/renewal/{NAME}.conf"
+# Pebble cannot backdate a certificate, so this one stands for a certificate of 90 days with 20 days left.
+MAKE_DUE_CERTIFICATE = f"""
+touch index; echo 01 >serial
+printf '[ca]\\ndatabase=index\\nserial=serial\\npolicy=any\\ncopy_extensions=copy\\n[any]\\nCN=optional\\n' >ca.cnf
+openssl req -new -nodes -newkey rsa:2048 -subj /CN={NAME} -addext subjectAltName=DNS:{NAME} -keyout due.key -out due.csr
+openssl ca -batch -config ca.cnf -name ca -md sha256 -outdir . -selfsign -keyfile due.key -in due.csr -out due.crt \\
+    -startdate "$(date -ud '-70 days' +%y%m%d%H%M%SZ)" -days 20
+"""
+
+pytestmark = [pytest.mark.long, pytest.mark.skipif(not shutil.which("pebble"), reason="needs pebble")]
+
+
+class Pebble(contextlib.ExitStack):
+    """The ACME server and its DNS server, on the clients' machine."""
+
+    def __init__(self, namespace, directory):
+        super().__init__()
+        self.namespace, self.directory = namespace, pathlib.Path(directory)
+        self.certificate = self.directory / "server.crt"
+
+    def _spawn(self, *words):
+        log = self.enter_context((self.directory / f"{words[0]}.log").open("w"))
+        variables = ("PEBBLE_VA_NOSLEEP=1", "PEBBLE_WFE_NONCEREJECT=0", "PEBBLE_AUTHZREUSE=0")
+        command = ["ip", "netns", "exec", self.namespace, "env", *variables, *words]
+        self.callback(self.enter_context(subprocess.Popen(command, stdout=log, stderr=log)).kill)
+
+    def start(self):
+        key, config = self.directory / "server.key", self.directory / "pebble.json"
+        options = f"-x509 -nodes -newkey rsa:2048 -subj /CN=pebble -addext subjectAltName=IP:{CLIENT_ADDRESS}"
+        run("openssl", "req", *options.split(), "-keyout", key, "-out", self.certificate)
+        settings = {
+            "listenAddress": f"{CLIENT_ADDRESS}:{ACME_PORT}",
+            "managementListenAddress": f"{CLIENT_ADDRESS}:{PEBBLE_MANAGEMENT_PORT}",
+            "certificate": str(self.certificate),
+            "privateKey": str(key),
+            "httpPort": 80,
+            "certificateValidityPeriod": 90 * 24 * 3600,
+        }
+        config.write_text(json.dumps({"pebble": settings}))
+        self._spawn("pebble-challtestsrv", "-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6=")
+        self._spawn("pebble", "-config", config, "-dnsserver", "127.0.0.1:8053")
+
+    def _request(self, connection, *request):
+        def attempt():
+            with contextlib.closing(connection), contextlib.suppress(*REQUEST_ERRORS):
+                in_namespace(self.namespace, connection.request, *request)
+                return [connection.getresponse().read().decode()]
+            return None
+
+        return wait_for("a response from Pebble", attempt, 30, 0.2)[0]
+
+    def point_names_to(self, address):
+        connection = http.client.HTTPConnection(CLIENT_ADDRESS, DNS_MANAGEMENT_PORT, timeout=30)
+        self._request(connection, "POST", "/set-default-ipv4", json.dumps({"ip": address}))
+
+    def trust(self):
+        """Returns a TLS context that accepts only the certificates that Pebble has issued."""
+        tls = ssl.create_default_context(cafile=self.certificate)
+        connection = http.client.HTTPSConnection(CLIENT_ADDRESS, PEBBLE_MANAGEMENT_PORT, timeout=30, context=tls)
+        return ssl.create_default_context(cadata=self._request(connection, "GET", "/roots/0"))
+
+    def count_orders(self):
+        return (self.directory / "pebble.log").read_text().count("Added order")
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster):
+    with open_cluster(root=root_with(say, "certbot", "python3-certbot-dns-rfc2136")) as cluster:
+        yield cluster.create("--public-name", NAME)
+
+
+@pytest.fixture(scope="module")
+def pebble(cluster, tmp_path_factory):
+    with Pebble(cluster.lan.name, tmp_path_factory.mktemp("pebble")) as pebble:
+        pebble.start()
+        pebble.trust()
+        pebble.point_names_to(ADDRESSES["n1"])
+        for node in cluster.members:
+            node.write("/usr/local/share/ca-certificates/pebble.crt", pebble.certificate.read_text())
+            node.write("/etc/hosts", node.read("/etc/hosts") + f"{VIP} {NAME}\n")
+            # The tests start the timer's service themselves.
+            node.shell("update-ca-certificates; systemctl is-active regha-renew.timer")
+            node.shell("systemctl mask --now regha-renew.timer")
+        yield pebble
+
+
+def run_hourly_check(node):
+    return node.status("systemctl", "start", "regha-renew.service", seconds=900) == 0
+
+
+def journal(node):
+    return node.run("journalctl", "-u", "regha-renew", "-u", "regha-certbot")
+
+
+def has_expiry_warning(node):
+    return "certificate-expiring" in node.output("reghactl", "-j", "show", "health")[1]
+
+
+def get_served_certificate(cluster, tls, address, port):
+    """Returns None unless the certificate is valid for the name."""
+    connection = http.client.HTTPConnection(address, port, timeout=5)
+    with contextlib.closing(connection), contextlib.suppress(*REQUEST_ERRORS):
+        in_namespace(cluster.lan.name, connection.connect)
+        with tls.wrap_socket(connection.sock, server_hostname=NAME) as secured:
+            return secured.getpeercert(binary_form=True)
+    return None
+
+
+def wait_until_served(cluster, pebble, nodes):
+    """Waits until the registries and the issuers serve the configured certificate, and returns it."""
+    tls, chain = pebble.trust(), cluster.active().read("/etc/docker/registry/tls.crt")
+    leaf = ssl.PEM_cert_to_DER_cert("".join(chain.partition(ssl.PEM_FOOTER)[:2]))
+    endpoints = [(address, port) for address in (VIP, *(node.address for node in nodes)) for port in (5000, 5002)]
+
+    def is_served():
+        return all(get_served_certificate(cluster, tls, *endpoint) == leaf for endpoint in endpoints)
+
+    wait_for("Pebble's certificate on every node", is_served, 120, 1)
+    return leaf
+
+
+def test_turning_on_needs_no_challenge(cluster, pebble):
+    first = cluster.nodes["n1"]
+    options = "--non-interactive --agree-tos --register-unsafely-without-email --elliptic-curve secp384r1"
+    first.shell(f"certbot certonly {options} --standalone --server {SERVER} -d {NAME}")
+    first.shell(f"{MAKE_DUE_CERTIFICATE}\nreghactl certificate install due.crt due.key")
+    first.write("/etc/letsencrypt/cli.ini", "no-such-option = 1\n")
+    first.shell(TAKE_OVER)
+    assert pebble.count_orders() == 1
+    assert all("secp384r1" in node.read("/etc/regha/certbot/registry.ini") for node in cluster.members)
+
+
+def test_failing_renewal_is_reported(cluster, pebble):
+    pebble.point_names_to(CLIENT_ADDRESS)
+    active = cluster.active()
+    assert not run_hourly_check(active)
+    assert "challenges have failed" in journal(active), journal(active)
+    for node in cluster.members:
+        wait_for("the health issue", lambda node=node: has_expiry_warning(node), 60, 1)
+    assert active.status("runuser", "-u", "regha-certbot", "--", "test", "-w", "/run/regha/certbot") == 1
+
+
+def test_refused_certificate_is_not_requested_again(cluster, pebble):
+    pebble.point_names_to(VIP)
+    active, order_count = cluster.active(), pebble.count_orders()
+    active.shell(f"reghactl certificate certbot --name other.example.org --server {SERVER}")
+    assert not run_hourly_check(active)
+    assert not run_hourly_check(active)
+    assert pebble.count_orders() == order_count + 1, journal(active)
+    cluster.nodes["n1"].shell(TAKE_OVER)
+
+
+def test_renews_while_the_first_node_is_off(cluster, pebble):
+    first, *others = cluster.members
+    first.cut_power()
+    active, order_count = cluster.active(), pebble.count_orders()
+    backup = next(node for node in others if node is not active)
+    assert run_hourly_check(backup)
+    assert pebble.count_orders() == order_count
+    assert run_hourly_check(active), journal(active)
+    wait_until_served(cluster, pebble, others)
+    assert "secp384r1" in active.shell("openssl x509 -noout -text -in /etc/docker/registry/tls.crt")
+    assert not active.shell("grep -rl 'PRIVATE KEY' /run/regha/certbot /var/lib/regha-certbot || true")
+    assert run_hourly_check(active)
+    assert pebble.count_orders() == order_count + 1
+    first.power_on()
+    wait_until_served(cluster, pebble, cluster.members)
+    cluster.wait_healthy()
+    assert not any(map(has_expiry_warning, cluster.members))
+
+
+def test_guide_replaces_a_certificate_of_the_own_ca(cluster, pebble):
+    active, order_count = cluster.active(), pebble.count_orders()
+    active.shell(f"reghactl certificate install --own-ca\n{TURN_ON} --server {SERVER}")
+    assert run_hourly_check(active)
+    assert pebble.count_orders() == order_count
+    assert "Renewal by certbot" in active.shell(RENEW_NOW)
+    wait_until_served(cluster, pebble, cluster.members)
+
+
+def test_dns_plugin_reads_its_credentials(cluster, pebble):
+    """Pebble's DNS server has no zone to update, so the plugin fails only after it has queried that server."""
+    active = cluster.active()
+    keys = {"server": CLIENT_ADDRESS, "port": 8053, "name": "key", "secret": "c2VjcmV0"}
+    active.write("/root/dns.ini", "".join(f"dns_rfc2136_{key} = {value}\n" for key, value in keys.items()), 0o600)
+    active.shell(f"{TURN_ON} --server {SERVER} --authenticator dns-rfc2136 --credentials dns.ini")
+    status, output = active.try_shell(RENEW_NOW)
+    assert (status, "journalctl -u regha-certbot" in output) == (1, True), output
+    assert "Unable to determine base domain" in journal(active), journal(active)
+    assert active.status("test", "-e", "/run/regha/certbot/credentials") == 1
