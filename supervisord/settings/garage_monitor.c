@@ -48,6 +48,7 @@ static const struct wire_field report_fields[] = {
     WIRE_BOUNDED_INT_FIELD(garage_monitor_report, progress.scan, REPLICA_SCAN_COUNT - 1),
     WIRE_BOUNDED_INT_FIELD(garage_monitor_report, scan_percent, 100),
     WIRE_INT_FIELD(garage_monitor_report, scan_finished_at.ns),
+    WIRE_BOOL_FIELD(garage_monitor_report, is_patched),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -118,6 +118,7 @@ int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *r
     ret_counts->block_count = admin_reader_get_metric(text, "block_rc_size", "");
     ret_counts->corrupt_block_count = admin_reader_get_metric(text, "block_corruption_count", "");
     ret_counts->object_count = admin_reader_get_metric(text, "table_size", "table_name=\"object\"");
+    ret_counts->is_patched = admin_reader_is_patched(text);
     return 0;
 }
 

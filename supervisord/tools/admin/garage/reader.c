@@ -11,6 +11,7 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
+#include "supervisord/settings/managed_store.h"
 
 struct json_object *admin_reader_get(struct json_object *object, const char *key)
 {
@@ -225,4 +226,9 @@ uint32_t admin_reader_get_metric(const char *text, const char *name, const char 
         }
     }
     return 0;
+}
+
+bool admin_reader_is_patched(const char *metrics)
+{
+    return admin_reader_get_metric(metrics, "build_info", MANAGED_STORE_PATCHED_SUFFIX) > 0;
 }

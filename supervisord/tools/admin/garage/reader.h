@@ -37,4 +37,7 @@ bool admin_reader_has_complete_version(struct json_object *answer, const char *v
  */
 uint32_t admin_reader_get_metric(const char *text, const char *name, const char *label);
 
+/* Whether these metrics are from a server that has etc/garage-patches. */
+bool admin_reader_is_patched(const char *metrics);
+
 #endif

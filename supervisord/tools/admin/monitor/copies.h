@@ -16,6 +16,7 @@ struct admin_monitor_copies_task {
 
 struct admin_monitor_copies {
     uint32_t missing_block_count, corrupt_block_count, object_count;
+    bool is_patched;
     /* Set by REPLICA_STEP_FETCH_BLOCKS: */
     uint8_t fastest_method; /* An enum admin_workers_method. Set before the method is used. */
     uint32_t block_check_s;

@@ -370,6 +370,7 @@ static void record_counts(struct garage_monitor_report *report, struct admin_mon
         report->corruption_found_at = now;
     report->corrupt_block_count = counts.corrupt_block_count;
     report->object_count = counts.object_count;
+    report->is_patched = counts.is_patched;
     report->progress.missing_block_count = counts.missing_block_count;
 }
 
