@@ -5,16 +5,20 @@ import contextlib
 import errno
 import fcntl
 import os
+import pathlib
 import struct
 
 from machine import run
+from slow_flush import SlowImage
 
 FIFREEZE, FITHAW, FS_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
 WITHOUT_LOG_FLUSH = struct.pack("I", 2)
+SECTOR_BYTES, WRITTEN_SECTORS_FIELD, FLUSHES_FIELD = 512, 6, 15  # of a block device's file "stat"
 
 
 class Disk:
-    def __init__(self, directory, size_mib):
+    def __init__(self, directory, size_mib, can_delay_flushes=False):
+        self.can_delay_flushes, self.slow_image = can_delay_flushes, None
         self.image, self.path, self.size_mib = directory / "disk.img", directory / "disk", size_mib
         self.path.mkdir()
         self._format()
@@ -27,6 +31,8 @@ class Disk:
 
     def _mount(self):
         """Takes a new loop device, because another mount namespace can still hold the stopped file system."""
+        if self.can_delay_flushes:
+            self.slow_image = SlowImage(self.image)
         device = run("losetup", "--find", "--show", self.image).strip()
         try:
             run("mount", "-o", "errors=remount-ro", device, self.path)
@@ -43,6 +49,22 @@ class Disk:
 
     def unmount(self):
         run("umount", "--lazy", self.path)
+        if self.slow_image:
+            self.slow_image.close()
+
+    def delay_flushes(self, milliseconds):
+        self.slow_image.set_delay(milliseconds)
+
+    def _read_counter(self, field):
+        device = self.path.stat().st_dev
+        counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text()
+        return int(counters.split()[field])
+
+    def written_bytes(self):
+        return self._read_counter(WRITTEN_SECTORS_FIELD) * SECTOR_BYTES
+
+    def flush_count(self):
+        return self._read_counter(FLUSHES_FIELD)
 
     def cut(self):
         """Unflushed writes are lost, and every access fails with EIO until remount()."""

@@ -95,10 +95,10 @@ class BootedNode(Machine):
 class Node(BootedNode):
     """Has Garage on a disk of its own. The disk and the power can fail."""
 
-    def prepare(self, regha, disk_mib):
+    def prepare(self, regha, disk_mib, can_delay_flushes):
         """Boots the machine, and installs Garage and `regha`, which is a package or a build directory."""
         self.open()
-        self.disk = Disk(self.folder, disk_mib)
+        self.disk = Disk(self.folder, disk_mib, can_delay_flushes)
         self.undo.callback(self.disk.unmount)
         self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
         if os.environ.get("REGHA_LAB_REGISTRY") == "3":
@@ -120,6 +120,11 @@ class Node(BootedNode):
                 return response.status, response.read().decode()
             except REQUEST_ERRORS:
                 return None, ""
+
+    def metric_values(self, name, label=""):
+        """The values of the metric's series whose labels contain that text."""
+        pattern = rf"^{name}\{{.*{re.escape(label)}.*\}} (\S+)$"
+        return [float(value) for value in re.findall(pattern, self.http_get("/metrics")[1], re.M)]
 
     def has_vip(self):
         return f" {VIP}/" in run("ip", "-n", self.name, "-4", "address", "show", "dev", "eth0")
@@ -220,6 +225,7 @@ class RecommendedCluster(BootedCluster):
     def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=(), memory_mib=None):
         super().__init__()
         self.memory_mib = memory_mib
+        self.can_delay_flushes = False  # Set it before boot(); see Disk.delay_flushes().
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
         self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
 
@@ -230,7 +236,7 @@ class RecommendedCluster(BootedCluster):
             node.options += self.nspawn_options
             node.memory_mib = self.memory_mib
             self.callback(node.close)
-        self.on_all(lambda node: node.prepare(self.regha, self.disk_mib), machines)
+        self.on_all(lambda node: node.prepare(self.regha, self.disk_mib, self.can_delay_flushes), machines)
 
     @staticmethod
     def setup_command():
