@@ -13,6 +13,8 @@
 /* Random, and also in the directory of each server, so that no other cluster's data is adopted. */
 #define MANAGED_STORE_ID     MANAGED_STORE_DIR "/id"
 #define MANAGED_STORE_RECORD MANAGED_STORE_DIR "/layout.json"
+/* Optional. Its one line is the directory in which a new server keeps its metadata. */
+#define MANAGED_STORE_METADATA_DIRECTORY MANAGED_STORE_DIR "/metadata-directory"
 /* Exists while the record is unfinished. Its one line completes the sentence "the storage ...". */
 #define MANAGED_STORE_PENDING       MANAGED_STORE_DIR "/pending"
 #define MANAGED_STORE_PENDING_BYTES 160

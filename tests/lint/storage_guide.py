@@ -53,7 +53,7 @@ def taken_indexes(use, count):
 
 def main(root):
     sources = (path.read_text() for path in (root / "tests").rglob("*.py"))
-    uses = [use for source in sources if re.search(r"\bblocks\(", source) for use in readings(source)]
+    uses = [use for source in sources if re.search(r"\b(blocks|follow)\(", source) for use in readings(source)]
     findings, total = [], 0
     for page in PAGES:
         for heading, language, count in storage_blocks((root / page).read_text()):

@@ -41,6 +41,7 @@ struct setup_choices {
     /* The directory of the Garage to create, or ""; and that program, or NULL to search for it. */
     char store_directory[SETTINGS_STORE_DIRECTORY_BYTES];
     const char *garage_program;
+    char metadata_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* For that Garage, or "". */
     enum setup_move_phase move_phase;
     bool is_move_pending; /* An adopted registry keeps its storage now, and gets another later. */
 

@@ -39,7 +39,7 @@ struct child_call {
     int result;
 };
 
-static bool is_same_or_below(const char *path, const char *directory)
+bool setup_directory_is_same_or_below(const char *path, const char *directory)
 {
     const size_t length = strcmp(directory, "/") == 0 ? 0 : strlen(directory);
 
@@ -156,11 +156,22 @@ static int check_path_characters(const char *path, struct err *err)
 int setup_directory_check_not_reserved(const char *path, struct err *err)
 {
     for (size_t i = 0; i < ARRAY_SIZE(reserved_directories); i++)
-        if (is_same_or_below(path, reserved_directories[i]))
+        if (setup_directory_is_same_or_below(path, reserved_directories[i]))
             return err_set(
                 err, EINVAL,
                 "a purge of regha deletes %s, so keep the images elsewhere, such as in /srv/registry",
                 reserved_directories[i]);
+    return 0;
+}
+
+int setup_directory_check_persistent(const char *path, const char *real_path, struct err *err)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(volatile_directories); i++)
+        if (setup_directory_is_same_or_below(real_path, volatile_directories[i]))
+            return err_set(
+                err, EINVAL,
+                "%s is in %s, which is not persistent storage; use /srv/registry, for example",
+                path, volatile_directories[i]);
     return 0;
 }
 
@@ -173,15 +184,9 @@ int setup_directory_inspect(struct setup_directory *directory, struct err *err)
         r = run_as_user(inspect_as_user, directory, err);
     if (r == 0)
         r = check_path_characters(directory->real_path, err);
-    if (r < 0)
-        return r;
-    for (size_t i = 0; i < ARRAY_SIZE(volatile_directories); i++)
-        if (is_same_or_below(directory->real_path, volatile_directories[i]))
-            return err_set(
-                err, EINVAL,
-                "%s is in %s, which is not persistent storage; use /srv/registry, for example",
-                directory->path, volatile_directories[i]);
-    return find_mount_point(directory, err);
+    if (r == 0)
+        r = setup_directory_check_persistent(directory->path, directory->real_path, err);
+    return r < 0 ? r : find_mount_point(directory, err);
 }
 
 static int create_as_user(struct setup_directory *directory, struct err *err)

@@ -23,6 +23,9 @@ struct setup_directory {
 /* Refuses to keep images in regha's own directories. `path` need not exist. */
 int setup_directory_check_not_reserved(const char *path, struct err *err);
 
+/* Refuses /tmp, /run and the like. `real_path` is checked, and the error names `path`. */
+int setup_directory_check_persistent(const char *path, const char *real_path, struct err *err);
+
 /*
  * Completes `directory`, in which only `path` and `user` are set, and changes nothing. Fails unless
  * the user can write to the directory, or only the last part of the path is missing.
@@ -34,5 +37,8 @@ int setup_directory_create(const struct setup_directory *directory, struct err *
 
 /* Whether two paths name one directory. An empty path names none. */
 bool setup_directory_is_same(const char *a, const char *b);
+
+/* Compares only the names. */
+bool setup_directory_is_same_or_below(const char *path, const char *directory);
 
 #endif

@@ -513,6 +513,9 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         (choices->store_directory[0] != '\0' ||
          admin_garage_files_get_directory(machine->settings)))
         r = admin_garage_files_create(change, err);
+    /* With a join, the option concerns only this node. */
+    if (r >= 0 && choices->metadata_directory[0] != '\0' && !machine->join)
+        r = admin_garage_files_put_metadata_directory(change, choices->metadata_directory, err);
     if (r >= 0)
         r = stage_certificate(machine, choices, change, err);
     if (r >= 0 && choices->keeps_client_access && !change->is_shared)

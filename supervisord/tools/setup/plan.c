@@ -18,6 +18,7 @@
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
 #include "supervisord/tools/setup/system/ports.h"
@@ -37,13 +38,19 @@
 
 static int plan_garage(struct setup_plan *plan, const struct admin_snapshot *files, struct err *err)
 {
-    if (!admin_garage_files_get_directory(plan->settings) ||
-        settings_is_local_node_witness(plan->settings) ||
+    const char *directory = admin_garage_files_get_directory(plan->settings);
+    const char *metadata_directory = plan->choices->metadata_directory;
+
+    if (metadata_directory[0] != '\0' &&
+        setup_garage_metadata_validate(directory, metadata_directory, err) < 0)
+        return -EINVAL;
+    if (!directory || settings_is_local_node_witness(plan->settings) ||
         plan->settings->self_index == SETTINGS_NO_NODE)
         return 0;
     plan->garage = (struct setup_garage_server){
         .settings = plan->settings,
         .requested_program = plan->choices->garage_program,
+        .requested_metadata_directory = metadata_directory,
         .is_for_move = setup_step_is_move(plan->step) || plan->choices->is_move_pending,
         .may_be_empty = plan->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&plan->garage, files, err);
@@ -485,6 +492,7 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
         print_all_steps(plan, out);
         return;
     }
+    setup_garage_server_print_metadata_plan(&plan->garage, out);
     print_remarks(plan, out);
     print_side_effects(plan, out);
     if (plan->starts_reghad)

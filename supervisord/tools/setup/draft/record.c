@@ -41,6 +41,7 @@ static const struct field {
     {"vrid", FIELD_TEXT, STORAGE_ANY, MEMBER(answers.vrid)},
     {"create-store", FIELD_TEXT, STORAGE_CREATED, MEMBER(store_directory)},
     {"garage", FIELD_PATH, STORAGE_CREATED, MEMBER(garage_program)},
+    {"metadata-directory", FIELD_TEXT, STORAGE_CREATED, MEMBER(metadata_directory)},
     {"folder", FIELD_TEXT, STORAGE_DIRECTORY, MEMBER(answers.directory)},
     {"s3", FIELD_TEXT, STORAGE_S3, MEMBER(answers.minio_url)},
     {"region", FIELD_TEXT, STORAGE_S3, MEMBER(answers.region)},

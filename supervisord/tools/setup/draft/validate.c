@@ -10,6 +10,7 @@
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/garage/store.h"
 
 /* Only the draft's own nodes may already run regha. */
@@ -58,6 +59,9 @@ int setup_validate_correction(const struct setup_machine *machine, const struct 
         r = setup_check_virtual_address(machine, answers, &ignored_must_join, err);
     if (r == 0 && choices->store_directory[0] != '\0')
         r = setup_garage_store_check_options(choices, err);
+    if (r == 0 && choices->metadata_directory[0] != '\0')
+        r = setup_garage_metadata_validate(choices->store_directory, choices->metadata_directory,
+                                           err);
     if (r == 0 && choices->public_name[0] != '\0')
         r = admin_public_name_validate(choices->public_name, err);
     if (r == 0 && choices->login_user[0] != '\0')

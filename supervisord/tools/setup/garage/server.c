@@ -21,6 +21,7 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/machine.h"
 
 #define START_TIMEOUT_NS (60 * NS_PER_S)
@@ -28,7 +29,7 @@
 #define RESET_ADVICE     "to start over, run `reghactl reset`, which moves the data aside"
 #define NOT_OURS         "regha changes only a Garage that it has created; "
 
-static const char *const subdirectories[] = {"meta", "data"};
+static const char *const subdirectories[] = {SETUP_GARAGE_METADATA_NAME, "data"};
 
 static const char *format_path(const struct setup_garage_server *server, const char *name,
                                char path[PATH_MAX])
@@ -221,6 +222,31 @@ static int refuse_foreign_data(const char *directory, const char *path, struct e
     return err_set(err, EEXIST, NOT_OURS "%s is not this cluster's, so move it away", path);
 }
 
+static int refuse_missing_data(const struct setup_garage_server *server, struct err *err)
+{
+    char path[PATH_MAX];
+    const char *directory = admin_garage_files_get_directory(server->settings);
+
+    if (access(format_path(server, "data", path), F_OK) == 0 &&
+        setup_garage_metadata_find(directory, path))
+        directory = path;
+    return err_set(err, ENOENT,
+                   "%s lacks this node's storage; mount its disk, or for a new disk run "
+                   "`reghactl node replace %s` on another node",
+                   directory, settings_get_local_node_name(server->settings));
+}
+
+static int choose_metadata_directory(struct setup_garage_server *server, struct err *err)
+{
+    const struct setup_garage_metadata_wishes wishes = {
+        .requested =
+            server->requested_metadata_directory ? server->requested_metadata_directory : "",
+        .cluster_default = server->files.metadata_directory};
+
+    return setup_garage_metadata_choose(admin_garage_files_get_directory(server->settings), &wishes,
+                                        server->metadata_directory, err);
+}
+
 /* The data of another cluster would merge its layout into this one. */
 static int inspect_directory(struct setup_garage_server *server, struct err *err)
 {
@@ -244,11 +270,8 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
     if (server->creates_directories && setup_directory_check_not_reserved(directory, err) < 0)
         return -EINVAL;
     if (server->creates_directories && !server->may_be_empty)
-        return err_set(err, ENOENT,
-                       "%s lacks this node's storage; mount its disk, or for a new disk run "
-                       "`reghactl node replace %s` on another node",
-                       directory, settings_get_local_node_name(server->settings));
-    return 0;
+        return refuse_missing_data(server, err);
+    return choose_metadata_directory(server, err);
 }
 
 int setup_garage_server_inspect(struct setup_garage_server *server,
@@ -290,6 +313,13 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     return 0;
 }
 
+void setup_garage_server_print_metadata_plan(const struct setup_garage_server *server, FILE *out)
+{
+    if (server->creates_directories &&
+        strcmp(server->metadata_directory, admin_garage_files_get_directory(server->settings)) != 0)
+        fprintf(out, "  keep Garage's metadata in %s\n", server->metadata_directory);
+}
+
 void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out)
 {
     if (server->creates_directories)
@@ -297,6 +327,7 @@ void setup_garage_server_print_plan(const struct setup_garage_server *server, FI
                 "  store this node's copy of the images in %s, as the user " MANAGED_STORE_USER
                 "\n",
                 admin_garage_files_get_directory(server->settings));
+    setup_garage_server_print_metadata_plan(server, out);
     if (server->writes_config)
         fputs("  write " GARAGE_TOML_PATH "\n", out);
     if (server->writes_unit)
@@ -337,11 +368,14 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
     if (r == 0 && server->creates_directories)
         r = write_file(format_path(server, SETUP_GARAGE_ID_FILE_NAME, path), server->files.id, 0644,
                        err);
+    if (r == 0)
+        r = setup_garage_metadata_create(admin_garage_files_get_directory(server->settings),
+                                         server->metadata_directory, err);
     for (size_t i = 0; r == 0 && i < ARRAY_SIZE(subdirectories); i++) {
         if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
             return err_set_from_errno(err, "cannot create %s", path);
         if (stat(path, &status) < 0 || status.st_uid != uid)
-            r = setup_command_run(err, "chown -R " MANAGED_STORE_USER ": %s", path);
+            r = setup_command_run(err, "chown -RH " MANAGED_STORE_USER ": %s", path);
     }
     return r;
 }
@@ -355,6 +389,9 @@ static int write_files(const struct setup_garage_server *server, struct err *err
         r = admin_disk_keep_copy(GARAGE_TOML_PATH, stdout, err);
     if (r == 0 && (config.has_new_settings || config.has_new_peers))
         r = write_file(GARAGE_TOML_PATH, config.wanted, 0640, err);
+    if (r == 0)
+        r = setup_garage_metadata_update_drop_in(admin_garage_files_get_directory(server->settings),
+                                                 server->metadata_directory, err);
     if (r == 0 && server->writes_unit)
         r = setup_command_run(err, "%s write %s %s", server->unit_script, server->program,
                               admin_garage_files_get_directory(server->settings));

@@ -19,11 +19,14 @@ struct setup_garage_server {
     /* Set by the caller. */
     const struct settings *settings;
     const char *requested_program; /* NULL selects the program in use, or an installed one. */
-    bool may_be_empty;             /* This node founds or joins the cluster. */
+    const char *requested_metadata_directory; /* NULL or "" if the option is not given. */
+    bool may_be_empty;                        /* This node founds or joins the cluster. */
     bool is_for_move; /* The registry uses another store, and the move creates the bucket. */
 
     struct admin_garage_files files;
     char program[PATH_MAX], unit_script[PATH_MAX];
+    char
+        metadata_directory[PATH_MAX]; /* Has "meta". The store's directory unless it is separate. */
     bool creates_directories, writes_config, writes_unit, starts;
 };
 
@@ -32,6 +35,9 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
                                 const struct admin_snapshot *files, struct err *err);
 
 void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out);
+
+/* The part of the plan that names a new, separate metadata directory. `server` may be all zero. */
+void setup_garage_server_print_metadata_plan(const struct setup_garage_server *server, FILE *out);
 
 /* Waits until the server answers, and returns its status. */
 int setup_garage_server_install(const struct setup_garage_server *server,

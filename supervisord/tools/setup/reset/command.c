@@ -164,6 +164,9 @@ static void report(const struct setup_reset *reset, struct admin_call *call)
     if (reset->garage_target[0] != '\0')
         json_object_object_add(call->json, "garage_data",
                                json_object_new_string(reset->garage_target));
+    if (reset->metadata_target[0] != '\0')
+        json_object_object_add(call->json, "garage_metadata",
+                               json_object_new_string(reset->metadata_target));
 }
 
 int setup_reset_command_run(const struct setup_options *options, struct admin_call *call,

@@ -20,12 +20,14 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
 #include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 
-static const char *const garage_names[] = {"meta", "data", SETUP_GARAGE_ID_FILE_NAME};
+static const char *const garage_names[] = {SETUP_GARAGE_METADATA_NAME, "data",
+                                           SETUP_GARAGE_ID_FILE_NAME};
 
 static int join_path(char path[PATH_MAX], const char *directory, const char *name, struct err *err)
 {
@@ -101,10 +103,12 @@ int setup_reset_inspect(struct setup_reset *reset, struct err *err)
     find_garage(reset);
     strftime(date, sizeof(date), "%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
     snprintf(name, sizeof(name), "reset-%s-%d", date, (int)getpid());
-    const int r = join_path(reset->target, SETUP_RESET_DIR, name, err);
+    int r = join_path(reset->target, SETUP_RESET_DIR, name, err);
     if (r < 0 || reset->garage_directory[0] == '\0')
         return r;
-    return join_path(reset->garage_target, reset->garage_directory, name, err);
+    if (setup_garage_metadata_find(reset->garage_directory, reset->metadata_directory))
+        r = join_path(reset->metadata_target, reset->metadata_directory, name, err);
+    return r < 0 ? r : join_path(reset->garage_target, reset->garage_directory, name, err);
 }
 
 void setup_reset_fini(struct setup_reset *reset)
@@ -123,6 +127,8 @@ void setup_reset_print_plan(const struct setup_reset *reset, FILE *out)
               out);
     if (reset->garage_directory[0] != '\0')
         fprintf(out, "  stop this node's Garage, and move its data to %s\n", reset->garage_target);
+    if (reset->metadata_directory[0] != '\0')
+        fprintf(out, "  move its metadata to %s\n", reset->metadata_target);
 }
 
 /* Stopping. */
@@ -212,22 +218,48 @@ static int move_entries(const struct setup_reset *reset, const char *directory, 
     return r;
 }
 
-static int move_garage(const struct setup_reset *reset, struct err *err)
+static int rename_entry(const char *directory, const char *name, const char *target_directory,
+                        struct err *err)
 {
     char source[PATH_MAX], target[PATH_MAX];
+    int r = join_path(source, directory, name, err);
+
+    if (r == 0)
+        r = join_path(target, target_directory, name, err);
+    if (r < 0 || rename(source, target) == 0 || errno == ENOENT)
+        return r;
+    if (errno == EBUSY)
+        return err_set(err, EBUSY, "%s is a mount point; unmount it, and repeat this command",
+                       source);
+    return err_set_from_errno(err, "cannot move %s", source);
+}
+
+/* The link is removed, because it would name the metadata of the next cluster. */
+static int move_metadata(const struct setup_reset *reset, struct err *err)
+{
+    char link_path[PATH_MAX];
+    int r = make_private_directory(reset->metadata_target, err);
+
+    if (r == 0)
+        r = rename_entry(reset->metadata_directory, SETUP_GARAGE_METADATA_NAME,
+                         reset->metadata_target, err);
+    if (r == 0)
+        r = join_path(link_path, reset->garage_directory, SETUP_GARAGE_METADATA_NAME, err);
+    if (r == 0 && unlink(link_path) < 0)
+        return err_set_from_errno(err, "cannot remove the link %s", link_path);
+    return r;
+}
+
+static int move_garage(const struct setup_reset *reset, struct err *err)
+{
     int r = make_private_directory(reset->garage_target, err);
 
-    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(garage_names); i++) {
-        r = join_path(source, reset->garage_directory, garage_names[i], err);
-        if (r == 0)
-            r = join_path(target, reset->garage_target, garage_names[i], err);
-        if (r < 0 || rename(source, target) == 0 || errno == ENOENT)
-            continue;
-        r = errno == EBUSY
-                ? err_set(err, EBUSY, "%s is a mount point; unmount it, and repeat this command",
-                          source)
-                : err_set_from_errno(err, "cannot move %s", source);
-    }
+    if (r == 0 && reset->metadata_directory[0] != '\0')
+        r = move_metadata(reset, err);
+    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(garage_names); i++)
+        r = rename_entry(reset->garage_directory, garage_names[i], reset->garage_target, err);
+    if (r == 0)
+        r = move_path(reset, SETUP_GARAGE_METADATA_DROP_IN, err);
     if (r == 0)
         r = move_path(reset, SETUP_GARAGE_UNIT_PATH, err);
     return r < 0 ? r : move_path(reset, GARAGE_TOML_PATH, err);

@@ -22,6 +22,8 @@ struct setup_reset {
     char target[PATH_MAX]; /* Receives the files, under their full paths. */
     /* Both are "" unless setup has created this node's Garage. The data stays on its file system. */
     char garage_directory[PATH_MAX], garage_target[PATH_MAX];
+    /* The same for a separate metadata directory. */
+    char metadata_directory[PATH_MAX], metadata_target[PATH_MAX];
 };
 
 /* Whether a purge has kept a config.yml with roles, which cannot work without its cluster. */

@@ -7,6 +7,7 @@
 
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
+#include "supervisord/tools/setup/garage/flush.h"
 #include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
@@ -77,6 +78,8 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
     setup_plan_print(plan, stdout);
     if (plan->is_new_node)
         warn_about_new_node(plan);
+    if (plan->garage.creates_directories)
+        setup_garage_flush_warn_if_slow(plan->garage.metadata_directory, stderr);
     /* Pasting a token is the confirmation, and the token occupies standard input. */
     if (!options->dry_run && !options->assume_yes && !joins_with_token(options) &&
         plan->step != SETUP_STEP_RECREATE_DRAFT &&

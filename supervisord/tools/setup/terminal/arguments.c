@@ -20,6 +20,7 @@
     "Storage:\n"                                                                                   \
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"  \
     "      --garage PROGRAM    that Garage (/usr/local/bin/garage or /usr/bin/garage)\n"           \
+    "      --metadata-directory PATH  keep its metadata in PATH, on an SSD\n"                      \
     "  -k, --access-key KEY    S3 access key\n"                                                    \
     "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"        \
     "  -m, --s3 URL            S3 endpoint (the local server); --minio is the same\n"              \
@@ -83,6 +84,7 @@ static const char join_usage[] =
     "\n"
     "      --keep-join-file    do not remove FILE after the join\n"
     "      --garage PROGRAM    this node's program for a Garage that setup created\n"
+    "      --metadata-directory PATH  where this node keeps that Garage's metadata\n"
     "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n" GENERAL_HELP "\n"
     "Example: reghactl join --open-firewall\n";
 
@@ -161,6 +163,7 @@ static void add_node_entries(struct parser *parser)
 {
     const struct options_entry entries[] = {
         {"garage", .value = &parser->options->given.garage_program},
+        {"metadata-directory", OPTIONS_BUFFER(parser->options->given.metadata_directory)},
         {"garage-config", .value = &parser->options->given.garage_config_path},
         {"open-firewall", .flag = &parser->options->opens_firewall},
         {"verbose", .flag = &parser->options->is_verbose},
@@ -347,6 +350,7 @@ static int convert_values(const struct parser *parser)
     if (given->storage_ca_path && !store_ca_path(given->storage_ca_path, &given->answers))
         return report_usage_error(parser, "the value of --storage-ca is empty or too long");
     setup_answers_normalize_url(&given->answers);
+    setup_answers_remove_trailing_slashes(given->metadata_directory);
     given->constrains_ca = given->requires_constrained_ca;
     given->enables[SETUP_FEATURE_TLS] |= given->certificate_path || given->dns_name_count > 0 ||
                                          given->public_name[0] != '\0' || given->constrains_ca;
