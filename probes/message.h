@@ -308,10 +308,13 @@ void probe_set_update_image_expectation(struct probe_set *set, size_t probe_inde
                                         bool is_expected);
 
 /*
- * While the set is idle, a probe with `rests_when_idle` runs only every 15 minutes, as long as it
- * succeeds. When the idle time ends, such a probe runs at once.
+ * Unless `rest_ns` is 0, a probe with `rests_when_idle` runs only with that period, as long as it
+ * succeeds. When the period gets shorter, such a probe runs at once.
  */
-void probe_set_update_idleness(struct probe_set *set, bool is_idle, struct monotime now);
+void probe_set_update_rest(struct probe_set *set, int64_t rest_ns, struct monotime now);
+
+/* Runs each resting probe once, unless its last attempt began less than two intervals ago. */
+void probe_set_interrupt_rest(struct probe_set *set, struct monotime now);
 
 /*
  * Sets a grace period for a probed service that has just been started. While the probe's health is

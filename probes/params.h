@@ -156,7 +156,7 @@ struct probe_params {
     char storage_probe_name[PROBE_NAME_BYTES];
     int64_t interval_ns;
     int64_t timeout_ns;
-    bool rests_when_idle; /* See probe_set_update_idleness(). */
+    bool rests_when_idle; /* See probe_set_update_rest(). */
     /* Only clients need the target. A failure counts only after a success, and never for DNS. */
     bool may_be_out_of_reach;
     uint16_t rise, fall;

@@ -8,8 +8,6 @@
 #define START_TIME_GRANULARITY_NS (4 * NS_PER_MS)
 /* The minimum pause between two attempts is the probe's interval divided by this number. */
 #define MIN_PAUSE_INTERVAL_DIVISOR 20
-/* Each write probe costs about 1.5 MB of writes on every disk of a durable Garage. */
-#define RESTING_PERIOD_NS (15 * NS_PER_MINUTE)
 
 /* SplitMix64 (Steele, Lea, Flood 2014): every input bit affects every output bit. */
 static uint64_t splitmix64(uint64_t state)
@@ -63,8 +61,8 @@ probe_schedule_next_start_time(const struct probe_params *params, uint64_t seed,
                                const struct probe_schedule_last_attempt *last_attempt)
 {
     const uint64_t random_bits = splitmix64(seed ^ last_attempt->attempt_number);
-    const int64_t period_ns = last_attempt->may_rest
-                                  ? RESTING_PERIOD_NS
+    const int64_t period_ns = last_attempt->rest_ns > 0
+                                  ? MAX(last_attempt->rest_ns, params->interval_ns)
                                   : attempt_period_ns(params, last_attempt->health_change_pending);
     const struct monotime earliest_start =
         monotime_add(last_attempt->ended_at, params->interval_ns / MIN_PAUSE_INTERVAL_DIVISOR);

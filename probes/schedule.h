@@ -30,7 +30,7 @@ struct probe_schedule_last_attempt {
      * row to change it.
      */
     bool health_change_pending;
-    bool may_rest; /* The next attempt follows after 15 minutes instead of one interval. */
+    int64_t rest_ns; /* If it is longer than the interval, the period until the next attempt. */
 };
 
 /*

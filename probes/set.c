@@ -42,7 +42,7 @@ struct probe_set {
     uint64_t base_jitter_seed; /* Random seed from which each probe's jitter seed is computed. */
     struct probe **probes;
     size_t count;
-    bool is_idle;
+    int64_t rest_ns;
 };
 
 static void set_timer(struct probe *probe, struct monotime deadline)
@@ -56,7 +56,7 @@ static bool may_rest(const struct probe *probe)
 {
     const struct probe_state *const state = &probe->state;
 
-    return probe->set->is_idle && state->params.rests_when_idle &&
+    return probe->set->rest_ns > 0 && state->params.rests_when_idle &&
            state->health == PROBE_HEALTH_UP && state->outcome == PROBE_OUTCOME_SUCCESS &&
            state->lost_write_count == 0;
 }
@@ -68,7 +68,7 @@ static struct monotime next_start_time(const struct probe *probe, struct monotim
         .started_at = probe->started_at,
         .ended_at = now,
         .health_change_pending = probe_health_change_is_pending(&probe->state),
-        .may_rest = may_rest(probe),
+        .rest_ns = may_rest(probe) ? probe->set->rest_ns : 0,
     };
     const struct monotime planned_start =
         probe_schedule_next_start_time(&probe->state.params, probe->jitter_seed, &last_attempt);
@@ -400,12 +400,23 @@ void probe_set_run_probe_now(struct probe_set *set, const char *name, struct mon
                                    &probe->state.params, probe->state.attempt_ended_at, now)));
 }
 
-void probe_set_update_idleness(struct probe_set *set, bool is_idle, struct monotime now)
+void probe_set_update_rest(struct probe_set *set, int64_t rest_ns, struct monotime now)
 {
-    for (size_t i = 0; i < set->count && !is_idle; i++)
+    for (size_t i = 0; i < set->count && rest_ns < set->rest_ns; i++)
         if (may_rest(set->probes[i]))
             probe_set_run_probe_now(set, set->probes[i]->state.params.name, now);
-    set->is_idle = is_idle;
+    set->rest_ns = rest_ns;
+}
+
+void probe_set_interrupt_rest(struct probe_set *set, struct monotime now)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct probe *const probe = set->probes[i];
+
+        if (may_rest(probe) &&
+            monotime_since(probe->started_at, now) >= 2 * probe->state.params.interval_ns)
+            probe_set_run_probe_now(set, probe->state.params.name, now);
+    }
 }
 
 size_t probe_set_count(const struct probe_set *set)

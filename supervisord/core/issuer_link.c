@@ -104,8 +104,12 @@ static void handle_socket(struct issuer_link *link, struct channel_message *mess
 }
 
 /* Tokens stay valid when the issuer restarts and forgets them. */
-static void handle_push_report(struct core *core, const struct issuer_push_report *report)
+static void handle_push_report(struct core *core, const struct issuer_push_report *report,
+                               struct monotime now)
 {
+    /* A new token announces a push, which must not meet a store that refuses writes unnoticed. */
+    if (report->valid_until_ns > core->push_tokens_expire_at.ns)
+        probe_set_interrupt_rest(core->world.probes, now);
     core->has_push_report = true;
     core->push_tokens_expire_at.ns = MAX(core->push_tokens_expire_at.ns, report->valid_until_ns);
     core->needs_reconcile = true;
@@ -122,7 +126,7 @@ static void handle_message(void *owner, struct channel_message *message, struct 
     struct issuer_link *link = owner;
 
     if (message->layout == &issuer_message_push_report_layout)
-        handle_push_report(link->core, message->value);
+        handle_push_report(link->core, message->value, now);
     else if (message->layout == &issuer_message_counters_layout)
         handle_counters(link, message->value);
     else

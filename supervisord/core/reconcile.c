@@ -679,7 +679,7 @@ static void update_probe_schedules(struct core *core, struct monotime now)
 {
     struct probe_set *probes = core->world.probes;
 
-    probe_set_update_idleness(probes, storage_watch_evaluate_idleness(core, now), now);
+    probe_set_update_rest(probes, storage_watch_evaluate_rest_ns(core, now), now);
     probe_image_update_expectations(&core->world, now);
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_params *params = &probe_set_get_state(probes, i)->params;

@@ -666,6 +666,17 @@ static bool has_failing_probe_run_five_times(struct fixture *fixture)
     return have_all_run(fixture) && probe_set_get_state(fixture->set, 1)->attempt_count >= 5;
 }
 
+static bool has_failing_probe_run_ten_times(struct fixture *fixture)
+{
+    return probe_set_get_state(fixture->set, 1)->attempt_count >= 10;
+}
+
+static bool have_probes_run_twice_and_fifteen_times(struct fixture *fixture)
+{
+    return probe_set_get_state(fixture->set, 0)->attempt_count >= 2 &&
+           probe_set_get_state(fixture->set, 1)->attempt_count >= 15;
+}
+
 static bool has_working_probe_run_three_times(struct fixture *fixture)
 {
     return probe_set_get_state(fixture->set, 0)->attempt_count >= 3;
@@ -685,10 +696,16 @@ static void test_only_a_successful_probe_rests_while_idle(void **unused)
     params[0].interval_ns = params[1].interval_ns = 20 * NS_PER_MS;
     params[0].rests_when_idle = params[1].rests_when_idle = true;
     apply_params(&fixture, params, 2);
-    probe_set_update_idleness(fixture.set, true, monotime_now());
+    probe_set_update_rest(fixture.set, NS_PER_MINUTE, monotime_now());
     fixture_run(&fixture, has_failing_probe_run_five_times);
     assert_int_equal(probe_set_get_state(fixture.set, 0)->attempt_count, 1);
-    probe_set_update_idleness(fixture.set, false, monotime_now());
+    probe_set_interrupt_rest(fixture.set, probe_set_get_state(fixture.set, 0)->attempt_started_at);
+    fixture_run(&fixture, has_failing_probe_run_ten_times);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->attempt_count, 1);
+    probe_set_interrupt_rest(fixture.set, monotime_now());
+    fixture_run(&fixture, have_probes_run_twice_and_fifteen_times);
+    assert_int_equal(probe_set_get_state(fixture.set, 0)->attempt_count, 2);
+    probe_set_update_rest(fixture.set, 0, monotime_now());
     fixture_run(&fixture, has_working_probe_run_three_times);
     server_close(&server);
     fixture_close(&fixture);

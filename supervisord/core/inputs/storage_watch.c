@@ -156,15 +156,6 @@ static bool may_token_be_valid(const struct world *world, struct monotime issued
     return monotime_since(issued_at, now) < lifetime_ns + ISSUER_TOKEN_LEEWAY_S * NS_PER_S;
 }
 
-/* A node of an older release reports no tokens, but its own write probe never rests. */
-static bool has_writer_at_peer(const struct world *world, const struct world_node *node,
-                               struct monotime now)
-{
-    if (!world_node_has_recent_status(node, now))
-        return may_token_be_valid(world, node->status_received_at, now);
-    return node->status.has_push_tokens || node->status.gc_removal_name_hash != 0;
-}
-
 bool storage_watch_has_push_tokens(const struct core *core, struct monotime now)
 {
     /* A reboot erases the record of the tokens, but they stay valid. */
@@ -173,14 +164,44 @@ bool storage_watch_has_push_tokens(const struct core *core, struct monotime now)
     return !monotime_is_deadline_reached(core->push_tokens_expire_at, now);
 }
 
-static bool has_writer(const struct core *core, struct monotime now)
+/* A node of an older release reports no tokens, but its own write probe never rests. */
+static enum push_activity_writer
+find_writer_at_peer(const struct world *world, const struct world_node *node, struct monotime now)
+{
+    if (!world_node_has_recent_status(node, now))
+        return may_token_be_valid(world, node->status_received_at, now)
+                   ? PUSH_ACTIVITY_WRITER_UNANNOUNCED
+                   : PUSH_ACTIVITY_WRITER_NONE;
+    if (node->status.gc_removal_name_hash != 0)
+        return PUSH_ACTIVITY_WRITER_UNANNOUNCED;
+    return node->status.has_push_tokens ? PUSH_ACTIVITY_WRITER_TOKEN : PUSH_ACTIVITY_WRITER_NONE;
+}
+
+static enum push_activity_writer find_writer(const struct core *core, struct monotime now)
 {
     const struct world *world = &core->world;
+    enum push_activity_writer writer = storage_watch_has_push_tokens(core, now)
+                                           ? PUSH_ACTIVITY_WRITER_TOKEN
+                                           : PUSH_ACTIVITY_WRITER_NONE;
 
     for (size_t i = 0; i < world->node_count; i++)
-        if (!world->nodes[i]->is_local && has_writer_at_peer(world, world->nodes[i], now))
-            return true;
-    return world->gc_removal_name_hash != 0 || storage_watch_has_push_tokens(core, now);
+        if (!world->nodes[i]->is_local)
+            writer = MAX(writer, find_writer_at_peer(world, world->nodes[i], now));
+    return world->gc_removal_name_hash != 0 ? PUSH_ACTIVITY_WRITER_UNANNOUNCED : writer;
+}
+
+/* A store's first disk has image data. Its fullest disk may have only metadata. */
+static uint64_t count_used_bytes(const struct world *world)
+{
+    uint64_t used_bytes = 0;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct world_space *space = &world->registries[i]->space;
+
+        if (space->disk_count > 0 && space->disks[0].error[0] == '\0')
+            used_bytes += space->disks[0].usage.bytes.total - space->disks[0].usage.bytes.free;
+    }
+    return used_bytes;
 }
 
 static bool has_failing_storage_probe(const struct probe_set *probes)
@@ -196,21 +217,28 @@ static bool has_failing_storage_probe(const struct probe_set *probes)
     return false;
 }
 
-bool storage_watch_evaluate_idleness(struct core *core, struct monotime now)
+int64_t storage_watch_evaluate_rest_ns(struct core *core, struct monotime now)
 {
     const struct world *world = &core->world;
-    const bool may_be_pushing = push_activity_update(&core->push_activity, has_writer(core, now),
-                                                     core->sent_status.disk.used_bytes, now);
+    const uint64_t used_bytes = count_used_bytes(world);
+    const enum push_activity_level level =
+        push_activity_update(&core->push_activity, find_writer(core, now), used_bytes, now);
+    /* On other stores, the write probe can be the only one to notice a full or failed disk. */
+    bool are_disks_watched = used_bytes > 0;
 
-    if (may_be_pushing || !core->has_push_report)
-        return false;
+    if (level == PUSH_ACTIVITY_HEAVY || !core->has_push_report ||
+        has_failing_storage_probe(world->probes))
+        return 0;
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
 
         if (registry->settings.issuer_port == 0 || registry->space.worst_level >= FREE_SPACE_LOW)
-            return false;
+            return 0;
+        are_disks_watched &= registry->settings.store.managed_directory[0] != '\0';
     }
-    return !has_failing_storage_probe(world->probes);
+    if (level == PUSH_ACTIVITY_IDLE)
+        return STORAGE_WATCH_IDLE_REST_NS;
+    return are_disks_watched ? STORAGE_WATCH_LIGHT_REST_NS : 0;
 }
 
 void storage_watch_read_pending_work(struct world *world)

@@ -56,11 +56,16 @@ bool storage_watch_should_reprobe_for_peer(const struct world *world,
 /* Reruns the probes that must not wait for their normal interval. Call every second. */
 void storage_watch_rerun_due_probes(struct core *core, struct monotime now);
 
+/* Each write probe costs about 1.5 MB of writes on every disk of a durable Garage. */
+#define STORAGE_WATCH_IDLE_REST_NS (15 * NS_PER_MINUTE)
+/* Between small pushes to a created Garage. Each new token also starts an attempt. */
+#define STORAGE_WATCH_LIGHT_REST_NS (3 * NS_PER_MINUTE)
+
 /*
- * Whether the write probe may rest: the storage shows no fault, and nobody can be writing to it.
- * That is known only if all registries have roles. Call at each evaluation.
+ * Returns how long the write probe may rest between two attempts, or 0. It rests only if the storage
+ * shows no fault, and all registries have roles, which reveal the pushes. Call at each evaluation.
  */
-bool storage_watch_evaluate_idleness(struct core *core, struct monotime now);
+int64_t storage_watch_evaluate_rest_ns(struct core *core, struct monotime now);
 
 /* Sets `pending_store_work` from the file of the managed store. Call after each settings change. */
 void storage_watch_read_pending_work(struct world *world);

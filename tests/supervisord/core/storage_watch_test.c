@@ -62,47 +62,65 @@ static void test_failing_peer_needs_newer_success(void **unused)
     }
 }
 
-static void test_write_probe_rests_only_without_writers_and_faults(void **unused)
+enum situation {
+    IDLE,
+    OWN_TOKEN,
+    PEER_TOKEN,
+    REBOOTED,
+    PEER_DOWN,
+    GC,
+    NO_REPORT,
+    NO_ROLES,
+    LOW_SPACE,
+    FAILED_READ,
+    SITUATION_COUNT
+};
+
+enum store { OTHER_STORE, CREATED_GARAGE, CREATED_GARAGE_WITHOUT_USAGE, STORE_COUNT };
+
+static int64_t evaluate_rest_ns(enum situation situation, enum store store)
 {
-    enum {
-        IDLE,
-        OWN_TOKEN,
-        PEER_TOKEN,
-        REBOOTED,
-        PEER_DOWN,
-        GC,
-        NO_REPORT,
-        NO_ROLES,
-        LOW_SPACE,
-        FAILED_READ,
-        COUNT
-    };
     static struct world_fixture fixture;
     static struct core core;
+    struct world_registry *registry = &fixture.registries[0];
 
+    world_fixture_init_healthy(&fixture);
+    world_fixture_report_healthy_nodes(&fixture);
+    core.world = fixture.world;
+    core.push_activity = (struct push_activity){0};
+    core.push_tokens_expire_at = monotime_add(fixture.now, situation == OWN_TOKEN ? S : -S);
+    core.world.started_at = monotime_add(fixture.now, situation == REBOOTED ? -650 * S : -670 * S);
+    registry->settings.token_lifetime_ns = 600 * S;
+    fixture.peers[2].status_received_at =
+        monotime_add(fixture.now, situation == PEER_DOWN ? -650 * S : -670 * S);
+    core.has_push_report = situation != NO_REPORT;
+    fixture.peers[0].status.has_push_tokens = situation == PEER_TOKEN;
+    fixture.peers[0].status.gc_removal_name_hash = situation == GC;
+    registry->settings.issuer_port = situation == NO_ROLES ? 0 : 5002;
+    registry->space.worst_level = situation == LOW_SPACE ? FREE_SPACE_LOW : FREE_SPACE_OK;
+    strcpy(registry->settings.store.managed_directory, store == OTHER_STORE ? "" : "/srv");
+    registry->space.disk_count = store != CREATED_GARAGE_WITHOUT_USAGE;
+    registry->space.disks[0] = (struct world_disk){.usage.bytes = {.total = 9000, .free = 8000}};
+    for (size_t i = 0; i < fixture.probes.count; i++)
+        fixture.probes.states[i].outcome =
+            situation == FAILED_READ ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
+    return storage_watch_evaluate_rest_ns(&core, fixture.now);
+}
+
+static void
+test_write_probe_rests_without_faults_and_between_pushes_to_a_created_garage(void **unused)
+{
     (void)unused;
-    for (int situation = IDLE; situation < COUNT; situation++) {
-        world_fixture_init_healthy(&fixture);
-        world_fixture_report_healthy_nodes(&fixture);
-        core.world = fixture.world;
-        core.push_activity = (struct push_activity){0};
-        core.push_tokens_expire_at = monotime_add(fixture.now, situation == OWN_TOKEN ? S : -S);
-        core.world.started_at =
-            monotime_add(fixture.now, situation == REBOOTED ? -650 * S : -670 * S);
-        fixture.registries[0].settings.token_lifetime_ns = 600 * S;
-        fixture.peers[2].status_received_at =
-            monotime_add(fixture.now, situation == PEER_DOWN ? -650 * S : -670 * S);
-        core.has_push_report = situation != NO_REPORT;
-        fixture.peers[0].status.has_push_tokens = situation == PEER_TOKEN;
-        fixture.peers[0].status.gc_removal_name_hash = situation == GC;
-        fixture.registries[0].settings.issuer_port = situation == NO_ROLES ? 0 : 5002;
-        fixture.registries[0].space.worst_level =
-            situation == LOW_SPACE ? FREE_SPACE_LOW : FREE_SPACE_OK;
-        for (size_t i = 0; i < fixture.probes.count; i++)
-            fixture.probes.states[i].outcome =
-                situation == FAILED_READ ? PROBE_OUTCOME_FAILURE : PROBE_OUTCOME_SUCCESS;
-        if (storage_watch_evaluate_idleness(&core, fixture.now) != (situation == IDLE))
-            fail_msg("wrong result in situation %d", situation);
+    for (enum store store = 0; store < STORE_COUNT; store++) {
+        const int64_t token_rest_ns = store == CREATED_GARAGE ? STORAGE_WATCH_LIGHT_REST_NS : 0;
+        const int64_t expected_ns[SITUATION_COUNT] = {[IDLE] = STORAGE_WATCH_IDLE_REST_NS,
+                                                      [OWN_TOKEN] = token_rest_ns,
+                                                      [PEER_TOKEN] = token_rest_ns,
+                                                      [REBOOTED] = token_rest_ns};
+
+        for (enum situation situation = 0; situation < SITUATION_COUNT; situation++)
+            if (evaluate_rest_ns(situation, store) != expected_ns[situation])
+                fail_msg("wrong result in situation %d with store %d", situation, store);
     }
 }
 
@@ -110,7 +128,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_failing_peer_needs_newer_success),
-        cmocka_unit_test(test_write_probe_rests_only_without_writers_and_faults),
+        cmocka_unit_test(
+            test_write_probe_rests_without_faults_and_between_pushes_to_a_created_garage),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
