@@ -1,38 +1,65 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Compares the recommended cluster with a single Distribution on a directory. Needs root.
 
-The single registry runs on a fourth machine, with Debian's cache and the cluster's certificate and tokens. The CPU
-times leave out the login, which is the same for both. The two take turns, and each figure is the median of the rounds.
+The single registry runs on a fourth machine with the same kind of disk, with Debian's cache and the cluster's
+certificate and tokens. The two take turns, and each figure is the median of the rounds. REGHA_LAB_REGISTRY=3 selects
+Distribution 3 for both.
+
+By default it compares memory, rollouts and CPU times, which leave out the login. With --flush-ms, it compares the
+times that a client sees.
 """
 
 import argparse
 import concurrent.futures
 import contextlib
+import json
+import os
 import pathlib
 import re
 import shutil
 import ssl
 import statistics
 import sys
+import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 from machine import run, wait_for
-from recommended import RecommendedCluster
+from recommended import DIRECTORY, RecommendedCluster
 from registry_client import Command, digest, make_image
 from resources import CpuMeter, server_mib
+from traffic import MANIFEST_TYPE, descriptor
 
 MB = 1000 * 1000
 CONFIG_DIRECTORY = "/etc/docker/registry"
-SINGLE_STORAGE = """storage:
-  filesystem: {rootdirectory: /var/lib/docker-registry}
-  cache: {blobdescriptor: inmemory}
+SINGLE_STORAGE = f"""storage:
+  filesystem: {{rootdirectory: {DIRECTORY}}}
+  cache: {{blobdescriptor: inmemory}}
 """
 LAYER_BYTES = {"small": 100_000, "medium": 6 * MB, "large": 40 * MB}
 IMAGES = {tag: make_image(tag, size) for tag, size in LAYER_BYTES.items()}
 SMALL_PULLS, LARGE_PULLS, STALLED_DOWNLOADS = 100, 25, 60
 ROLLOUT_CLIENTS, LINK_MBIT = 100, 100
 LINK_LIMIT = f"tbf rate {LINK_MBIT}mbit burst 128kb latency 50ms"
+SKOPEO_LAYER_BYTES = (3 * MB, 2 * MB, 300_000, 100_000, 1000)
+MANIFEST_READS, NOBODY = 20, 65534
+
+
+def write_new_image(directory):
+    """Writes a small image in skopeo's format "dir". It shares no blob with another."""
+    config = json.dumps({"architecture": "amd64", "os": "linux", "author": os.urandom(8).hex()}).encode()
+    layers = [os.urandom(size) for size in SKOPEO_LAYER_BYTES]
+    manifest = {
+        "schemaVersion": 2,
+        "mediaType": MANIFEST_TYPE,
+        "config": descriptor("application/vnd.oci.image.config.v1+json", config),
+        "layers": [descriptor("application/vnd.oci.image.layer.v1.tar", layer) for layer in layers],
+    }
+    directory.mkdir()
+    (directory / "version").write_text("Directory Transport Version: 1.1\n")
+    (directory / "manifest.json").write_text(json.dumps(manifest))
+    for blob in (config, *layers):
+        (directory / digest(blob).removeprefix("sha256:")).write_bytes(blob)
 
 
 class Side:
@@ -89,6 +116,50 @@ class Side:
             self.pull("medium", ROLLOUT_CLIENTS, ROLLOUT_CLIENTS)
             return time.monotonic() - started
 
+    def wait_for_quiet_disks(self):
+        """Garage goes on flushing after a push, which would slow down the next measurement of either side."""
+        counts = []
+
+        def is_quiet():
+            counts.append([node.disk.flush_count() for node in self.nodes])
+            return len(counts) > 1 and counts[-1] == counts[-2]
+
+        wait_for("quiet disks", is_quiet, 120, 1)
+
+    def skopeo_ms(self, is_push):
+        """Each run is a new client without root, whose cache is empty. The certificate names only the VIP."""
+        with tempfile.TemporaryDirectory(dir="/dev/shm") as home:
+            os.chown(home, NOBODY, NOBODY)
+            side, images = "src", [f"docker://{self.client.host}/skopeo:latest", f"dir:{home}/image"]
+            if is_push:
+                side, images = "dest", images[::-1]
+                write_new_image(pathlib.Path(home, "image"))
+            user = f"nsenter --net=/run/netns/{self.client.namespace} --setuid={NOBODY} --setgid={NOBODY}".split()
+            skopeo = f"env -i HOME={home} XDG_RUNTIME_DIR={home} /usr/bin/skopeo copy --preserve-digests".split()
+            options = f"--{side}-tls-verify=false", f"--{side}-creds={':'.join(self.client.login)}"
+            started = time.monotonic()
+            run(*user, *skopeo, *options, *images, seconds=300, cwd=home, umask=0o022)
+            return 1000 * (time.monotonic() - started)
+
+    def push_ms(self):
+        before = self.nodes[0].disk.flush_count()
+        duration_ms = self.skopeo_ms(is_push=True)
+        self.wait_for_quiet_disks()
+        print(f"  {self.nodes[0].node_name} flushed {self.nodes[0].disk.flush_count() - before} times")
+        return duration_ms
+
+    def pull_ms(self):
+        return self.skopeo_ms(is_push=False)
+
+    def manifest_ms(self):
+        """The mean on one connection, after the login."""
+        with contextlib.closing(Command(self.client, "skopeo")) as command:
+            command.read("manifests", "latest")
+            started = time.monotonic()
+            for _ in range(MANIFEST_READS):
+                command.read("manifests", "latest")
+            return 1000 * (time.monotonic() - started) / MANIFEST_READS
+
 
 def start_single_registry(cluster):
     cluster.boot("n4")
@@ -96,7 +167,7 @@ def start_single_registry(cluster):
     shutil.copytree(member.path(CONFIG_DIRECTORY), node.path(CONFIG_DIRECTORY), dirs_exist_ok=True)
     config = node.path(f"{CONFIG_DIRECTORY}/config.yml")
     config.write_text(re.sub(r"^storage:\n(?: .*\n)*", SINGLE_STORAGE, config.read_text(), flags=re.M))
-    node.shell(f"chown -R docker-registry {CONFIG_DIRECTORY}")
+    node.shell(f"chown -R docker-registry {CONFIG_DIRECTORY} {DIRECTORY}")
     node.shell("systemctl unmask docker-registry; systemctl start docker-registry")
     wait_for("the single registry", lambda: node.try_shell("exec 3<>/dev/tcp/127.0.0.1/5000")[0] == 0, 60, 0.2)
     tls = ssl.create_default_context(cadata=member.read("/etc/regha/ca.crt"))
@@ -117,21 +188,45 @@ def compare(sides, title, measure, round_count):
     print(f"{title}: cluster {ours:.2f}, single {theirs:.2f}, ratio {ours / theirs:.2f} ({ratios})", flush=True)
 
 
+def compare_resources(sides, round_count):
+    compare(sides, "MiB per download", Side.download_mib, 1)  # Later rounds would reuse freed memory.
+    compare(sides, "CPU ms per small pull", Side.small_pull_ms, round_count)
+    compare(sides, "CPU s per pulled GB", Side.gigabyte_s, round_count)
+    compare(sides, f"seconds of a rollout at {LINK_MBIT} Mbit/s", Side.rollout_s, round_count)
+
+
+def count_failed_probes(nodes):
+    return sum(sum(node.metric_values("regha_probe_failures_total")) for node in nodes)
+
+
+def compare_times(sides, flush_ms, round_count):
+    members = sides[0].nodes
+    for side in sides:
+        for node in side.nodes:
+            node.disk.delay_flushes(flush_ms)
+        side.wait_for_quiet_disks()
+    failed_before = count_failed_probes(members)
+    for title, measure in (("push", Side.push_ms), ("pull", Side.pull_ms), ("manifest", Side.manifest_ms)):
+        compare(sides, f"flushes of {flush_ms:g} ms, ms per {title}", measure, round_count)
+    print(f"flushes of {flush_ms:g} ms, failed probes: {count_failed_probes(members) - failed_before:.0f}")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--gogc", type=int, help="set this variable for the cluster's registries")
+    parser.add_argument("--flush-ms", type=float, nargs="+", default=[], help="add each of these to every flush")
     options = parser.parse_args()
-    round_count = options.rounds
     with RecommendedCluster() as cluster:
+        cluster.can_delay_flushes = bool(options.flush_ms)
         cluster.create()
         if options.gogc:
             set_environment(cluster, f"GOGC={options.gogc}")
         sides = Side(cluster.members, cluster.client), start_single_registry(cluster)
-        compare(sides, "MiB per download", Side.download_mib, 1)  # Later rounds would reuse freed memory.
-        compare(sides, "CPU ms per small pull", Side.small_pull_ms, round_count)
-        compare(sides, "CPU s per pulled GB", Side.gigabyte_s, round_count)
-        compare(sides, f"seconds of a rollout at {LINK_MBIT} Mbit/s", Side.rollout_s, round_count)
+        for flush_ms in options.flush_ms:
+            compare_times(sides, flush_ms, options.rounds)
+        if not options.flush_ms:
+            compare_resources(sides, options.rounds)
 
 
 if __name__ == "__main__":
