@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What is shipped for other programs: alert rules, dashboard, completion.
-foreach(name alerts build_packages completion dashboard garage_package garage_patches garage_unit join_nodes preset purge scripts)
+foreach(name alerts build_packages build_release completion dashboard garage_package garage_patches garage_unit
+    join_nodes preset purge scripts)
   add_test(NAME etc/${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
     ${CMAKE_SOURCE_DIR})
   set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS "unit;plain")
@@ -18,7 +19,7 @@ add_library(failing_sodium MODULE failing_sodium.c)
 add_test(NAME etc/secrets COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py
   $<TARGET_FILE_DIR:reghactl> $<TARGET_FILE:failing_sodium>)
 set_tests_properties(etc/prefix etc/secrets etc/version etc/build_version PROPERTIES LABELS "unit;plain")
-set_tests_properties(etc/garage_package etc/garage_patches PROPERTIES LABELS "slow;plain")
+set_tests_properties(etc/build_release etc/garage_package etc/garage_patches PROPERTIES LABELS "slow;plain")
 set_tests_properties(etc/garage_patches PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(etc/alerts etc/rpm PROPERTIES LABELS "slow;plain;computes")
 set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)

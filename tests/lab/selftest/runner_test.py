@@ -95,6 +95,13 @@ def test_long_fails_without_a_match(tree):
     assert run(tree, "tests/lab/long", "no such text") == (1, "no command contains no such text\n")
 
 
+def test_long_divides_its_commands_into_parts(tree):
+    for part, directory in (("1/2", "lab"), ("2/2", "boot")):
+        status, output = run(tree, "tests/lab/long", "--part", part, "toy_test")
+        assert status == 0 and f"long tests/{directory}/toy" in output and "\n1 passed, 0 failed" in output, output
+    assert run(tree, "tests/lab/long", "--part", "3/2")[0] == 2
+
+
 def test_check_counts_each_result(tree):
     status, output = check(tree, "figure or returns_false or Steps", BROKEN="1")
     assert "ok lab/toy/toy figure: 1 runs" in output and "second: needs test_first" in output, output

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Builds the files of a release, and keeps them as an artifact. It publishes nothing.
+# This workflow has not run yet; see "Hosted CI" in CONTRIBUTING.md.
+name: release
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  release:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: debian:12
+    steps:
+      - run: apt-get update -q && apt-get install -qy --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The version depends on the history.
+      - run: etc/build-release
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release-debian-12
+          path: build-release
+          if-no-files-found: error
