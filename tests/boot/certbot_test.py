@@ -210,7 +210,8 @@ def test_dns_plugin_reads_its_credentials(cluster, pebble):
     active = cluster.active()
     keys = {"server": CLIENT_ADDRESS, "port": 8053, "name": "key", "secret": "c2VjcmV0"}
     active.write("/root/dns.ini", "".join(f"dns_rfc2136_{key} = {value}\n" for key, value in keys.items()), 0o600)
-    active.shell(f"{TURN_ON} --server {SERVER} --authenticator dns-rfc2136 --credentials dns.ini")
+    # A new name, because Pebble can reuse the authorization of an earlier one and then sets no challenge.
+    active.shell(f"{TURN_ON} --name '*.{NAME}' --server {SERVER} --authenticator dns-rfc2136 --credentials dns.ini")
     status, output = active.try_shell(RENEW_NOW)
     assert (status, "journalctl -u regha-certbot" in output) == (1, True), output
     assert "Unable to determine base domain" in journal(active), journal(active)
