@@ -175,13 +175,52 @@ def idle_connections_take_turns_to_download(connections):
             abort(server)
 
 
-def full_node_serves_only_nodes_and_running_transfers(connections):
+def fill_node(connections):
+    """Returns the client's and the server's socket of each stalled download."""
     pairs = connections.open_idle(LIMIT)
     for client, server in pairs.items():
         client.sendall(MESSAGE)
         stall_download(server)
     expect_no_active_connection()
     expect_allowance(0)
+    return list(pairs.items())
+
+
+def waiting_requests_precede_new_connections(connections):
+    waiting = connections.open_idle(LIMIT // 2)
+    (_, server), *_ = fill_node(connections)
+    for client in waiting:
+        client.sendall(MESSAGE)
+    expect("prompts", lambda: all(map(is_prompted, waiting)))
+    abort(server)
+
+    def is_place_taken():
+        """SYNs arrive far more often than the repeated requests."""
+        connections.send_syn()
+        return select.select([connections.listener, *waiting.values()], [], [], 0.02)[0]
+
+    expect("the place to be taken", is_place_taken)
+    assert not readable([connections.listener]), "a new connection has taken the place"
+
+
+def end_download(client, server):
+    port = client.getsockname()[1]
+    abort(server)
+    expect("the download's end", lambda: f" . {port} . " not in nft("list set inet regha_admit transfers_ipv4"))
+
+
+def ended_download_makes_no_room_until_memory_is_free(connections):
+    downloads, usage = fill_node(connections), UNIT / "memory.stat"
+    usage.write_text(f"anon {(UNIT_BASE_MIB + LIMIT) << 20}\n")
+    connections.callback(usage.unlink)
+    end_download(*downloads.pop())
+    expect_allowance(0)  # regha-net has now read the memory.
+    end_download(*downloads.pop())
+    assert ">= 0 " in nft("list chain inet regha_admit allowance")
+
+
+def full_node_serves_only_nodes_and_running_transfers(connections):
+    (client, server), *_ = fill_node(connections)
     delayed_count = count_delayed()
     connections.open_idle(1, is_node=True)
     # With HTTP/2, the frames that let a download continue can follow another request.
@@ -224,6 +263,8 @@ def main():
         (ipv6, idle_connections_cost_nothing),
         (ipv4, idle_connections_take_turns_to_download),
         (ipv6, idle_connections_take_turns_to_download),
+        (ipv4, ended_download_makes_no_room_until_memory_is_free),
+        (ipv4, waiting_requests_precede_new_connections),
         (ipv4, full_node_serves_only_nodes_and_running_transfers),
         (ipv6, full_node_serves_only_nodes_and_running_transfers),
     ):

@@ -81,33 +81,46 @@ static void transfer_ends_after_a_pause_that_fits_its_size(void **unused)
 static void allowance_fills_but_never_exceeds_the_limit(void **unused)
 {
     (void)unused;
-    assert_int_equal(net_lb_capacity_grant(128, 0).granted, 128);
-    assert_int_equal(net_lb_capacity_grant(128, 127).granted, 1);
-    assert_int_equal(net_lb_capacity_grant(128, 200).granted, 0);
+    assert_int_equal(net_lb_capacity_grant(128, 0, 0).granted, 128);
+    assert_int_equal(net_lb_capacity_grant(128, 127, 0).granted, 1);
+    assert_int_equal(net_lb_capacity_grant(128, 200, 0).granted, 0);
+}
+
+static void waiting_requests_reserve_the_free_places(void **unused)
+{
+    const struct net_lb_allowance unreserved = net_lb_capacity_grant(128, 100, 0);
+    const struct net_lb_allowance reserved = net_lb_capacity_grant(128, 100, 5);
+
+    (void)unused;
+    assert_int_equal(reserved.granted, 28);
+    assert_int_equal(reserved.reserved, 5);
+    assert_int_equal(net_lb_capacity_grant(128, 100, 500).reserved, 28);
+    assert_false(net_lb_capacity_can_keep(unreserved, reserved));
+    assert_false(net_lb_capacity_can_keep(reserved, unreserved));
 }
 
 static void allowance_is_renewed_long_before_it_runs_out(void **unused)
 {
-    struct net_lb_allowance allowance = net_lb_capacity_grant(36, 0);
+    struct net_lb_allowance allowance = net_lb_capacity_grant(36, 0, 0);
 
     (void)unused;
     assert_false(net_lb_capacity_is_running_low(allowance));
     allowance.used = 10;
     assert_true(net_lb_capacity_is_running_low(allowance));
-    assert_true(net_lb_capacity_is_running_low(net_lb_capacity_grant(36, 36)));
-    assert_false(net_lb_capacity_is_running_low(net_lb_capacity_grant(NET_LB_CAPACITY_MIN, 0)));
+    assert_true(net_lb_capacity_is_running_low(net_lb_capacity_grant(36, 36, 0)));
+    assert_false(net_lb_capacity_is_running_low(net_lb_capacity_grant(NET_LB_CAPACITY_MIN, 0, 0)));
 }
 
 static void only_a_quiet_node_keeps_its_allowance(void **unused)
 {
-    const struct net_lb_allowance allowance = net_lb_capacity_grant(128, 40);
+    const struct net_lb_allowance allowance = net_lb_capacity_grant(128, 40, 0);
 
     (void)unused;
-    assert_true(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(127, 42)));
-    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 60)));
-    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 0)));
+    assert_true(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(127, 42, 0)));
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 60, 0)));
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(128, 0, 0)));
     /* The kernel would still pass the requests of the 40 former transfers. */
-    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(88, 0)));
+    assert_false(net_lb_capacity_can_keep(allowance, net_lb_capacity_grant(88, 0, 0)));
 }
 
 int main(void)
@@ -120,6 +133,7 @@ int main(void)
         cmocka_unit_test(stalled_download_stays_a_transfer),
         cmocka_unit_test(transfer_ends_after_a_pause_that_fits_its_size),
         cmocka_unit_test(allowance_fills_but_never_exceeds_the_limit),
+        cmocka_unit_test(waiting_requests_reserve_the_free_places),
         cmocka_unit_test(allowance_is_renewed_long_before_it_runs_out),
         cmocka_unit_test(only_a_quiet_node_keeps_its_allowance),
     };

@@ -91,6 +91,28 @@ static void count_busy_connections(struct busy_connections *busy)
     net_lb_gate_for_each(busy->admission->query_socket, NET_LB_GATE_ACTIVE, count_request, busy);
 }
 
+static void count_waiting_request(void *owner,
+                                  const struct net_challenge_ack_connection *connection,
+                                  uint32_t sequence_number)
+{
+    uint32_t *count = owner;
+
+    (void)connection;
+    (void)sequence_number;
+    (*count)++;
+}
+
+static uint32_t count_waiting_requests(const struct net_lb_admission *admission,
+                                       struct monotime now)
+{
+    uint32_t count = 0;
+
+    if (!monotime_is_deadline_reached(admission->prompt_until, now))
+        net_lb_gate_for_each(admission->query_socket, NET_LB_GATE_WAITING, count_waiting_request,
+                             &count);
+    return count;
+}
+
 /* Returns the number of admissions since the previous call. */
 static uint32_t read_counters(struct net_lb_admission *admission, struct monotime now)
 {
@@ -166,10 +188,16 @@ static int install_table(struct net_lb_admission *admission, struct monotime now
     if (r > 0) {
         forget_commands(&admission->installed_allowance);
         admission->allowance = (struct net_lb_allowance){0};
-        /* An old libnftables rejects these sets. The limit then works without prompts. */
+        /* An old libnftables rejects these sets. There are then no prompts or reservations. */
         (void)net_nft_run_optional(admission->nft, net_lb_gate_format_waiting_sets(), now);
     }
     return r;
+}
+
+static uint32_t compute_limit(const struct net_lb_admission *admission, uint32_t transfer_count)
+{
+    return net_lb_capacity_compute_limit(admission->node_memory, admission->unit_memory,
+                                         admission->download_mib, transfer_count);
 }
 
 static int renew_allowance(struct net_lb_admission *admission, const struct busy_connections *busy,
@@ -179,8 +207,9 @@ static int renew_allowance(struct net_lb_admission *admission, const struct busy
     admission->busy_count = busy->transfer_count + busy->request_count;
     /* The count may have missed the connections that were admitted while it ran. */
     const uint32_t late_count = read_counters(admission, now);
-    const struct net_lb_allowance fresh =
-        net_lb_capacity_grant(admission->limit, admission->busy_count + late_count);
+    admission->waiting_count = count_waiting_requests(admission, now);
+    const struct net_lb_allowance fresh = net_lb_capacity_grant(
+        admission->limit, admission->busy_count + late_count, admission->waiting_count);
 
     if (net_lb_capacity_can_keep(admission->allowance, fresh))
         return 0;
@@ -189,7 +218,7 @@ static int renew_allowance(struct net_lb_admission *admission, const struct busy
         forget_commands(&admission->installed_allowance);
     admission->allowance = fresh;
     return install(admission,
-                   net_lb_gate_format_allowance(fresh.granted, busy->transfers, busy->listed_count),
+                   net_lb_gate_format_allowance(fresh, busy->transfers, busy->listed_count),
                    &admission->installed_allowance, now);
 }
 
@@ -231,6 +260,11 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
         struct busy_connections busy = {.admission = admission};
 
         count_busy_connections(&busy);
+        /*
+         * A poll can only lower the limit. A new transfer takes time to show in the available
+         * memory, and one that has ended or paused may not have freed any.
+         */
+        admission->limit = MIN(admission->limit, compute_limit(admission, busy.transfer_count));
         r = renew_allowance(admission, &busy, now);
     }
     if (r < 0)
@@ -286,10 +320,10 @@ static int enforce_limit(struct net_lb_admission *admission, struct memory_amoun
                           admission->counters.admitted == admission->admitted_before_count;
     if (!is_quiet)
         count_busy_connections(&busy);
-    /* A poll keeps the limit, because a new transfer takes time to show in the available memory. */
-    admission->limit =
-        net_lb_capacity_compute_limit(node_memory, memory_read_units("", is_server_unit),
-                                      find_largest_download_mib(admission), busy.transfer_count);
+    admission->node_memory = node_memory;
+    admission->unit_memory = memory_read_units("", is_server_unit);
+    admission->download_mib = find_largest_download_mib(admission);
+    admission->limit = compute_limit(admission, busy.transfer_count);
     return renew_allowance(admission, &busy, now);
 }
 
@@ -310,7 +344,7 @@ bool net_lb_admission_update(struct net_lb_admission *admission, bool has_traffi
     }
     *ret_status = (struct net_lb_admission_status){
         .limit = admission->limit,
-        .is_full = admission->busy_count >= admission->limit,
+        .is_full = admission->busy_count + admission->waiting_count >= admission->limit,
         .has_delayed = admission->has_delayed,
     };
     admission->has_delayed = false;

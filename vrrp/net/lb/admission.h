@@ -35,7 +35,11 @@ struct net_lb_admission {
     struct loop_timer poll_timer; /* Runs while the table is installed. */
     uint32_t poll_count;
 
-    uint32_t limit, busy_count;
+    /* As of the last update. The ports can change before the next one. */
+    struct memory_amount node_memory, unit_memory;
+    uint32_t download_mib;
+
+    uint32_t limit, busy_count, waiting_count;
     struct net_lb_allowance allowance;
     struct net_lb_gate_counters counters;
     uint64_t admitted_before_count; /* The counter when `busy_count` was determined. */

@@ -64,9 +64,13 @@ uint32_t net_lb_capacity_compute_limit(struct memory_amount node, struct memory_
     return MAX(MIN(by_node, by_unit), NET_LB_CAPACITY_MIN);
 }
 
-struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count)
+struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count,
+                                              uint32_t waiting_count)
 {
-    return (struct net_lb_allowance){.granted = subtract(limit, busy_count), .limit = limit};
+    const uint32_t granted = subtract(limit, busy_count);
+
+    return (struct net_lb_allowance){
+        .granted = granted, .reserved = MIN(waiting_count, granted), .limit = limit};
 }
 
 bool net_lb_capacity_is_running_low(struct net_lb_allowance allowance)
@@ -80,6 +84,8 @@ bool net_lb_capacity_can_keep(struct net_lb_allowance allowance, struct net_lb_a
     const uint32_t remaining = subtract(allowance.granted, allowance.used);
     const uint32_t tolerance = fresh.granted / 16;
 
+    if (allowance.reserved > 0 || fresh.reserved > 0)
+        return false;
     return !net_lb_capacity_is_running_low(allowance) && remaining <= fresh.granted + tolerance &&
            remaining + tolerance >= fresh.granted && allowance.limit <= fresh.limit + tolerance;
 }

@@ -27,10 +27,17 @@ uint32_t net_lb_capacity_compute_limit(struct memory_amount node, struct memory_
 /* The number of connections that the kernel may make busy before it gets a new allowance. */
 struct net_lb_allowance {
     uint32_t granted, used;
-    uint32_t limit; /* At the time of the grant. */
+    uint32_t reserved; /* The part of `granted` that new connections leave to waiting requests. */
+    uint32_t limit;    /* At the time of the grant. */
 };
 
-struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count);
+/*
+ * Waiting requests go first. Otherwise all clients of a rollout would connect and log in, and some
+ * would then wait until its end, while their tokens and read timeouts expire. A client whose SYN
+ * waits has nothing that expires, and may reach another node.
+ */
+struct net_lb_allowance net_lb_capacity_grant(uint32_t limit, uint32_t busy_count,
+                                              uint32_t waiting_count);
 
 /* Whether the allowance could run out before the next regular count of the busy connections. */
 bool net_lb_capacity_is_running_low(struct net_lb_allowance allowance);

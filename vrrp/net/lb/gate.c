@@ -165,6 +165,7 @@ char *net_lb_gate_format_waiting_sets(void)
                 "insert rule " TABLE " delay tcp flags & syn == 0"
                 " update @waiting_%s { " WAITING_KEY " timeout %ds }\n",
                 name, ip, ip, NET_LB_GATE_WAITING_TIMEOUT_S);
+        fprintf(text.file, RULE "admit delete @waiting_%s { " WAITING_KEY " }\n", name, ip, ip);
     }
     return net_string_builder_finish(&text);
 }
@@ -190,7 +191,7 @@ static void write_transfers(FILE *file, const struct family *family,
         fputs(" }\n", file);
 }
 
-char *net_lb_gate_format_allowance(uint32_t allowance,
+char *net_lb_gate_format_allowance(struct net_lb_allowance allowance,
                                    const struct net_challenge_ack_connection *transfers,
                                    size_t transfer_count)
 {
@@ -202,7 +203,12 @@ char *net_lb_gate_format_allowance(uint32_t allowance,
         write_transfers(text.file, &families[i], transfers, transfer_count);
     fputs("flush chain " TABLE " allowance\n", text.file);
     /* `numgen inc` numbers the packets that reach the new rule, starting at 0. */
-    fprintf(text.file, RULE "allowance numgen inc mod %d >= %u goto delay\n", INT32_MAX, allowance);
+    if (allowance.reserved > 0)
+        fprintf(text.file,
+                RULE "allowance tcp flags & syn != 0 numgen inc mod %d >= %u goto delay\n",
+                INT32_MAX, allowance.granted - allowance.reserved);
+    fprintf(text.file, RULE "allowance numgen inc mod %d >= %u goto delay\n", INT32_MAX,
+            allowance.granted);
     return net_string_builder_finish(&text);
 }
 

@@ -7,7 +7,7 @@
  *
  *     active     from a SYN or a request until shortly after the response. The kernel keeps it.
  *     transfers  downloads and uploads, including stalled ones. lb/admission lists them.
- *     waiting    the requests that were dropped in the last seconds, with their sequence numbers
+ *     waiting    the recently dropped requests that have not passed, with their sequence numbers
  *
  * A connection in one of the first two sets is busy, and its packets pass. A SYN or a request on
  * any other connection uses up one unit of the allowance, or is dropped if none is left. The nodes
@@ -20,6 +20,7 @@
 #ifndef VRRP_NET_LB_GATE_H
 #define VRRP_NET_LB_GATE_H
 
+#include "vrrp/net/lb/capacity.h"
 #include "vrrp/net/lb/connection.h"
 #include "vrrp/net/lb/rules.h"
 
@@ -35,7 +36,7 @@ struct nl_sock;
  */
 char *net_lb_gate_format_table(const struct net_lb_port_binding *port_bindings, size_t port_count);
 char *net_lb_gate_format_waiting_sets(void);
-char *net_lb_gate_format_allowance(uint32_t allowance,
+char *net_lb_gate_format_allowance(struct net_lb_allowance allowance,
                                    const struct net_challenge_ack_connection *transfers,
                                    size_t transfer_count);
 
