@@ -175,14 +175,14 @@ class Command:
 
     def begin_download(self, blob_digest):
         """Returns the response with its body unread."""
-        self.request("HEAD", f"blobs/{blob_digest}", 200)
+        self.request_blob(blob_digest, "HEAD").read()
         return self.request_blob(blob_digest)
 
-    def request_blob(self, blob_digest):
+    def request_blob(self, blob_digest, method="GET"):
         """Like begin_download(), without the HEAD. It renews a token that expires while the request waits."""
         for _ in range(LOGINS_MAX):
             self._reconnect_if_closed()
-            self._connection.request("GET", f"{self._base}blobs/{blob_digest}", headers=self._headers)
+            self._connection.request(method, f"{self._base}blobs/{blob_digest}", headers=self._headers)
             response = self._connection.getresponse()
             if response.status != 401:
                 break

@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Rollouts and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory."""
 
+import collections
 import concurrent.futures
 import contextlib
 import dataclasses
 import functools
 import hashlib
+import multiprocessing.connection
 import os
 import re
 import resource
 import time
+import traceback
 
 import pytest
 
@@ -22,6 +25,7 @@ LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
 CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
 READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
 SLOW_CLIENT_PAUSE_S = 20
+CLIENT_PROCESS_COUNT = 12  # In one interpreter, the threads that read would starve those that log in.
 ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
 
 
@@ -91,31 +95,71 @@ class Rollout:
     was_degraded: bool = False
 
 
-def run_downloads(cluster, jobs):
-    before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
+def try_download(job):
+    """Returns the number of retries, or the error with the functions that it passed through."""
+    try:
+        return job()
+    except Exception as error:
+        return f"{error!r} in {'/'.join(frame.name for frame in traceback.extract_tb(error.__traceback__)[1:5])}"
+
+
+def run_client_process(prepare, layers, pipe):
+    jobs = [prepare(layer) for layer in layers]
+    pipe.send("ready")
+    pipe.recv()
     with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
-        downloads = [pool.submit(job) for job in jobs]
-        while concurrent.futures.wait(downloads, timeout=2).not_done:
+        pipe.send(list(pool.map(try_download, jobs)))
+
+
+@contextlib.contextmanager
+def client_processes(prepare, layers):
+    """Yields a pipe to each process once all are ready. A message starts its downloads; the reply has the outcomes."""
+    context, pipes = multiprocessing.get_context("fork"), []
+    with contextlib.ExitStack() as stack:
+        for number in range(CLIENT_PROCESS_COUNT):
+            pipe, child_end = context.Pipe()
+            pipes.append(stack.enter_context(pipe))
+            own_layers = layers[number::CLIENT_PROCESS_COUNT]
+            process = context.Process(target=run_client_process, args=(prepare, own_layers, child_end))
+            with child_end:
+                process.start()
+            stack.callback(process.join)
+            stack.callback(process.kill)
+        for pipe in pipes:
+            pipe.recv()
+        yield pipes
+
+
+def run_downloads(cluster, prepare, layers):
+    """`prepare` returns the function that downloads a layer. All those functions start at once."""
+    with client_processes(prepare, layers) as pipes:
+        before, started, result, outcomes = cluster.on_all(server_mib), time.monotonic(), Rollout(), []
+        for pipe in pipes:
+            pipe.send("start")
+        while pipes:
+            for pipe in multiprocessing.connection.wait(pipes, timeout=2):
+                outcomes += pipe.recv()
+                pipes.remove(pipe)
             used = [sum(sizes.values()) for sizes in cluster.on_all(server_mib)]
             growth = sum(used) - sum(sum(sizes.values()) for sizes in before)
             result.node_peak_mib = round(max(result.node_peak_mib, *used))
-            result.download_mib = round(max(result.download_mib, growth / len(jobs)), 1)
+            result.download_mib = round(max(result.download_mib, growth / len(layers)), 1)
             metrics = cluster.members[0].http_get("/metrics")[1]
             result.health_codes.update(re.findall(r'regha_health_issues\{code="(.*)"\} [1-9]', metrics))
             if "lb-memory-full" in result.health_codes and not result.was_degraded:
                 _, text = cluster.members[0].output("reghactl", "show", "health")
                 result.was_degraded = bool(re.search("degraded: .* have to wait", text))
     result.seconds = round(time.monotonic() - started)
-    errors = [repr(future.exception()) for future in downloads if future.exception()]
-    assert not errors, f"{len(errors)} downloads failed with {set(errors)}: {result}"
+    errors = collections.Counter(outcome for outcome in outcomes if isinstance(outcome, str))
+    assert not errors, f"{errors.total()} downloads failed with {dict(errors)}: {result}"
     assert list(map(set, cluster.on_all(server_mib))) == list(map(set, before)), "a server has restarted"
-    result.retry_count = sum(future.result() for future in downloads)
+    result.retry_count = sum(outcomes)
     return result
 
 
 def roll_out(cluster, client_count, pause_s):
     client, layers = make_client(cluster), push_layers(cluster) * client_count
-    return run_downloads(cluster, [functools.partial(download, client, layer, pause_s) for layer in layers])
+    return run_downloads(cluster, lambda layer: functools.partial(download, client, layer, pause_s), layers)
 
 
 def roll_out_on_idle_connections(cluster, client_count, pause_s):
@@ -126,9 +170,7 @@ def roll_out_on_idle_connections(cluster, client_count, pause_s):
         command.request("HEAD", f"blobs/{layer}", 200)
         return functools.partial(download_on_idle_connection, command, layer, pause_s)
 
-    with concurrent.futures.ThreadPoolExecutor(6) as pool:
-        jobs = list(pool.map(log_in, layers))
-    return run_downloads(cluster, jobs)
+    return run_downloads(cluster, log_in, layers)
 
 
 def count_delayed_packets(cluster):
