@@ -268,7 +268,8 @@ void settings_write_firewall_ports(const struct settings *settings, FILE *out)
         write_registry_port(settings, &settings->registries[i], out);
     for (size_t i = 0; i < settings->registry_count; i++)
         if (settings->registries[i].issuer_port != 0)
-            fprintf(out, "TCP %-6u from clients, on every node: logins to registry \"%s\"\n",
+            fprintf(out,
+                    "TCP %-6u from clients and nodes, on every node: logins to registry \"%s\"\n",
                     settings_get_login_port(&settings->registries[i]),
                     settings->registries[i].params.name);
     for (size_t i = 0; i < settings->lb_port_count; i++)

@@ -147,7 +147,7 @@ def test_firewall_on_all_nodes_is_reported_first(cluster):
         wait_for_outage_reports(cluster)
 
 
-def test_token_port_that_admits_only_clients_is_no_outage(cluster):
+def test_token_port_that_admits_only_clients_is_named_and_no_outage(cluster):
     """Comes last, because the restart makes the nodes forget that they have reached the port."""
     addresses = ", ".join(node.address for node in cluster.members)
     with contextlib.ExitStack() as stack:
@@ -155,8 +155,9 @@ def test_token_port_that_admits_only_clients_is_no_outage(cluster):
             stack.enter_context(port_filter(node, f"ip saddr {{ {addresses} }} tcp dport 5002 drop"))
         cluster.on_all(lambda node: node.shell("systemctl restart reghad"))
         for node in cluster.members:
-            wait_for("the warning", lambda: "[registry-vip-pulls-failing]" in health(node), 90, 0.5)
+            wait_for("the warning", lambda: "TCP port 5002 must be open" in health(node), 90, 0.5)
         assert measure_outage(cluster) == 0
         for node in cluster.members:
-            assert "[vip-not-served]" not in health(node)
+            assert "[registry-vip-pulls-failing]" in health(node) and "[vip-not-served]" not in health(node)
             assert node.http_get("/health")[0] == 200
+    cluster.wait_healthy()

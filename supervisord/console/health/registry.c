@@ -479,6 +479,20 @@ static void check_standby_registry(struct health_report *report,
                                 name, status->detail);
 }
 
+/* Returns the port of regha's own issuer if the probe of the VIP gets no token from it, or else 0. */
+static uint16_t find_failing_login_port(const struct world_registry *registry,
+                                        const struct probe_state *local_vip_probe,
+                                        const struct world_node *reporting_node)
+{
+    const struct settings_registry *settings = &registry->settings;
+    const unsigned pull_error =
+        reporting_node
+            ? peer_status_probe(&reporting_node->status, settings->vip_probe_name)->image_pull_error
+            : local_vip_probe->pull_error;
+
+    return pull_error == PROBE_PULL_ERROR_TOKEN_SERVER ? settings_get_login_port(settings) : 0;
+}
+
 /*
  * Reports that the registry responds at its virtual address, but a probe has found a problem that
  * prevents image pulls. Returns false if no node has found one.
@@ -498,6 +512,15 @@ static bool check_for_failing_image_pulls(struct health_report *report,
 
     if (!cause)
         return false;
+    const uint16_t login_port = find_failing_login_port(registry, local_vip_probe, reporting_node);
+    char cause_with_port[HEALTH_TEXT_BYTES];
+
+    if (login_port != 0) {
+        strbuf_format_message(cause_with_port, sizeof(cause_with_port),
+                              "%s; TCP port %u must be open to the clients and the nodes", cause,
+                              login_port);
+        cause = cause_with_port;
+    }
     health_report_set_hint_detail(report, "%s%s%s", registry->settings.vip_probe_name,
                                   reporting_node ? " on " : "",
                                   reporting_node ? reporting_node->settings.name : "");

@@ -97,7 +97,7 @@ static void check_target(const struct round *round, struct target *target,
     if (target->handshake.is_pending)
         record_result(target, YIELD_HANDSHAKE_FILTERED);
     target->check.expects_listener = expects_listener(round, node);
-    /* Nodes need the registry's port for the probe of the VIP, but they need no tokens. */
+    /* A firewall that admits only the clients' logins degrades health, but must not move the VIP. */
     target->check.may_be_closed_to_nodes =
         round->port->number == settings_get_login_port(&round->registry->settings);
     handshake_start(&target->handshake, address, round->port->number);

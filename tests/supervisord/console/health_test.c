@@ -478,6 +478,28 @@ static void test_reports_what_blocks_pulls(void **state)
     expect_issue(2, "\"registry\" fail at the VIP: see reghactl show probes");
 }
 
+static void test_names_the_port_of_failing_logins(void **state)
+{
+    struct probe_state *local_probe = &fixture.probes.states[2];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    memcpy(fixture.registries[0].settings.vip_probe_name, local_probe->params.name,
+           PROBE_NAME_BYTES);
+    local_probe->pull_error = PROBE_PULL_ERROR_TOKEN_SERVER;
+    snprintf(local_probe->text, sizeof(local_probe->text), "the cause");
+    fixture.registries[0].settings.issuer_port = 5002;
+    expect_issue(1, "the cause; TCP port 5002 must be open to the clients and the nodes");
+    local_probe->pull_error = PROBE_PULL_ERROR_NONE;
+    fixture.peers[0].status_received_at = fixture.now;
+    fixture.peers[0].status.probe_count = 1;
+    fixture.peers[0].status.probes[0] =
+        (struct peer_status_probe){.name_hash = peer_status_hash_name(local_probe->params.name),
+                                   .health = PROBE_HEALTH_UP,
+                                   .image_pull_error = PROBE_PULL_ERROR_TOKEN_SERVER};
+    expect_issue(1, "returns errors; TCP port 5002 must be open");
+}
+
 /*
  * Each reason why an interface cannot send adverts has its own message, which also reports if no
  * node holds the address.
@@ -887,6 +909,7 @@ int main(void)
         cmocka_unit_test(test_down_if_no_node_can_read_storage),
         cmocka_unit_test(test_reports_vip_that_peers_cannot_reach),
         cmocka_unit_test(test_reports_what_blocks_pulls),
+        cmocka_unit_test(test_names_the_port_of_failing_logins),
         cmocka_unit_test(test_explains_why_router_cannot_advertise),
         cmocka_unit_test(test_reports_certificate_expiry),
         cmocka_unit_test(test_reports_unreachable_or_mismatched_peers),
