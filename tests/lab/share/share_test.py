@@ -287,6 +287,30 @@ def at_switch(cluster, rules):
                 f"table bridge partition {{ chain forward {{ type filter hook forward priority 0\n{rules}\n}}; }}\n")
 
 
+def direct_client(cluster, address, node):
+    """Sets the client's neighbour entry for the address."""
+    mac = node.run("ip", "-br", "link", "show", "br0" if node.name == "n3" else "eth0").stdout.split()[2]
+    cluster.ip(cluster.client, f"neigh replace {address} lladdr {mac} dev eth0")
+
+
+def test_backup_serves_while_no_node_has_a_share(cluster):
+    """The client still sends to a Backup, as after a failover. n4 serves through its port mapping."""
+    cluster.move_to(cluster.node("n1"))
+    for node in cluster.nodes:
+        node.run("rm", "/tmp/serves")
+    wait_states(cluster.nodes, **dict.fromkeys(ADDRESSES, "rests"))
+    try:
+        for name in ("n2", "n3", "n4"):
+            for address in (VIP, VIP6):
+                direct_client(cluster, address, cluster.node(name))
+                wait_for(f"{name} alone at {address}", lambda: count(cluster, address, 20) == {name: 20}, 30)
+    finally:
+        cluster.ip(cluster.client, "neigh flush dev eth0 nud all")
+        for node in cluster.nodes:
+            node.run("sh", "-c", "echo 0 >/tmp/serves")
+    wait_states(cluster.nodes)
+
+
 def test_two_holders(cluster):
     """The client reaches both sides."""
     at_switch(cluster, "iifname { n1, n2 } oifname { n3, n4 } drop\niifname { n3, n4 } oifname { n1, n2 } drop\n"
@@ -297,13 +321,9 @@ def test_two_holders(cluster):
     wait_for("two holders", lambda: len(cluster.holders()) == 2, 30)
     asked = 0
     for side in (cluster.nodes[:2], cluster.nodes[2:]):
-        holder = next(each for each in side if each.holds_vip())
-        # While no node has a share, the receiver serves. The port mapping of n4 then works only if n4 has the address.
-        receiver = holder if side[1].name == "n4" else side[1]
         # A holder solicits from the virtual address, and an entry set by hand would not follow it.
-        for address, node in ((VIP, receiver), (VIP6, holder)):
-            mac = node.run("ip", "-br", "link", "show", "br0" if node.name == "n3" else "eth0").stdout.split()[2]
-            cluster.ip(cluster.client, f"neigh replace {address} lladdr {mac} dev eth0")
+        for address, node in ((VIP, side[1]), (VIP6, next(each for each in side if each.holds_vip()))):
+            direct_client(cluster, address, node)
         seen = count(cluster, VIP, 100) + count(cluster, VIP6, 100)
         asked += seen.total()
         require(set(seen) <= {node.name for node in side}, f"on the side of {side[1].name}: {seen}")

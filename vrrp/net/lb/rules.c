@@ -243,8 +243,8 @@ static void write_node_hash_rule(const struct writer *writer, unsigned seed)
  *
  * If the hash picks a node without a share, the client is hashed again with another seed. This
  * splits traffic by weight, and a node that joins or leaves remaps only its own clients. After the
- * last attempt the first node with a full share is used. If there is none, the Active node takes
- * the connection.
+ * last attempt the first node with a full share is used. If there is none, the receiving node
+ * takes the connection. That can be a Backup, if the client has missed a move of the address.
  */
 static void write_node_selection_chains(const struct writer *writer)
 {
@@ -437,13 +437,16 @@ static void write_new_connection_chains(const struct writer *writer)
                " $socket $ttl set %d accept\n"
                " goto next_$id\n"
                "}\n"
-               "chain begin_$id {\n"
-               " $key %d != $flags goto next_$id\n"
+               "chain take_$id {\n"
                " $flow @disowned delete @disowned { $flow }\n"
                " $flow @closed delete @closed { $flow }\n"
                " $flow @copied delete @copied { $flow }\n"
                " ct state new $ip daddr set $own accept\n"
                " goto listen_$id\n"
+               "}\n"
+               "chain begin_$id {\n"
+               " $key %d != $flags goto next_$id\n"
+               " goto take_$id\n"
                "}\n",
                TTL_MARKER_DELIVER_LOCALLY, NET_LB_FLAG_SERVING);
 }
@@ -455,11 +458,14 @@ static void write_new_connection_chains(const struct writer *writer)
  * - its SYN was untracked, or a flood has filled @begun and the hash picked this node;
  * - it has a socket that may be a listener on the virtual address, and conntrack does not object;
  * - it has a socket in TIME-WAIT, which @closed records.
+ *
+ * A SYN that stays on a Backup because no node has a share must pass through NAT like any other.
  */
 static void write_connection_lookup_chain(const struct writer *writer)
 {
     emit_rules(writer,
                "chain own_$id {\n"
+               " $ttl %d $syn ct state new fib daddr type != local goto take_$id\n"
                " $ttl %d accept\n"
                " $ttl != %d-%d goto inner_$id\n"
                " fib saddr type local goto next_$id\n"
@@ -477,7 +483,8 @@ static void write_connection_lookup_chain(const struct writer *writer)
                " ct state != invalid $socket goto try_$id\n"
                " goto next_$id\n"
                "}\n",
-               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_FORWARDED_MAX,
+               TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY, TTL_MARKER_DELIVER_LOCALLY,
+               TTL_MARKER_FORWARDED_MAX,
                TTL_MARKER_LAST_NODE_TO_TRY + writer->binding->desired_state.node_count - 1);
 }
 
