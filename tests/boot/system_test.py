@@ -45,9 +45,11 @@ def cluster(open_cluster):
 
 
 def play(runner, rounds):
-    """The limit for an outage holds on any machine."""
     runner.run(rounds)
-    violations = checker.find_violations(runner.history, SERVICE_TIMEOUT_S)
+    # Without the upper bound, an outage in a round without a fault would excuse itself.
+    limit_s = min(checker.outage_limit_under_load(runner.history), SERVICE_TIMEOUT_S)
+    violations = checker.find_violations(runner.history, limit_s)
+    say(f"the limit for an outage is {limit_s:.1f} s")
     say(report.summarize(runner.history, violations))
     return violations
 

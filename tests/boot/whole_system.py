@@ -25,7 +25,9 @@ def parse_options():
     names = list(rounds.FAULTS)
     parser.add_argument("--faults", nargs="+", choices=names, default=names, metavar="FAULT", help=" ".join(names))
     parser.add_argument("--roles", nargs="+", choices=rounds.ROLES, default=rounds.ROLES)
-    parser.add_argument("--gap", type=float, default=15, metavar="SECONDS", help="the longest allowed outage")
+    parser.add_argument(
+        "--gap", type=float, default=checker.OUTAGE_LIMIT_S, metavar="SECONDS", help="the longest allowed outage"
+    )
     parser.add_argument("--pause", type=float, default=WRITER_PAUSE_S, metavar="SECONDS", help="between two pushes")
     parser.add_argument("--out", type=pathlib.Path, metavar="DIRECTORY", help="save the history and the journals")
     parser.add_argument("--check", type=pathlib.Path, metavar="FILE", help="only check a saved history")

@@ -24,6 +24,8 @@ from system.model import Model
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30
+OUTAGE_LIMIT_S = 15  # on an idle machine
+LOAD_FACTOR = 5  # The takeover, the probe's connection, its login and its two requests can each meet a pause.
 NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"
 
 
@@ -128,6 +130,13 @@ def longest_gap(history, start, end):
     """The start and the end of the longest time in this period in which no probe succeeded."""
     served = [probe.end for probe in history.select("read", "probe") if probe.value and start < probe.end < end]
     return max(itertools.pairwise([start, *sorted(served), end]), key=lambda gap: gap[1] - gap[0])
+
+
+def outage_limit_under_load(history):
+    """Adds to the limit in proportion to the longest gap of the rounds without a fault, which the load has caused."""
+    calm_rounds = history.select("round", NO_FAULT)
+    gaps = [longest_gap(history, whole_round.start, whole_round.end) for whole_round in calm_rounds]
+    return OUTAGE_LIMIT_S + LOAD_FACTOR * max((end - start for start, end in gaps), default=0)
 
 
 def check_service(history, gap_limit_s):

@@ -3,7 +3,7 @@
 
 import unittest
 
-from system.checker import find_violations
+from system.checker import find_violations, outage_limit_under_load
 from system.history import USER_EXISTS, Event, History
 
 
@@ -93,6 +93,15 @@ class CheckerTest(unittest.TestCase):
         assert rules(*events, gap_limit_s=15) == ["outage", "health-silent"]
         assert rules(*events, Event("health", value=False, start=20), gap_limit_s=15) == ["outage"]
         assert rules(*events, read(20, "a:1", "x", "probe"), gap_limit_s=15) == []
+
+    def test_the_outage_limit_follows_the_rounds_without_a_fault(self):
+        def limited_rules(probe_interval_s):
+            probes = [read(second, "a:1", "x", "probe") for second in range(40, 60, probe_interval_s)]
+            events = write(0, "a:1", "x"), *fault(10, 40), Event("round", "none", start=40, end=60), *probes
+            return rules(*events, gap_limit_s=outage_limit_under_load(History(events)))
+
+        assert limited_rules(probe_interval_s=1) == ["outage"]
+        assert limited_rules(probe_interval_s=5) == []
 
     def test_only_lasting_growth_is_a_leak(self):
         def samples(*values):
