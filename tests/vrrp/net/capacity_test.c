@@ -25,10 +25,17 @@ static void downloads_are_charged_before_they_use_memory(void **unused)
 static void other_programs_lower_the_limit_but_never_to_zero(void **unused)
 {
     (void)unused;
-    assert_int_equal(limit_for(65536, 248, 30), 40);
+    assert_int_equal(limit_for(65536, 293, 30), 40);
     assert_int_equal(limit_for(65536, 100, 30), 30);
     assert_int_equal(limit_for(65536, 0, 0), NET_LB_CAPACITY_MIN);
     assert_int_equal(limit_for(256, 200, 0), NET_LB_CAPACITY_MIN);
+}
+
+static void running_transfers_keep_room_to_grow(void **unused)
+{
+    (void)unused;
+    assert_int_equal(limit_for(2048, 278, 0), 12);
+    assert_int_equal(limit_for(2048, 278, 100), 100);
 }
 
 static void unit_limit_applies_on_a_large_node(void **unused)
@@ -38,9 +45,9 @@ static void unit_limit_applies_on_a_large_node(void **unused)
     (void)unused;
     assert_int_equal(net_lb_capacity_compute_limit(node, (struct memory_amount){1024, 1000}, 14, 0),
                      64);
-    assert_int_equal(net_lb_capacity_compute_limit(node, (struct memory_amount){1024, 60}, 14, 20),
+    assert_int_equal(net_lb_capacity_compute_limit(node, (struct memory_amount){1024, 95}, 14, 20),
                      22);
-    assert_int_equal(net_lb_capacity_compute_limit(node, MEMORY_UNLIMITED, 1, 100), 59972);
+    assert_int_equal(net_lb_capacity_compute_limit(node, MEMORY_UNLIMITED, 1, 100), 59960);
 }
 
 static bool has_transfer(uint64_t sent_bytes, uint64_t received_bytes, uint32_t idle_ms,
@@ -128,6 +135,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downloads_are_charged_before_they_use_memory),
         cmocka_unit_test(other_programs_lower_the_limit_but_never_to_zero),
+        cmocka_unit_test(running_transfers_keep_room_to_grow),
         cmocka_unit_test(unit_limit_applies_on_a_large_node),
         cmocka_unit_test(small_requests_are_no_transfer),
         cmocka_unit_test(stalled_download_stays_a_transfer),

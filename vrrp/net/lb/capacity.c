@@ -13,6 +13,8 @@
  */
 #define TRANSFER_BYTES_PER_PAUSE_MS 200U
 #define TRANSFER_PAUSE_MAX_MS       5000U
+/* A running transfer can still grow by this fraction of its charge, because it leaves garbage. */
+#define TRANSFER_GROWTH_DIVISOR 8U
 
 struct reserve {
     uint32_t base_mib;   /* What the programs need at rest. */
@@ -47,8 +49,10 @@ static uint32_t count_fitting_downloads(struct memory_amount memory, struct rese
                                         uint32_t download_mib, uint32_t transfer_count)
 {
     const uint32_t by_total = subtract(memory.total_mib, reserve.base_mib) / download_mib;
+    const uint32_t growth_mib =
+        MIN(transfer_count, by_total) * download_mib / TRANSFER_GROWTH_DIVISOR;
     const uint64_t further_count =
-        subtract(memory.available_mib, reserve.margin_mib) / download_mib;
+        subtract(memory.available_mib, reserve.margin_mib + growth_mib) / download_mib;
 
     return (uint32_t)MIN(by_total, transfer_count + further_count);
 }
