@@ -200,6 +200,7 @@ class Machine:
         self.say, self.name = say, f"rgboot{os.getpid()}-{next(NUMBERS)}"
         self.lower, self.lan, self.address = root, lan, address
         self.options = []  # more of systemd-nspawn's
+        self.nspawn_environment = {}
         self.memory_mib = None
         self.undo = contextlib.ExitStack()
         self.notes = []  # figures of the case that runs
@@ -255,7 +256,7 @@ class Machine:
              f"--network-namespace-path=/run/netns/{self.name}", "--console=read-only",
              *self.options],
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=subprocess.STDOUT,
-            start_new_session=True)
+            start_new_session=True, env=os.environ | self.nspawn_environment)
         self.undo.callback(self._power_off)
         self.leader = wait_for("the machine's first process", self._find_leader, BOOT_TIMEOUT_S)
         wait_for("its systemd", lambda: self.status("systemctl", "show") == 0, BOOT_TIMEOUT_S, 0.2)

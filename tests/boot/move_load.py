@@ -2,6 +2,7 @@
 """A client that keeps pushing and pulling while the images move to another store."""
 
 import concurrent.futures
+import contextlib
 import itertools
 import threading
 import time
@@ -63,3 +64,34 @@ class Load:
         assert not self.failures, "\n".join(self.failures)
         seconds = self.refusal_times[-1] - self.refusal_times[0]
         return f"{len(self.pushed)} acknowledged pushes, no failed pull, pushes refused for {seconds:.0f} s"
+
+
+class LatestLoad(Load):
+    """Also moves the tag `latest` to each new image. Before that, it records a `latest` that has gone back."""
+
+    def __init__(self, client, repository="load"):
+        self.stale_reads, self._latest_index = [], None
+        super().__init__(client, repository)
+
+    def _is_latest_current(self):
+        """A push without an acknowledgement may also have moved it."""
+        allowed = [digest for _, digest in self.pushed[self._latest_index :]]
+        return self.client.resolve(self.repository, "latest") in allowed
+
+    def _push(self, tag):
+        with contextlib.suppress(*REQUEST_ERRORS):
+            if self.pushed and not self._is_latest_current():
+                self.stale_reads.append(f"{time.strftime('%T')} before {tag}")
+        super()._push(tag)
+        self.client.push(self.repository, "latest", make_image(tag))
+        self._latest_index = len(self.pushed) - 1
+
+    def verify(self):
+        """Stops pushing, checks what was acknowledged, and returns a figure."""
+        self.close()
+        check_pulls(self.client, {(self.repository, tag): digest for tag, digest in self.pushed})
+        assert self._is_latest_current(), f"latest is older than {self.pushed[self._latest_index][0]}"
+        return (
+            f"{len(self.pushed)} acknowledged pushes, {len(self.refusal_times)} refused, "
+            f"{len(self.failures)} failed pulls, {len(self.stale_reads)} stale reads of latest"
+        )

@@ -222,6 +222,8 @@ class BootedCluster(contextlib.ExitStack):
 
 
 class RecommendedCluster(BootedCluster):
+    node_class = Node
+
     def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=(), memory_mib=None):
         super().__init__()
         self.memory_mib = memory_mib
@@ -230,7 +232,7 @@ class RecommendedCluster(BootedCluster):
         self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
 
     def boot(self, *names):
-        machines = [Node(name, self.root, self.lan) for name in names]
+        machines = [self.node_class(name, self.root, self.lan) for name in names]
         for node in machines:
             self.nodes[node.node_name] = node
             node.options += self.nspawn_options
