@@ -59,7 +59,7 @@ regha_program(regha-admin tools/admin/main.c)
 target_link_libraries(regha-admin PRIVATE admin)
 
 # reghactl setup.
-regha_layer(tools/setup admin s3)
+regha_layer(tools/setup admin s3 PkgConfig::SYSTEMD)
 regha_program(regha-setup tools/setup/main.c)
 target_link_libraries(regha-setup PRIVATE setup)
 

@@ -389,6 +389,20 @@ static const struct {
                                 {"swift", "authurl"},
                                 {"oss", "endpoint"}};
 
+static void extract_adoption(const struct yaml_tree_node *readonly,
+                             struct registry_adoption *adoption)
+{
+    const char *node = registry_option_get_string(readonly, REGISTRY_YAML_ADOPTION_NODE_KEY);
+    const char *port = registry_option_get_string(readonly, REGISTRY_YAML_ADOPTION_PORT_KEY);
+
+    if (node[0] == '\0' || strlen(node) >= sizeof(adoption->node) || ascii_has_control(node))
+        return;
+    memcpy(adoption->node, node, strlen(node));
+    adoption->port = url_parse_port(port, strlen(port));
+    adoption->uses_node_proxy =
+        registry_option_get_bool(readonly, REGISTRY_YAML_ADOPTION_PROXY_KEY, false);
+}
+
 static void extract_storage(struct extractor *extractor)
 {
     const struct yaml_tree_node *storage =
@@ -403,6 +417,8 @@ static void extract_storage(struct extractor *extractor)
     info->readonly = registry_option_get_bool(readonly, "enabled", false);
     info->is_readonly_for_move =
         info->readonly && registry_option_get_bool(readonly, REGISTRY_YAML_MOVE_KEY, false);
+    if (info->readonly)
+        extract_adoption(readonly, &info->adoption);
     info->s3_tls_verify = !registry_option_get_bool(options, "skipverify", false);
     const struct yaml_value threshold = yaml_value_parse_scalar(
         registry_option_get_string(options, "multipartcopythresholdsize"), true);

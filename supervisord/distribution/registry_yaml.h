@@ -24,6 +24,10 @@
 
 /* In storage.maintenance.readonly while a move refuses pushes. The registry ignores the key. */
 #define REGISTRY_YAML_MOVE_KEY "reghamove"
+/* In the same section until `reghactl adopt` has finished; see struct registry_adoption. */
+#define REGISTRY_YAML_ADOPTION_NODE_KEY  "reghaadopt"
+#define REGISTRY_YAML_ADOPTION_PORT_KEY  "reghaport"
+#define REGISTRY_YAML_ADOPTION_PROXY_KEY "reghaproxy"
 
 #define REGISTRY_YAML_BYTES_MAX     ((size_t)1024 * 1024)
 #define REGISTRY_YAML_ENDPOINTS_MAX 16
@@ -31,6 +35,13 @@
 /* Follows the path of a config.yml for which `has_ignored_login` is set. */
 #define REGISTRY_YAML_IGNORED_LOGIN_TEXT                                                           \
     "has login settings that have no effect: correct their spelling and indentation, or delete them"
+
+/* All zero unless an adoption is unfinished. */
+struct registry_adoption {
+    char node[32];        /* The name of the node that runs the command. */
+    uint16_t port;        /* The port that the cluster gets at the cutover. */
+    bool uses_node_proxy; /* That port is then the node proxy's. */
+};
 
 struct registry_config_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
@@ -54,10 +65,11 @@ struct registry_config_info {
     bool is_open; /* Clients need neither a login nor a client certificate. */
     /* The registry is open, but the file has login settings in a place where they have no effect. */
     bool has_ignored_login;
-    bool has_http2_setting;     /* http.http2.disabled is set, to either value. */
-    bool has_http_secret;       /* http.secret is set. */
-    bool readonly;              /* storage.maintenance.readonly.enabled is true. */
-    bool is_readonly_for_move;  /* That section also has REGISTRY_YAML_MOVE_KEY. */
+    bool has_http2_setting;    /* http.http2.disabled is set, to either value. */
+    bool has_http_secret;      /* http.secret is set. */
+    bool readonly;             /* storage.maintenance.readonly.enabled is true. */
+    bool is_readonly_for_move; /* That section also has REGISTRY_YAML_MOVE_KEY. */
+    struct registry_adoption adoption;
     bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
     int64_t drain_timeout_ns;   /* http.draintimeout; 0 if not set. */
     /* http.draintimeout is the 30s that setup used to write, so nobody chose it. */

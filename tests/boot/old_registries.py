@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Five registries as people run them before they have regha, each on a booted machine of switch_bed.py."""
+"""Registries as people run them before they have regha, each on a booted machine of switch_bed.py."""
 
 import contextlib
 import hashlib
@@ -60,7 +60,7 @@ health:
 """
 
 
-def import_image(node, version):
+def import_image(node, version, import_command="podman import --quiet"):
     """Makes an image with the layout of the official one, and returns its name."""
     name, config = f"docker.io/library/registry:{version}", IMAGE_CONFIG_PATHS[version]
     node.write("/usr/local/bin/crun", RUNTIME, 0o755)
@@ -76,7 +76,7 @@ def import_image(node, version):
     node.shell(f"""mkdir -p image/var/lib/registry; cp /bin/busybox image/bin
         chroot image /bin/busybox --install -s /bin
         for library in $(ldd image/bin/registry | grep -o '/[^ ]*'); do cp -L --parents $library image; done
-        tar -C image -c . | podman import --quiet -c 'ENTRYPOINT ["/entrypoint.sh"]' -c 'CMD ["{config}"]' \
+        tar -C image -c . | {import_command} -c 'ENTRYPOINT ["/entrypoint.sh"]' -c 'CMD ["{config}"]' \
             -c 'VOLUME /var/lib/registry' -c 'EXPOSE 5000' - {name}
         rm -r image""")
     return name
@@ -115,6 +115,7 @@ class OldRegistry:
 
     port, has_tls, login = 5000, True, ("alice", USERS["alice"])
     storage, config_paths = None, ()
+    packages = ()  # that only this source needs
 
     def __init__(self, node):
         self.node = node
@@ -134,6 +135,27 @@ class OpenContainer(OldRegistry):
 
     def start(self):
         run_container(self.node, f"-p {self.port}:5000 -v registry-data:/var/lib/registry")
+
+
+class DockerContainer(OpenContainer):
+    """The same in Docker, whose daemon applies the restart policy."""
+
+    packages = ("docker.io",)
+    storage = "/var/lib/containers/docker/volumes/registry-data/_data"
+    DAEMON_CONFIG = """{
+  "data-root": "/var/lib/containers/docker", "storage-driver": "vfs", "exec-opts": ["native.cgroupdriver=cgroupfs"],
+  "default-runtime": "crun",
+  "runtimes": {"crun": {"path": "/usr/local/bin/crun", "runtimeArgs": ["--cgroup-manager=disabled"]}}
+}
+"""
+
+    def start(self):
+        self.node.write("/etc/docker/daemon.json", self.DAEMON_CONFIG)
+        self.node.write("/usr/local/bin/crun", RUNTIME, 0o755)
+        self.node.shell("systemctl enable docker; systemctl restart docker")
+        image = import_image(self.node, 2, "docker import")
+        options = f"-p {self.port}:5000 -v registry-data:/var/lib/registry"
+        self.node.shell(f"docker run -d --name registry --restart always {options} {image}")
 
 
 class VariablesContainer(OldRegistry):
@@ -327,4 +349,4 @@ OTEL_TRACES_EXPORTER=none
         return self.bucket.etags()
 
 
-SOURCES = (OpenContainer, VariablesContainer, ProxiedContainer, S3Container, ProxiedPackage)
+SOURCES = (OpenContainer, DockerContainer, VariablesContainer, ProxiedContainer, S3Container, ProxiedPackage)

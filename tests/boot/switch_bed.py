@@ -64,7 +64,7 @@ class SwitchBed(RecommendedCluster):
     node_class = ContainerHost
 
     def __init__(self, source, is_separate=False, names=FIRST_NODES, regha=BUILD):
-        super().__init__(regha, root=root_with(say, *PACKAGES))
+        super().__init__(regha, root=root_with(say, *source.packages, *PACKAGES))
         self._source, self._names = source, names
         self._old_name = SEPARATE_NODE if is_separate else names[0]
         self._directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="regha-switch-")))

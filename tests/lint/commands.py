@@ -41,7 +41,7 @@ def load_commands(programs):
         name = name_of(synopsis)
         commands[name] = {"-j", "--help", *OPTION.findall(synopsis), *(admin_options if name[0] in ADMIN_COMMANDS else ())}
     commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
-    for name in ("join",), ("store", "move"):
+    for name in ("join",), ("adopt",), ("store", "move"):
         commands[name] = set(OPTION.findall(usage_of(programs / "regha-setup", *name)))
     return commands
 

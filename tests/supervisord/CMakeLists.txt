@@ -87,6 +87,7 @@ regha_test(supervisord/admin/monitor_space admin)
 regha_test(supervisord/setup/garage admin)
 regha_test(supervisord/setup/metadata setup)
 regha_test(supervisord/setup/step setup)
+regha_test(supervisord/setup/source setup)
 regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")
@@ -111,6 +112,9 @@ set_tests_properties(lab/setup_names PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 
 add_test(NAME lab/setup_adoption COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/adoption_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_adoption PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
+add_test(NAME lab/setup_switch COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/switch_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(lab/setup_switch PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 30)
 add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)

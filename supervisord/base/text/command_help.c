@@ -41,6 +41,8 @@ const struct command_help command_help_entries[] = {
     {.summary = "Setup and migration"},
     {"setup", "[OPTION...]", "set up a cluster, or change its settings", "setup --dry-run"},
     {"join", "[OPTION...] [FILE]", "make this machine a node of a cluster", NULL},
+    {"adopt", "[OPTION...] [SOURCE]", "replace an existing registry with a cluster",
+     "adopt registry --dry-run"},
     {"import", "LOCATION [IMAGE] [--confirm]",
      "add images from another registry's directory or config.yml",
      "import /var/lib/docker-registry --dry-run"},

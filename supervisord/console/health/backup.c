@@ -56,6 +56,19 @@ static void report_findings(const struct health_report *report,
     report_loss(report, findings->shrunk_wall_ns);
 }
 
+static void report_adoption(struct health_report *report, const char *adopting_node)
+{
+    const char *next_step = "the import and the cutover";
+
+    for (size_t i = 0; i < report->world->node_count; i++)
+        if (!report->world->nodes[i]->is_local && !report->world->nodes[i]->is_reachable)
+            next_step = "to join or start the other nodes";
+    health_report_set_hint_detail(report, "%s", adopting_node);
+    health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_ADOPTION_UNFINISHED,
+                            "pushes are refused until the adoption ends; the next step is %s",
+                            next_step);
+}
+
 void health_backup_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
@@ -67,6 +80,8 @@ void health_backup_report_issues(struct health_report *report)
         if (registry->settings.is_readonly_for_move)
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MOVE_UNFINISHED,
                                     "pushes are refused until the move to another store ends");
+        if (registry->settings.adopting_node[0] != '\0')
+            report_adoption(report, registry->settings.adopting_node);
         if (registry->settings.backup.is_followed)
             report_lag(report, registry);
         report_findings(report, &registry->backup_findings);

@@ -328,6 +328,8 @@
     CODE(SECOND_SITE_BEHIND, "second-site-behind",                                                 \
          "reghactl backup list, then check the main site's backups")                               \
     CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl store move, or repeat it")         \
+    CODE(ADOPTION_UNFINISHED, "adoption-unfinished",                                               \
+         "wait for reghactl adopt on {detail}, or repeat it there")                                \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

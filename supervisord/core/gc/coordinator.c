@@ -530,6 +530,8 @@ static int start_scheduled_gc(struct core *core, struct world_registry *registry
 
     if (is_being_rebuilt(world))
         return err_set(err, EAGAIN, "the rebuild is not finished; reghactl backup init ends it");
+    if (registry->settings.adopting_node[0] != '\0')
+        return err_set(err, EAGAIN, "reghactl adopt is not finished");
     if (gc_lease_is_granted(&voter->grant, now))
         return err_set(err, EBUSY, "garbage collection is already running on node %s",
                        voter->holder_name);

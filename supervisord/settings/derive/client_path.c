@@ -125,8 +125,8 @@ void settings_client_path_derive(struct defaults_context *defaults,
                  url_format_authority(url.host, has_default_port ? 0 : url.port).text);
     if (registry->has_node_proxy && !settings_is_local_node_witness(defaults->settings))
         add_proxy_probe(defaults, registry);
-    /* Their name may be that of another cluster. */
-    if (registry->backup.is_drill || registry->backup.is_followed)
+    /* Their name may be that of another cluster, or of the registry that is being adopted. */
+    if (registry->backup.is_drill || registry->backup.is_followed || info->adoption.node[0] != '\0')
         return;
     if (registry->is_behind_proxy || registry->public_name[0] != '\0')
         add_public_probes(defaults, registry, info);

@@ -419,6 +419,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
     registry->is_readonly_for_move = info->is_readonly_for_move;
+    snprintf(registry->adopting_node, sizeof(registry->adopting_node), "%s", info->adoption.node);
     registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&
                                   (strcmp(info->storage_driver, "s3") == 0 ||
                                    strcmp(info->storage_driver, "filesystem") == 0);

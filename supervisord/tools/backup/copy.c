@@ -19,7 +19,7 @@ static int want_missing_blobs(struct backup_job *job)
     if (r < 0)
         return r;
     backup_inventory_want_images(&job->inventory, BACKUP_NAME_PENDING);
-    r = backup_transfer_look_up(job, BACKUP_TARGET);
+    r = job->stores[BACKUP_TARGET] ? backup_transfer_look_up(job, BACKUP_TARGET) : 0;
     for (struct backup_blob *blob = job->inventory.blobs; blob; blob = blob->next)
         blob->is_wanted &= !backup_inventory_is_in_target(blob);
     return r < 0 ? r : backup_transfer_look_up(job, BACKUP_SOURCE);
@@ -49,7 +49,8 @@ static int check_blob(void *owner, struct backup_blob *blob, bool is_manifest)
                    fault);
 }
 
-static int check_image(struct backup_job *job, const struct backup_name *name, struct err *cause)
+int backup_copy_check_image(struct backup_job *job, const struct backup_name *name,
+                            struct err *cause)
 {
     if (!name->manifest)
         return err_set(cause, EBADMSG, "the tag's link is invalid or cannot be read");
@@ -64,7 +65,8 @@ int backup_copy_images(struct backup_job *job)
     if (r == 0)
         r = backup_transfer_run(job);
     for (struct backup_name *name = job->inventory.names.first; name && r == 0; name = name->next)
-        if (name->state == BACKUP_NAME_PENDING && check_image(job, name, &ignored_err) == 0)
+        if (name->state == BACKUP_NAME_PENDING &&
+            backup_copy_check_image(job, name, &ignored_err) == 0)
             name->state = BACKUP_NAME_COMPLETE;
     return r;
 }
@@ -105,6 +107,6 @@ void backup_copy_report_damage(struct backup_job *job)
     struct err cause;
 
     for (const struct backup_name *name = job->inventory.names.first; name; name = name->next)
-        if (name->state == BACKUP_NAME_PENDING && check_image(job, name, &cause) < 0)
+        if (name->state == BACKUP_NAME_PENDING && backup_copy_check_image(job, name, &cause) < 0)
             backup_job_report_name(job, BACKUP_OUTCOME_DAMAGED, name, cause.text);
 }

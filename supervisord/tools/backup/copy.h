@@ -13,7 +13,7 @@
 /* Sums up the blobs that backup_copy_images() would copy. */
 int backup_copy_measure(struct backup_job *job, uint64_t *ret_bytes);
 
-/* Makes names complete. A name stays pending if its image is damaged. */
+/* Makes names complete. A name stays pending if its image is damaged. A dry run needs no target. */
 int backup_copy_images(struct backup_job *job);
 
 /*
@@ -23,6 +23,10 @@ int backup_copy_images(struct backup_job *job);
 int backup_copy_live_images(struct backup_job *job);
 
 bool backup_copy_has_damage(const struct backup_job *job); /* Whether a name is still pending. */
+
+/* Fails with the cause if the image could not be copied. */
+int backup_copy_check_image(struct backup_job *job, const struct backup_name *name,
+                            struct err *cause);
 
 /* Reports each pending name as damaged, with the cause. */
 void backup_copy_report_damage(struct backup_job *job);

@@ -2,6 +2,7 @@
 #include "supervisord/tools/backup/inventory.h"
 
 #include <search.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "supervisord/tools/gc/graph.h"
@@ -125,6 +126,12 @@ struct backup_part *backup_inventory_add_part(struct backup_inventory *inventory
     *part = (struct backup_part){.next = manifest->parts, .blob = blob, .is_manifest = is_manifest};
     manifest->parts = part;
     return part;
+}
+
+void backup_inventory_format_name(const struct backup_name *name, char ret_image[STORE_KEY_BYTES])
+{
+    snprintf(ret_image, STORE_KEY_BYTES, "%s%c%s", name->repository, name->is_tag ? ':' : '@',
+             name->reference);
 }
 
 struct backup_blob *backup_inventory_resolve(struct backup_blob *blob)

@@ -112,6 +112,9 @@ struct backup_blob *backup_inventory_find_blob(const struct backup_inventory *in
 struct backup_name *backup_inventory_find_name(const struct backup_names *names,
                                                const char *repository, const char *reference);
 
+/* Writes REPOSITORY:TAG or REPOSITORY@DIGEST. */
+void backup_inventory_format_name(const struct backup_name *name, char ret_image[STORE_KEY_BYTES]);
+
 /* Returns the blob that has the data: the target of an alias, or else `blob`. */
 struct backup_blob *backup_inventory_resolve(struct backup_blob *blob);
 

@@ -205,8 +205,7 @@ void backup_job_report_name(struct backup_job *job, enum backup_outcome outcome,
 {
     char image[STORE_KEY_BYTES];
 
-    snprintf(image, sizeof(image), "%s%c%s", name->repository, name->is_tag ? ':' : '@',
-             name->reference);
+    backup_inventory_format_name(name, image);
     backup_job_report(job, outcome, image, detail);
 }
 

@@ -9,6 +9,8 @@
 #define BACKUP_LAYOUT_MIRROR_MARKER "regha/mirror"
 /* Exists in a registry's storage until a restore of a whole snapshot has finished. */
 #define BACKUP_LAYOUT_RESTORE_MARKER "regha/restoring"
+/* Setup pushes the image of the health probe to each new cluster. */
+#define BACKUP_LAYOUT_PROBE_REPOSITORY "regha/any"
 
 struct backup_key {
     char text[STORE_KEY_BYTES];

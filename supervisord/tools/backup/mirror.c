@@ -9,8 +9,7 @@
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/links.h"
 
-/* Setup pushes the image of the health probe to each new cluster. */
-#define PROBE_REPOSITORY_PREFIX STORE_KEY_REPOSITORIES_DIR "regha/any/_"
+#define PROBE_REPOSITORY_PREFIX STORE_KEY_REPOSITORIES_DIR BACKUP_LAYOUT_PROBE_REPOSITORY "/_"
 #define MARKER_FORMAT_NAME      "regha-mirror 1 "
 #define MARKER_BYTES            (sizeof(MARKER_FORMAT_NAME) + DIGEST_TEXT_BYTES + BACKUP_ARCHIVE_NAME_BYTES)
 

@@ -52,7 +52,8 @@ static int record_listed_blob(void *owner, const struct store_request *request,
 
     (void)request;
     /* A write could follow the link. In the source, the blobs behind a link count as missing. */
-    if (entry->is_special_file && lookup->side == BACKUP_TARGET)
+    if (entry->is_special_file && (lookup->side == BACKUP_TARGET ||
+                                   lookup->job->stores[lookup->side]->policy.requires_all_objects))
         return err_set(lookup->job->err, ELOOP, "%s is a symbolic link or a special file",
                        entry->key);
     if (entry->is_special_file || parsed.kind != STORE_KEY_BLOB_DATA)

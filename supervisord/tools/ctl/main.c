@@ -39,7 +39,7 @@ static const char *const systemctl_verbs[] = {"status", "start", "stop", "restar
 static const char *const admin_commands[] = {"apply",  "node",    "user",   "certificate",
                                              "backup", "restore", "import", NULL};
 /* regha-setup gets these names as arguments, and runs `setup` without one. */
-static const char *const setup_commands[] = {"join", "store", "reset", NULL};
+static const char *const setup_commands[] = {"join", "adopt", "store", "reset", NULL};
 
 struct options {
     struct ctl_session session;
@@ -164,7 +164,7 @@ static int run_help(int arg_count, char **args)
 {
     const bool is_help_command = strcmp(args[0], "help") == 0;
     bool wants_help = is_help_command;
-    char help[] = "--help", join[] = "join", store[] = "store", move[] = "move";
+    char help[] = "--help", join[] = "join", adopt[] = "adopt", store[] = "store", move[] = "move";
     char topic[LINE_MAX];
     struct strbuf words = strbuf_from_buffer(topic, sizeof(topic));
 
@@ -180,6 +180,8 @@ static int run_help(int arg_count, char **args)
         return exec_root_program("regha-setup", (char *[]){help}, 1, false);
     if (command_help_starts_with(topic, "join"))
         return exec_root_program("regha-setup", (char *[]){join, help}, 2, false);
+    if (command_help_starts_with(topic, "adopt"))
+        return exec_root_program("regha-setup", (char *[]){adopt, help}, 2, false);
     if (command_help_starts_with(topic, "store move"))
         return exec_root_program("regha-setup", (char *[]){store, move, help}, 3, false);
     if (arg_count == 1 && is_help_command) {

@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "supervisord/settings/networks.h"
+#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/setup/nodes.h"
 
@@ -20,7 +21,7 @@
 #define CLOCK_TOLERANCE_S 30
 #define MUST_BE_FREE      "the virtual IP must be unused, because it moves between the nodes"
 
-static bool is_local_address(const struct setup_machine *machine, const char *text)
+bool setup_check_is_local_address(const struct setup_machine *machine, const char *text)
 {
     char interface[IFNAMSIZ];
     struct address address;
@@ -39,7 +40,7 @@ int setup_check_subnet(const struct setup_machine *machine, const struct setup_a
     for (size_t i = 0; i < answers->node_count; i++) {
         const char *text = answers->nodes[i].address;
 
-        if (is_local_address(machine, text) || address_parse(text, &address) < 0)
+        if (setup_check_is_local_address(machine, text) || address_parse(text, &address) < 0)
             continue;
         if (machine->host_ops.find_interface_by_prefix(machine->host_ops.owner, &address,
                                                        interface) < 0)
@@ -69,7 +70,7 @@ int setup_check_nodes(const struct setup_machine *machine, struct setup_answers 
             return err_set(err, EINVAL, "two nodes have the address %s", node->address);
         if (setup_answers_find_node(answers, node->name) != node)
             return err_set(err, EINVAL, "two nodes have the name %s", node->name);
-        has_this_machine |= is_local_address(machine, node->address);
+        has_this_machine |= setup_check_is_local_address(machine, node->address);
     }
     if (!has_this_machine)
         return err_set(
@@ -83,7 +84,7 @@ bool setup_check_is_running_peer(const struct setup_machine *machine, const char
 {
     struct address address;
 
-    return !is_local_address(machine, text) && address_parse(text, &address) == 0 &&
+    return !setup_check_is_local_address(machine, text) && address_parse(text, &address) == 0 &&
            tcp_probe_connect(&address, SETUP_CHECK_CLUSTER_PORT) == TCP_PROBE_CONNECTED;
 }
 
@@ -101,7 +102,7 @@ static int check_address_unused(const struct setup_machine *machine,
                                 const struct setup_answers *answers, const struct address *address,
                                 bool *ret_must_join, struct err *err)
 {
-    if (is_local_address(machine, answers->virtual_address))
+    if (setup_check_is_local_address(machine, answers->virtual_address))
         return err_set(err, EADDRINUSE, "%s is already an address of this machine; " MUST_BE_FREE,
                        answers->virtual_address);
     if (tcp_probe_connect(address, (uint16_t)strtoul(answers->port, NULL, 10)) ==
@@ -183,7 +184,8 @@ int setup_check_storage_options(const struct setup_machine *machine,
                        "invalid storage URL \"%s\"; an example is http://127.0.0.1:9000",
                        answers->minio_url);
     if (url.port == strtoul(answers->port, NULL, 10) &&
-        (registry_endpoint_is_loopback(url.host) || is_local_address(machine, url.host)))
+        (registry_endpoint_is_loopback(url.host) ||
+         setup_check_is_local_address(machine, url.host)))
         return err_set(err, EADDRINUSE, "the storage uses port %u; choose another --port",
                        url.port);
     return 0;
@@ -215,7 +217,7 @@ void setup_check_warn_silent_nodes(const struct setup_machine *machine,
     for (size_t i = 0; i < answers->node_count; i++) {
         const struct setup_answers_node *node = &answers->nodes[i];
 
-        if (!is_local_address(machine, node->address) &&
+        if (!setup_check_is_local_address(machine, node->address) &&
             address_parse(node->address, &address) == 0 &&
             tcp_probe_connect(&address, SETUP_CHECK_CLUSTER_PORT) == TCP_PROBE_NO_RESPONSE)
             fprintf(stderr,
@@ -263,4 +265,16 @@ void setup_check_warn_clock(const struct setup_machine *machine)
         fputs("Note: this machine's clock is not synchronized. Turn on NTP, because logins and "
               "certificates need the right time.\n",
               stderr);
+}
+
+bool setup_check_are_all_nodes_reachable(const struct settings *settings)
+{
+    struct err ignored_err;
+
+    for (size_t i = 0; i < settings->node_count; i++)
+        if ((int)i != settings->self_index &&
+            admin_daemon_command(settings, NULL, &ignored_err, "wait 1s heard %s",
+                                 settings->nodes[i].name) < 0)
+            return false;
+    return true;
 }

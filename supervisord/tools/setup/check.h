@@ -44,4 +44,9 @@ void setup_check_warn_clock(const struct setup_machine *machine);
 /* Whether `now_s` is outside the lifetime of the token, which the other node has just accepted. */
 bool setup_check_has_clock_skew(const struct admin_join *join, int64_t now_s);
 
+bool setup_check_is_local_address(const struct setup_machine *machine, const char *text);
+
+/* Whether this node's reghad receives the heartbeats of all other nodes. */
+bool setup_check_are_all_nodes_reachable(const struct settings *settings);
+
 #endif

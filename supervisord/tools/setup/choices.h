@@ -31,6 +31,7 @@ enum setup_move_phase {
     SETUP_MOVE_PHASE_END, /* The store stays, but an interrupted move still refuses pushes. */
 };
 
+struct setup_adoption;
 struct setup_drill;
 
 struct setup_choices {
@@ -59,7 +60,8 @@ struct setup_choices {
     bool selects_recommended;
     char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */
 
-    const struct setup_drill *drill; /* NULL unless the new cluster is one. */
+    const struct setup_adoption *adoption; /* NULL unless `reghactl adopt` founds the cluster. */
+    const struct setup_drill *drill;       /* NULL unless the new cluster is one. */
     bool is_correction; /* This cluster replaces a draft, which other nodes may still run. */
     /* The backup directory of that draft, or "". This cluster may take its snapshots over. */
     char former_backup_location[SETUP_ANSWERS_DIRECTORY_BYTES];

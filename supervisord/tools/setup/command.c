@@ -13,8 +13,9 @@
 #include "base/os/process.h"
 #include "base/strbuf.h"
 
-#define ARGS_MAX   16
-#define LINE_BYTES (PATH_MAX + 128)
+#define ARGS_MAX         16
+#define OUTPUT_BYTES_MAX (64 * 1024 * 1024)
+#define LINE_BYTES       (PATH_MAX + 128)
 
 /* Returns the exit status, or a negative errno. */
 static int run_command(const struct strbuf *line, int stdout_fd, int stderr_fd)
@@ -46,6 +47,37 @@ int setup_command_run(struct err *err, const char *format, ...)
     if (status < 0)
         return err_set(err, -status, "cannot run \"%s\": %s", text, strerror(-status));
     return status == 0 ? 0 : err_set(err, EIO, "\"%s\" failed with exit status %d", text, status);
+}
+
+static int read_output(int fd, const char *program, char **ret_output, struct err *err)
+{
+    const off_t length = lseek(fd, 0, SEEK_END);
+
+    if (length < 0 || length > OUTPUT_BYTES_MAX)
+        return err_set(err, EFBIG, "the output of %s is too long", program);
+    *ret_output = calloc(1, (size_t)length + 1);
+    if (!*ret_output || pread(fd, *ret_output, (size_t)length, 0) != length)
+        return err_set(err, EIO, "cannot read the output of %s", program);
+    return 0;
+}
+
+int setup_command_capture(const char *const *arguments, char **ret_output, struct err *err)
+{
+    CLEANUP(cleanup_close) const int output_fd = memfd_create("output", MFD_CLOEXEC);
+    CLEANUP(cleanup_close) const int error_fd = memfd_create("error", MFD_CLOEXEC);
+    char message[ERR_TEXT_BYTES] = "";
+
+    fflush(stdout);
+    const int status =
+        output_fd < 0 || error_fd < 0 ? -errno : process_run(arguments, output_fd, error_fd);
+    if (status < 0)
+        return err_set(err, -status, "cannot run %s: %s", arguments[0], strerror(-status));
+    if (status == 0)
+        return ret_output ? read_output(output_fd, arguments[0], ret_output, err) : 0;
+    if (pread(error_fd, message, sizeof(message) - 1, 0) <= 0)
+        snprintf(message, sizeof(message), "exit status %d", status);
+    return err_set(err, EIO, "%s %s failed: %.*s", arguments[0], arguments[1],
+                   (int)strcspn(message, "\n"), message);
 }
 
 bool setup_command_query(char *output, size_t size_bytes, const char *format, ...)

@@ -12,6 +12,12 @@
 __attribute__((format(printf, 2, 3))) int setup_command_run(struct err *err, const char *format,
                                                             ...);
 
+/*
+ * Runs a program whose `arguments` end with NULL. `*ret_output`, unless NULL, receives its standard
+ * output, which the caller frees. After a failure, `err` has the start of its standard error.
+ */
+int setup_command_capture(const char *const *arguments, char **ret_output, struct err *err);
+
 /* Stores as much of the output as fits. Returns true if the program exists and succeeds. */
 __attribute__((format(printf, 3, 4))) bool setup_command_query(char *output, size_t size_bytes,
                                                                const char *format, ...);

@@ -15,7 +15,9 @@
 #define SETUP_CONFIG_CLUSTER_KEY_PATH "/etc/regha/cluster.key"
 #define SETUP_CONFIG_REGISTRY_DIR     "/etc/docker/registry"
 #define SETUP_CONFIG_REGISTRY_PATH    SETUP_CONFIG_REGISTRY_DIR "/config.yml"
-#define SETUP_CONFIG_TEXT_BYTES       16384
+/* For a cluster beside an old registry that uses that directory. */
+#define SETUP_CONFIG_SEPARATE_REGISTRY_PATH "/etc/regha/registry/config.yml"
+#define SETUP_CONFIG_TEXT_BYTES             16384
 
 /* The element of `registries` in regha.conf. */
 #define SETUP_CONFIG_REGISTRY_UNIT "docker-registry.service"

@@ -20,6 +20,7 @@
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
+#include "supervisord/tools/setup/adopt/adoption.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/store.h"
@@ -389,6 +390,8 @@ static int stage_regha_config(const struct setup_machine *machine,
             err, EPERM,
             "with a shared configuration, change the nodes with `reghactl node`, or start over with `reghactl reset`");
     int r = edit_regha_config(&text, machine, answers, err);
+    if (r >= 0 && choices->adoption)
+        r = settings_edit_set_string(&text, "registries[0].config", machine->registry_path, err);
     if (r >= 0)
         r = setup_store_edit_config(&text, machine, answers, err);
     if (r >= 0 && choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
@@ -520,6 +523,8 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = stage_certificate(machine, choices, change, err);
     if (r >= 0 && choices->keeps_client_access && !change->is_shared)
         r = setup_takeover_files_stage(change, err);
+    if (r >= 0 && choices->adoption)
+        r = setup_adoption_stage(choices->adoption, change, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN])
         r = admin_user_enable_login(change, choices->login_user, ret_password, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_ROLES])

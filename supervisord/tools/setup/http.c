@@ -455,3 +455,11 @@ bool setup_http_is_probe_blob(const char *key)
     }
     return false;
 }
+
+const char *setup_http_format_url(const struct registry_config_info *registry, const char *host,
+                                  char url[SETUP_HTTP_URL_BYTES])
+{
+    snprintf(url, SETUP_HTTP_URL_BYTES, strchr(host, ':') ? "%s://[%s]:%u%s" : "%s://%s:%u%s",
+             registry->uses_tls ? "https" : "http", host, registry->port, registry->url_prefix);
+    return url;
+}

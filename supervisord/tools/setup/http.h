@@ -10,6 +10,8 @@
 #define SUPERVISORD_SETUP_HTTP_H
 
 #include "base/err.h"
+#include "base/net/address.h"
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/tools/setup/answers.h"
 
 /*
@@ -49,6 +51,12 @@ int setup_http_create_bucket(const struct setup_answers *answers, struct err *er
 
 /* Writes a small object and deletes it again. */
 int setup_http_check_bucket_writable(const struct setup_answers *answers, struct err *err);
+
+#define SETUP_HTTP_URL_BYTES (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
+
+/* Formats the URL of the registry at an address. */
+const char *setup_http_format_url(const struct registry_config_info *registry, const char *host,
+                                  char url[SETUP_HTTP_URL_BYTES]);
 
 /*
  * Returns true if the registry at `url` sends any HTTP response. Its certificate is not verified.

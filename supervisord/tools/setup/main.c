@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* regha-setup - runs the commands setup, join, store move and reset of reghactl(1); see README.md. */
+/* regha-setup - runs the commands setup, join, adopt, store move and reset of reghactl(1); see README.md. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

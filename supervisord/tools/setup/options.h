@@ -6,6 +6,12 @@
 #include "supervisord/tools/setup/choices.h"
 #include "supervisord/tools/setup/step/step.h"
 
+/* Only for `reghactl adopt`. --yes implies none of the flags. */
+struct setup_adopt_options {
+    const char *source, *users_path; /* NULL if not given. */
+    bool allows_open_access, keeps_apr1, uses_node_proxy, skips_broken_images, cuts_over;
+};
+
 struct setup_options {
     const char *command; /* The words after "reghactl", such as "store move". */
     enum setup_request request;
@@ -19,6 +25,7 @@ struct setup_options {
     const char *restore_source, *restore_snapshot;
     bool is_drill;
     bool forces_reset;
+    struct setup_adopt_options adopt;
 
     bool opens_firewall;
     bool assume_yes; /* Never prompt. */

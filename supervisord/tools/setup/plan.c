@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/os/mount.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/disk.h"
@@ -15,6 +16,7 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
+#include "supervisord/tools/setup/adopt/record.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
@@ -127,6 +129,16 @@ static unsigned long read_port_limit(void)
     return file_read_start(PORT_LIMIT_PATH, text, sizeof(text)) > 0 ? strtoul(text, NULL, 10) : 0;
 }
 
+/* An adoption gives the registry another port later. */
+static uint16_t get_lowest_port(const struct registry_config_info *registry)
+{
+    const struct registry_adoption *adoption = &registry->adoption;
+
+    return adoption->port != 0 && !adoption->uses_node_proxy
+               ? (uint16_t)MIN(adoption->port, registry->port)
+               : registry->port;
+}
+
 static bool is_drain_unit_masked(void)
 {
     char state[16];
@@ -138,16 +150,20 @@ static bool is_drain_unit_masked(void)
 
 static void plan_units(struct setup_plan *plan)
 {
+    /* Its unit stays enabled after the cutover too, for the way back. */
+    const bool has_old_registry =
+        plan->choices->adoption ||
+        (!plan->is_new_node && access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0);
+
     if (!setup_command_has_systemd())
         return;
-    plan->disables_registry_unit = plan->settings->registry_count > 0 &&
+    plan->disables_registry_unit = plan->settings->registry_count > 0 && !has_old_registry &&
                                    (setup_command_check_unit_state("is-enabled", REGISTRY_UNIT) ||
                                     setup_command_check_unit_state("is-active", REGISTRY_UNIT));
     plan->starts_reghad = !setup_command_check_unit_state("is-active", REGHAD_UNIT);
     plan->enables_drain_unit =
         !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) && !is_drain_unit_masked();
-    plan->enables_proxy_unit = plan->registry.has_node_proxy &&
-                               !settings_is_local_node_witness(plan->settings) &&
+    plan->enables_proxy_unit = setup_machine_runs_node_proxy(plan->settings, &plan->registry) &&
                                !(setup_command_check_unit_state("is-enabled", PROXY_UNIT) &&
                                  setup_command_check_unit_state("is-active", PROXY_UNIT));
 }
@@ -271,11 +287,9 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     /* A Garage that regha creates has its bucket only after the last node has joined. */
     plan->tests_bucket =
         !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
-    plan->lowers_port_limit = plan->registry.port != 0 && plan->registry.port < read_port_limit();
-    setup_firewall_inspect(plan->settings, choices->answers.port,
-                           plan->registry.has_node_proxy ? NODE_PROXY_PORT
-                                                         : plan->registry.issuer_port,
-                           &plan->firewall);
+    plan->lowers_port_limit =
+        plan->registry.port != 0 && get_lowest_port(&plan->registry) < read_port_limit();
+    setup_firewall_inspect(plan->settings, choices->answers.port, &plan->registry, &plan->firewall);
     plan->opens_firewall = plan->options->opens_firewall && plan->firewall.command_count > 0;
     plan->creates_shared_config =
         choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
@@ -350,7 +364,7 @@ static void print_port_limit(const struct setup_plan *plan, FILE *out)
     fprintf(out,
             "  set " PORT_LIMIT_SYSCTL "=%u in " PORT_LIMIT_CONFIG ",\n"
             "    which lets every user of this machine listen on ports from %u up\n",
-            plan->registry.port, plan->registry.port);
+            get_lowest_port(&plan->registry), get_lowest_port(&plan->registry));
     if (plan->machine->is_reghad_running && !plan->machine->join && plan->settings->node_count > 1)
         fputs("    (the other nodes need the same setting first)\n", out);
 }
@@ -412,7 +426,7 @@ static void print_side_effects(const struct setup_plan *plan, FILE *out)
         fputs("  copy the images, and refuse pushes during the last copy and the switch\n", out);
     if (plan->choices->move_phase == SETUP_MOVE_PHASE_END)
         fputs("  end the interrupted move, and accept pushes in the current storage\n", out);
-    if (plan->choices->enables[SETUP_FEATURE_ROLES])
+    if (plan->choices->enables[SETUP_FEATURE_ROLES] && !plan->choices->adoption)
         print_roles(plan, out);
     if (plan->lowers_port_limit)
         print_port_limit(plan, out);
@@ -498,7 +512,8 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out)
     if (plan->starts_reghad)
         fprintf(out, "  start regha%s\n",
                 plan->disables_registry_unit ? " in place of " REGISTRY_UNIT : "");
-    fputs("With --verbose or --dry-run, setup also lists each file and unit.\n", out);
+    if (!choices->adoption)
+        fputs("With --verbose or --dry-run, setup also lists each file and unit.\n", out);
 }
 
 static int lower_port_limit(unsigned port, struct err *err)
@@ -599,7 +614,7 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
     if (r == 0)
         r = setup_plan_update_drop_ins(plan, err);
     if (r == 0 && plan->lowers_port_limit)
-        r = lower_port_limit(plan->registry.port, err);
+        r = lower_port_limit(get_lowest_port(&plan->registry), err);
     if (r == 0 && plan->opens_firewall)
         r = setup_firewall_open(&plan->firewall, err);
     if (r == 0 && plan->changes_files)

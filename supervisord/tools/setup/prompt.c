@@ -19,6 +19,11 @@ bool setup_prompt_has_terminal(void)
     return isatty(STDIN_FILENO);
 }
 
+bool setup_prompt_is_interactive(const struct setup_options *options)
+{
+    return !options->assume_yes && setup_prompt_has_terminal();
+}
+
 /*
  * Reads one line from standard input with read(2), because stdio's buffer would keep a copy of a
  * secret.
@@ -112,6 +117,12 @@ bool setup_prompt_confirm(const char *question, bool is_default_yes)
         if (text[0] == '\0')
             return is_default_yes;
     }
+}
+
+bool setup_prompt_confirm_if_interactive(const struct setup_options *options, const char *question,
+                                         bool is_default_yes)
+{
+    return setup_prompt_is_interactive(options) && setup_prompt_confirm(question, is_default_yes);
 }
 
 bool setup_prompt_reopen_terminal(void)

@@ -7,9 +7,13 @@
 #include <stddef.h>
 
 #include "base/err.h"
+#include "supervisord/tools/setup/options.h"
 
 /* Returns true if standard input is a terminal. */
 bool setup_prompt_has_terminal(void);
+
+/* Returns true if there is a terminal, and --yes is not given. */
+bool setup_prompt_is_interactive(const struct setup_options *options);
 
 /*
  * Prompts with the current content of `answer` as the default, which an empty line accepts. Returns
@@ -22,6 +26,10 @@ int setup_prompt_secret(const char *prompt, char *answer, size_t size_bytes, str
 
 /* Asks a yes-or-no question. An empty line selects `is_default_yes`, and the end of input "no". */
 bool setup_prompt_confirm(const char *question, bool is_default_yes);
+
+/* For a decision that --yes does not imply: without a prompt, the answer is "no". */
+bool setup_prompt_confirm_if_interactive(const struct setup_options *options, const char *question,
+                                         bool is_default_yes);
 
 /* Makes the terminal standard input again after a redirection. Returns false if there is none. */
 bool setup_prompt_reopen_terminal(void);

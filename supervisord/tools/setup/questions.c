@@ -331,6 +331,11 @@ int setup_questions_complete(const struct setup_machine *machine, enum setup_ste
         setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
         checks_storage ? complete_storage(machine, choices, is_interactive, err) : 1;
+    /* The old registry determines the other features. */
+    if (choices->adoption) {
+        choices->enables[SETUP_FEATURE_GC_SCHEDULE] = setup_questions_supports_gc(machine, answers);
+        return has_bucket;
+    }
     if (has_bucket >= 0 && setup_step_uses_draft(step)) {
         r = complete_draft_features(machine, choices, err);
         return r < 0 ? r : has_bucket;

@@ -7,6 +7,7 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/setup/adopt/adopt.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/move.h"
@@ -102,6 +103,17 @@ static int refuse_other_node(struct err *err)
 
     (void)setup_takeover_files_read_marker(node);
     return err_set(err, EPERM, "node %s has the images; run this command there", node);
+}
+
+static int refuse_during_adoption(struct setup_task *task, struct err *err)
+{
+    const int r = setup_task_inspect(task, NULL, err);
+
+    if (r < 0)
+        return r;
+    return err_set(err, EPERM,
+                   "an adoption is unfinished; continue it with `reghactl adopt` on node %s",
+                   task->machine.registry.adoption.node);
 }
 
 /* New and existing clusters. */
@@ -223,6 +235,10 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
         return inspect_and_run(task, step, err);
     case SETUP_STEP_REVIEW_DRAFT:
         return review_draft(task, err);
+    case SETUP_STEP_BEGIN_ADOPTION:
+        return setup_adopt_begin(task, err);
+    case SETUP_STEP_CONTINUE_ADOPTION:
+        return setup_adopt_continue(task, err);
     case SETUP_STEP_TAKE_OVER:
         return take_over(task, err);
     case SETUP_STEP_RESUME_TAKEOVER:
@@ -253,6 +269,8 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
         return err_set(err, EEXIST, OWN_REGISTRY_TEXT);
     case SETUP_STEP_REFUSE_OTHER_NODE:
         return refuse_other_node(err);
+    case SETUP_STEP_REFUSE_ADOPTING:
+        return refuse_during_adoption(task, err);
     case SETUP_STEP_FINISH_DRAFT:
     case SETUP_STEP_RECREATE_DRAFT:
     case SETUP_STEP_FINISH_TAKEOVER:

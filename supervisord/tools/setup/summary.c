@@ -3,16 +3,14 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <json.h>
 
-#include "base/cleanup.h"
-#include "base/file.h"
 #include "base/monotime.h"
 #include "base/net/tcp_probe.h"
 #include "base/os/process.h"
 #include "supervisord/distribution/registry_binary.h"
-#include "supervisord/issuer/token.h"
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
@@ -20,18 +18,22 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/probe_image.h"
 #include "supervisord/tools/setup/takeover/report.h"
 
-#define JOIN_PATH             "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
-#define REGISTRY_TIMEOUT_NS   (30 * NS_PER_S)
-#define PEER_TIMEOUT_NS       (15 * NS_PER_S)
-#define PUSH_TOKEN_LIFETIME_S 60
-#define LOGIN_BYTES           1024
-#define URL_BYTES             (ADDRESS_TEXT_BYTES + REGISTRY_LISTEN_ADDRESS_BYTES + 32)
+#define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
+#define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)
+#define PEER_TIMEOUT_NS     (15 * NS_PER_S)
 
 static const char *get_sudo_prefix(void)
 {
     return getenv("SUDO_UID") ? "sudo " : "";
+}
+
+/* The clients then still use the old registry, and `reghactl adopt` prints the advice. */
+static bool is_adoption_unfinished(const struct setup_plan *plan)
+{
+    return plan->registry.adoption.node[0] != '\0';
 }
 
 static void add_to_json(struct admin_call *call, const char *name, const char *value)
@@ -74,57 +76,13 @@ static int wait_for_another_node(const struct settings *settings, struct err *er
     return 0;
 }
 
-static const char *format_url(const struct setup_plan *plan, const char *host, char url[URL_BYTES])
-{
-    snprintf(url, URL_BYTES, strchr(host, ':') ? "%s://[%s]:%u%s" : "%s://%s:%u%s",
-             plan->registry.uses_tls ? "https" : "http", host, plan->registry.port,
-             plan->registry.url_prefix);
-    return url;
-}
-
-/* With roles, the probes' login cannot push, and a node that joins knows no other password. */
-static char *sign_push_token(const char *key_path)
-{
-    static const struct issuer_scopes scopes = {
-        1, {{"regha/any", ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH}}, .is_truncated = false};
-    CLEANUP(file_free) struct file key = {.bytes = NULL};
-    struct issuer_signer signer = {.key = NULL};
-    struct err ignored_err;
-    char *token = NULL;
-
-    if (file_read(key_path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &key, &ignored_err) == 0 &&
-        issuer_token_load_signer(key.bytes, &signer, &ignored_err) == 0)
-        token = issuer_token_sign(&signer, "regha-setup", &scopes, PUSH_TOKEN_LIFETIME_S);
-    issuer_token_free_signer(&signer);
-    return token;
-}
-
-static void push_probe_image(const struct setup_plan *plan)
-{
-    const struct registry_config_info *registry = &plan->registry;
-    CLEANUP(cleanup_free_string)
-    char *token = registry->has_roles ? sign_push_token(registry->signing_key_path) : NULL;
-    char url[URL_BYTES], path[PATH_MAX], login[LOGIN_BYTES] = "";
-
-    snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT,
-             plan->settings->registries[0].params.name);
-    if (!token && file_read_start(path, login, sizeof(login)) > 0)
-        login[strcspn(login, "\r\n")] = '\0';
-    const bool exists = setup_http_push_probe_image(format_url(plan, "127.0.0.1", url), token,
-                                                    login[0] != '\0' ? login : NULL);
-    explicit_bzero(login, sizeof(login));
-    if (!exists)
-        puts("Setup could not push regha/any:latest, the empty image that the health probe reads.\n"
-             "Push any small image with that name, or the registry logs an error for each probe.");
-}
-
 /* After the correction of a draft, a node of the old draft can answer at the VIP. */
 static bool is_registry_up(const struct setup_plan *plan, const char *url)
 {
-    char local_url[URL_BYTES];
+    char local_url[SETUP_HTTP_URL_BYTES];
 
-    if (plan->choices->is_correction &&
-        !setup_http_is_registry_responding(format_url(plan, "127.0.0.1", local_url)))
+    if (plan->choices->is_correction && !setup_http_is_registry_responding(setup_http_format_url(
+                                            &plan->registry, "127.0.0.1", local_url)))
         return false;
     return setup_http_is_registry_responding(url);
 }
@@ -145,7 +103,7 @@ static void wait_for_registry(const struct setup_plan *plan, const char *url)
         return;
     if (plan->changes_layout || plan->tests_bucket || plan->changes_directory ||
         setup_step_is_takeover(plan->step) || (plan->starts_reghad && !plan->machine->join))
-        push_probe_image(plan);
+        setup_probe_image_push(plan->settings, &plan->registry);
 }
 
 static int print_client_instructions(const struct setup_plan *plan, struct admin_call *call,
@@ -195,13 +153,15 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
 {
     const bool is_running = plan->starts_reghad || plan->machine->is_reghad_running;
     const bool has_registry = plan->settings->registry_count > 0;
-    char url[URL_BYTES];
+    char url[SETUP_HTTP_URL_BYTES];
     int r = is_running && plan->machine->join ? wait_for_another_node(plan->settings, err) : 0;
 
     if (r < 0)
         return r;
     if (has_registry)
-        add_to_json(call, "url", format_url(plan, plan->choices->answers.virtual_address, url));
+        add_to_json(
+            call, "url",
+            setup_http_format_url(&plan->registry, plan->choices->answers.virtual_address, url));
     const int storage = plan->changes_layout && is_running
                             ? setup_garage_store_join_layout(&plan->garage, call, err)
                             : ADMIN_GARAGE_UPDATE_DONE;
@@ -213,7 +173,7 @@ int setup_summary_report(struct setup_plan *plan, struct admin_call *call, struc
         wait_for_registry(plan, url);
     if (plan->machine->join)
         return 0;
-    if (has_registry && !call->json && !plan->choices->drill)
+    if (has_registry && !call->json && !plan->choices->drill && !is_adoption_unfinished(plan))
         r = print_client_instructions(plan, call, err);
     setup_password_report(&plan->password, call);
     return r < 0 ? r : invite_other_nodes(plan, call, err);
@@ -325,10 +285,12 @@ void setup_summary_warn(const struct setup_plan *plan)
         return;
     warn_about_directory(plan);
     warn_about_tag_links(plan);
-    warn_about_name(plan);
-    warn_about_upload_host(plan);
-    warn_about_realm_address(plan);
-    warn_about_default_realm_name(plan);
+    if (!is_adoption_unfinished(plan)) {
+        warn_about_name(plan);
+        warn_about_upload_host(plan);
+        warn_about_realm_address(plan);
+        warn_about_default_realm_name(plan);
+    }
     if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
         fprintf(
             stderr,
@@ -337,7 +299,7 @@ void setup_summary_warn(const struct setup_plan *plan)
         setup_firewall_print(&plan->firewall, get_sudo_prefix(), stderr);
     }
     if (plan->settings->registry_count > 0 && registry->auth_backend[0] == '\0' &&
-        !registry->requires_client_certificate)
+        !registry->requires_client_certificate && !is_adoption_unfinished(plan))
         fprintf(
             stderr,
             "\nWarning: the registry is open: anyone who can reach it can pull, push and delete images.\n"
@@ -348,7 +310,10 @@ void setup_summary_print_next_step(const struct setup_plan *plan)
 {
     const bool is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
 
-    if (setup_takeover_report_next_step(plan))
+    if (is_adoption_unfinished(plan) && plan->options->request != SETUP_REQUEST_ADOPT)
+        printf("\nNext: when all nodes have joined, `reghactl adopt` continues on %s.\n",
+               plan->registry.adoption.node);
+    if (is_adoption_unfinished(plan) || setup_takeover_report_next_step(plan))
         return;
     if (plan->machine->join) {
         if (plan->is_layout_postponed)

@@ -162,7 +162,8 @@ int store_handle_read_error(struct store *store, const struct store_handlers *ha
     if (failure->kind != STORE_FAILURE_DATA)
         store->outage_score += is_timeout ? TIMEOUT_OUTAGE_SCORE : 1;
     /* Throttling concerns all objects. */
-    if (!handlers->on_read_error || error == -EAGAIN || store->outage_score > OUTAGE_SCORE_MAX)
+    if (!handlers->on_read_error || store->policy.requires_all_objects || error == -EAGAIN ||
+        store->outage_score > OUTAGE_SCORE_MAX)
         return error;
     return handlers->on_read_error(handlers->owner, request, failure);
 }

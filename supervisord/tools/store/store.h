@@ -138,6 +138,8 @@ struct store_policy {
     int64_t tolerated_outage_ns;
     bool allows_replication; /* No registry writes to a replica of the bucket. */
     bool allows_unlocked_writes;
+    /* An unreadable object or a symbolic link is an error, because no image may be left out. */
+    bool requires_all_objects;
     bool avoids_conditional_writes; /* A bucket's lock is always that of listing_lock.h. */
     const char *read_only_message; /* Optional: the error if a directory's lock fails with EROFS. */
 };

@@ -601,6 +601,9 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_BACKUP_SHRUNK:
         registry->backup_findings.shrunk_wall_ns = fixture.world.wall_ns - NS_PER_HOUR;
         return true;
+    case HEALTH_CODE_ADOPTION_UNFINISHED:
+        snprintf(registry->settings.adopting_node, sizeof(registry->settings.adopting_node), "n1");
+        return true;
     case HEALTH_CODE_MOVE_UNFINISHED:
         registry->settings.is_readonly_for_move = true;
         return true;

@@ -122,6 +122,11 @@ static int run_task(struct admin_backup_task *task)
         return err_set(
             task->err, EPERM,
             "a second site would delete these images again; run reghactl backup promote first");
+    if (r == 0 && task->store.registry->adopting_node[0] != '\0')
+        return err_set(
+            task->err, EPERM,
+            "the adoption would delete these images again; finish reghactl adopt on %s first",
+            task->store.registry->adopting_node);
     if (r == 0)
         r = admin_backup_task_locate_store(task);
     if (r == 0)

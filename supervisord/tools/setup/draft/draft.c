@@ -29,7 +29,7 @@ int setup_draft_begin(const struct setup_machine *machine, enum setup_step step,
         return 0;
     /* The answers could not reproduce the operator's own config.yml, and a reset needs systemd. */
     if (!machine->join && choices->enables[SETUP_FEATURE_SHARED_CONFIG] &&
-        machine->needs_new_registry_config && !setup_step_is_takeover(step) &&
+        machine->needs_new_registry_config && !setup_step_is_takeover(step) && !choices->adoption &&
         setup_command_has_systemd())
         return setup_record_save(choices, err);
     setup_record_remove();

@@ -111,8 +111,8 @@ int setup_drill_check_machine(const struct setup_machine *machine,
 int setup_drill_prepare(struct setup_drill *drill, const struct setup_options *options,
                         struct setup_choices *choices, struct admin_call *call, struct err *err)
 {
-    struct setup_source *source = &drill->source;
-    int r = setup_source_open(source, options, call, err);
+    struct setup_rebuild_source *source = &drill->source;
+    int r = setup_rebuild_source_open(source, options, call, err);
 
     if (r < 0)
         return r;
@@ -134,13 +134,13 @@ int setup_drill_prepare(struct setup_drill *drill, const struct setup_options *o
 void setup_drill_fini(struct setup_drill *drill)
 {
     admin_identity_fini(&drill->identity);
-    setup_source_fini(&drill->source);
+    setup_rebuild_source_fini(&drill->source);
 }
 
 int setup_drill_stage(const struct setup_drill *drill, struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
-    const struct setup_source *source = &drill->source;
+    const struct setup_rebuild_source *source = &drill->source;
     int r = admin_target_open(change, NULL, &target, err);
 
     if (r == 0)

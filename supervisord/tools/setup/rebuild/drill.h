@@ -14,7 +14,7 @@
 
 /* To initialize it, zero it. */
 struct setup_drill {
-    struct setup_source source;
+    struct setup_rebuild_source source;
     struct admin_identity identity;
 };
 

@@ -16,7 +16,7 @@
 #include "supervisord/tools/setup/rebuild/source.h"
 #include "supervisord/tools/setup/system/ports.h"
 
-static int record_source(const struct setup_source *source,
+static int record_source(const struct setup_rebuild_source *source,
                          const struct settings_registry *registry, struct admin_change *change,
                          struct err *err)
 {
@@ -56,8 +56,9 @@ static int confirm_and_install(const struct setup_options *options, const struct
 }
 
 /* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
-static int edit_and_install(const struct setup_options *options, const struct setup_source *source,
-                            struct admin_call *call, struct err *err)
+static int edit_and_install(const struct setup_options *options,
+                            const struct setup_rebuild_source *source, struct admin_call *call,
+                            struct err *err)
 {
     struct admin_join edited = *source->saved.config;
     struct admin_change *change;
@@ -93,13 +94,13 @@ static int check_ports(const struct setup_options *options, const struct admin_j
 int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
                                 struct err *err)
 {
-    CLEANUP(setup_source_fini) struct setup_source source = {.path = NULL};
+    CLEANUP(setup_rebuild_source_fini) struct setup_rebuild_source source = {.path = NULL};
 
     if (admin_shared_is_enabled() || admin_daemon_is_running(NULL))
         return err_set(
             err, EPERM,
             "this node is already set up; reghactl setup continues an interrupted setup, and reghactl restore restores the images");
-    int r = setup_source_open(&source, options, call, err);
+    int r = setup_rebuild_source_open(&source, options, call, err);
     if (r < 0)
         return r;
     struct admin_join *files = source.saved.config;

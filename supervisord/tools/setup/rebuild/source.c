@@ -19,7 +19,7 @@ static int read_recovery_key(char key[LINE_MAX], struct err *err)
                : err_set(err, EINVAL, "standard input is empty; it must hold the recovery key");
 }
 
-static int load_snapshot(struct setup_source *source, const char *name, struct err *err)
+static int load_snapshot(struct setup_rebuild_source *source, const char *name, struct err *err)
 {
     CLEANUP(backup_job_fini) struct backup_job job = {.err = err};
     CLEANUP(backup_archive_fini)
@@ -39,7 +39,7 @@ static int load_snapshot(struct setup_source *source, const char *name, struct e
 }
 
 /* `path` is a saved value of backup.to. */
-static bool is_same_location(const struct setup_source *source, const char *path)
+static bool is_same_location(const struct setup_rebuild_source *source, const char *path)
 {
     const struct admin_file *file = admin_snapshot_find(&source->saved.config->files, path);
     const struct registry_storage *given = &source->location.storage;
@@ -54,7 +54,7 @@ static bool is_same_location(const struct setup_source *source, const char *path
            strcmp(saved.s3.root_directory, given->s3.root_directory) == 0;
 }
 
-static const struct settings_registry *find_registry(const struct setup_source *source)
+static const struct settings_registry *find_registry(const struct setup_rebuild_source *source)
 {
     const struct settings *settings = source->saved.config->settings;
     const struct settings_registry *candidate = NULL;
@@ -71,8 +71,9 @@ static const struct settings_registry *find_registry(const struct setup_source *
     return count == 1 ? candidate : NULL;
 }
 
-int setup_source_open(struct setup_source *source, const struct setup_options *options,
-                      const struct admin_call *call, struct err *err)
+int setup_rebuild_source_open(struct setup_rebuild_source *source,
+                              const struct setup_options *options, const struct admin_call *call,
+                              struct err *err)
 {
     const struct backup_archive_snapshot *snapshot = &source->saved.snapshot;
     const char *name = options->restore_snapshot;
@@ -93,7 +94,7 @@ int setup_source_open(struct setup_source *source, const struct setup_options *o
     return 0;
 }
 
-void setup_source_fini(struct setup_source *source)
+void setup_rebuild_source_fini(struct setup_rebuild_source *source)
 {
     admin_saved_fini(&source->saved);
     explicit_bzero(&source->location, sizeof(source->location));

@@ -7,7 +7,7 @@
 #include "supervisord/tools/setup/options.h"
 
 /* To initialize it, zero it. */
-struct setup_source {
+struct setup_rebuild_source {
     const char *path;
     struct backup_location location;
     struct admin_saved saved;
@@ -16,8 +16,9 @@ struct setup_source {
 };
 
 /* Reads the recovery key from standard input. Writes nothing. */
-int setup_source_open(struct setup_source *source, const struct setup_options *options,
-                      const struct admin_call *call, struct err *err);
-void setup_source_fini(struct setup_source *source);
+int setup_rebuild_source_open(struct setup_rebuild_source *source,
+                              const struct setup_options *options, const struct admin_call *call,
+                              struct err *err);
+void setup_rebuild_source_fini(struct setup_rebuild_source *source);
 
 #endif

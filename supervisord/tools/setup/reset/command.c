@@ -14,6 +14,7 @@
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/garage/api.h"
+#include "supervisord/tools/setup/adopt/cutover.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/prompt.h"
@@ -139,7 +140,7 @@ static int confirm(const struct setup_reset *reset, const struct setup_options *
 {
     puts(options->dry_run ? "Reset would:" : "Reset will:");
     setup_reset_print_plan(reset, stdout);
-    if (reset->garage_directory[0] != '\0')
+    if (reset->garage_directory[0] != '\0' && !setup_adopt_cutover_can_undo())
         fputs(
             "Warning: a new setup does not serve the images in that data, which may be their only copy.\n",
             stderr);
@@ -149,11 +150,15 @@ static int confirm(const struct setup_reset *reset, const struct setup_options *
     return err_set(err, ECANCELED, "nothing was changed");
 }
 
-static void report(const struct setup_reset *reset, struct admin_call *call)
+static void report(const struct setup_reset *reset, bool is_beside_old_registry,
+                   struct admin_call *call)
 {
     puts(
         "This node is reset. Delete the moved files when you no longer need their keys and images.");
-    if (reset->undoes_adoption)
+    if (is_beside_old_registry)
+        puts(
+            "The old registry has all images. Next: run `reghactl reset --force` on the other nodes.");
+    else if (reset->undoes_adoption)
         puts("Next: start the old registry with `systemctl enable --now docker-registry`, or run\n"
              "`reghactl setup --adopt` again.");
     else
@@ -173,7 +178,10 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
                             struct err *err)
 {
     CLEANUP(setup_reset_fini) struct setup_reset reset = {.settings = NULL};
-    int r = setup_reset_inspect(&reset, err);
+    const bool is_beside_old_registry = setup_adopt_cutover_can_undo();
+    CLEANUP(cleanup_close)
+    const int lock_fd = is_beside_old_registry ? setup_adopt_record_lock(err) : -1;
+    int r = is_beside_old_registry && lock_fd < 0 ? lock_fd : setup_reset_inspect(&reset, err);
 
     if (r < 0)
         return r;
@@ -183,7 +191,7 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
         puts("Nothing to reset: this machine is not set up.");
         return 0;
     }
-    if (!options->forces_reset)
+    if (!options->forces_reset && !is_beside_old_registry)
         r = check_not_needed(&reset, err);
     if (r == 0)
         r = confirm(&reset, options, err);
@@ -191,9 +199,11 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
     if (r < 0 || options->dry_run)
         return r;
     r = setup_reset_stop(&reset, err);
+    if (r == 0 && is_beside_old_registry && setup_adopt_cutover_undo(err) < 0)
+        fprintf(stderr, "Warning: %s.\n", err->text);
     if (r == 0)
         r = setup_reset_move(&reset, err);
     if (r == 0)
-        report(&reset, call);
+        report(&reset, is_beside_old_registry, call);
     return r;
 }

@@ -162,7 +162,10 @@ int setup_reset_stop(const struct setup_reset *reset, struct err *err)
     /* The registries outlive a reghad that has failed. */
     if (r == 0)
         r = setup_command_run(err, "systemctl --quiet stop regha-*.path regha-*.service");
-    if (r == 0 && reset->settings && reset->settings->registry_count > 0)
+    /* With the separate path, that service is an old registry, which does not share the files. */
+    if (r == 0 && reset->settings && reset->settings->registry_count > 0 &&
+        strcmp(reset->settings->registries[0].params.config_path,
+               SETUP_CONFIG_SEPARATE_REGISTRY_PATH) != 0)
         r = stop_unit("docker-registry.service", err);
     if (r == 0 && reset->garage_directory[0] != '\0')
         r = stop_unit(MANAGED_STORE_UNIT, err);
@@ -224,8 +227,9 @@ static int rename_entry(const char *directory, const char *name, const char *tar
     char source[PATH_MAX], target[PATH_MAX];
     int r = join_path(source, directory, name, err);
 
-    if (r == 0)
-        r = join_path(target, target_directory, name, err);
+    if (r < 0)
+        return r;
+    r = join_path(target, target_directory, name, err);
     if (r < 0 || rename(source, target) == 0 || errno == ENOENT)
         return r;
     if (errno == EBUSY)

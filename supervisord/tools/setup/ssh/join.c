@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/ssh/join.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -9,7 +10,13 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/prompt.h"
 
-static int execute_script(char *const *argv, const char *token, struct err *err)
+struct script {
+    char path[PATH_MAX], nginx_option[sizeof("--nginx")];
+    char *argv[SETTINGS_NODES_MAX + 3];
+    const char *token;
+};
+
+static int execute_script(const struct script *script, struct err *err)
 {
     int fds[2];
 
@@ -17,34 +24,69 @@ static int execute_script(char *const *argv, const char *token, struct err *err)
         return err_set_from_errno(err, "cannot create a pipe");
     CLEANUP(cleanup_close) const int read_fd = fds[0];
     CLEANUP(cleanup_close) const int write_fd = fds[1];
-    if (dprintf(write_fd, "%s\n", token) < 0 || dup2(read_fd, STDIN_FILENO) < 0)
+    if (dprintf(write_fd, "%s\n", script->token) < 0 || dup2(read_fd, STDIN_FILENO) < 0)
         return err_set_from_errno(err, "cannot pass the token to join-nodes");
-    execv(argv[0], argv);
+    execv(script->path, script->argv);
     return err_set_from_errno(err, "cannot run join-nodes");
+}
+
+/* Returns false if there is nothing to offer, or the operator declines. */
+static bool offer_script(const struct setup_options *options, struct admin_invite *invite,
+                         bool needs_nginx, struct script *ret_script)
+{
+    struct err ignored_err;
+
+    *ret_script = (struct script){.nginx_option = "--nginx", .token = invite->token};
+    if (invite->node_count == 0 || options->prints_json || !setup_prompt_is_interactive(options))
+        return false;
+    /* The nodes fetch their configuration from reghad. */
+    if (process_find_program("", "join-nodes", ret_script->path, &ignored_err) < 0 ||
+        !setup_command_check_unit_state("is-active", "reghad.service"))
+        return false;
+
+    char **argument = ret_script->argv;
+    *argument++ = ret_script->path;
+    if (needs_nginx)
+        *argument++ = ret_script->nginx_option;
+    fputs("\nSetup can install this directory's packages and run the join line on", stdout);
+    for (size_t i = 0; i < invite->node_count; i++) {
+        *argument++ = invite->addresses[i];
+        printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
+    }
+    puts(".");
+    if (options->request != SETUP_REQUEST_ADOPT)
+        puts("First save any password or key above, because more output follows.");
+    return setup_prompt_confirm("Do that now, with your ssh?", true);
 }
 
 int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
                          struct err *err)
 {
-    char script[PATH_MAX];
-    char *argv[SETTINGS_NODES_MAX + 2] = {script};
-    struct err ignored_err;
+    struct script script;
 
-    if (invite->node_count == 0 || options->assume_yes || options->prints_json ||
-        !setup_prompt_has_terminal())
-        return 0;
-    /* The nodes fetch their configuration from reghad. */
-    if (process_find_program("", "join-nodes", script, &ignored_err) < 0 ||
-        !setup_command_check_unit_state("is-active", "reghad.service"))
-        return 0;
+    return offer_script(options, invite, false, &script) ? execute_script(&script, err) : 0;
+}
 
-    fputs("\nSetup can install this directory's packages and run the join line on", stdout);
-    for (size_t i = 0; i < invite->node_count; i++) {
-        argv[i + 1] = invite->addresses[i];
-        printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
-    }
-    puts(".\nFirst save any password or key above, because more output follows.");
-    if (!setup_prompt_confirm("Do that now, with your ssh?", true))
+static int run_child(void *script)
+{
+    struct err err;
+
+    setenv("REGHA_CALLER_CONTINUES", "1", 1);
+    (void)execute_script(script, &err);
+    fprintf(stderr, "%s\n", err.text);
+    return EXIT_FAILURE;
+}
+
+int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
+                       bool needs_nginx, struct err *err)
+{
+    struct script script;
+
+    if (!offer_script(options, invite, needs_nginx, &script))
         return 0;
-    return execute_script(argv, invite->token, err);
+    fflush(NULL);
+    const int fd = process_start_child(run_child, &script, NULL);
+    if (fd < 0 || process_reap_child(fd) != 0)
+        return err_set(err, EIO, "not all nodes have joined; repeat this command to continue");
+    return 0;
 }

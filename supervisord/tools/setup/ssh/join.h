@@ -13,4 +13,8 @@
 int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
                          struct err *err);
 
+/* Like setup_ssh_join_offer(), but waits for the script, and fails if a node has not joined. */
+int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
+                       bool needs_nginx, struct err *err);
+
 #endif

@@ -5,12 +5,22 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/setup/adopt/record.h"
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/reset/reset.h"
 #include "supervisord/tools/setup/takeover/files.h"
 
-static enum setup_state classify(const struct settings *settings)
+static bool is_local_node(const struct settings *settings, const char *node)
 {
+    return strcmp(node, settings_get_local_node_name(settings)) == 0;
+}
+
+static enum setup_state classify(const struct admin_change *change)
+{
+    const struct settings *settings = change->settings;
+    struct registry_config_info info;
+    struct err ignored_err;
     CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
     char node[SETTINGS_NAME_BYTES];
 
@@ -18,10 +28,16 @@ static enum setup_state classify(const struct settings *settings)
         return draft ? SETUP_STATE_ANSWERS_SAVED : SETUP_STATE_NEW;
     if (draft)
         return SETUP_STATE_DRAFT;
+    if (admin_stage_parse_registry(&change->files, &settings->registries[0].params, &info,
+                                   &ignored_err) == 0 &&
+        info.adoption.node[0] != '\0')
+        return is_local_node(settings, info.adoption.node) ? SETUP_STATE_ADOPTING_HERE
+                                                           : SETUP_STATE_ADOPTING_ELSEWHERE;
+    if (access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0)
+        return SETUP_STATE_ADOPTED;
     if (setup_takeover_files_read_marker(node))
-        return strcmp(node, settings_get_local_node_name(settings)) == 0
-                   ? SETUP_STATE_TAKEOVER_HERE
-                   : SETUP_STATE_TAKEOVER_ELSEWHERE;
+        return is_local_node(settings, node) ? SETUP_STATE_TAKEOVER_HERE
+                                             : SETUP_STATE_TAKEOVER_ELSEWHERE;
     return access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0 ? SETUP_STATE_TAKEN_OVER
                                                        : SETUP_STATE_CONFIGURED;
 }
@@ -37,7 +53,7 @@ enum setup_state setup_state_read(void)
     struct admin_change *change = NULL;
     struct err ignored_err;
     const int r = admin_change_begin(&call, &change, &ignored_err);
-    const enum setup_state state = r < 0 ? SETUP_STATE_INVALID : classify(change->settings);
+    const enum setup_state state = r < 0 ? SETUP_STATE_INVALID : classify(change);
 
     admin_change_free(change);
     if (discarded)

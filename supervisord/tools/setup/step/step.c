@@ -4,23 +4,32 @@
 #include "base/macro.h"
 
 static const struct {
-    enum setup_step set_up, adopt, move;
+    enum setup_step set_up, adopt, take_over, move;
 } steps_by_state[] = {
-    [SETUP_STATE_NEW] = {SETUP_STEP_CREATE, SETUP_STEP_TAKE_OVER, SETUP_STEP_REFUSE_NO_REGISTRY},
+    [SETUP_STATE_NEW] = {SETUP_STEP_CREATE, SETUP_STEP_BEGIN_ADOPTION, SETUP_STEP_TAKE_OVER,
+                         SETUP_STEP_REFUSE_NO_REGISTRY},
     [SETUP_STATE_PURGED] = {SETUP_STEP_REFUSE_PURGED, SETUP_STEP_REFUSE_PURGED,
-                            SETUP_STEP_REFUSE_PURGED},
+                            SETUP_STEP_REFUSE_PURGED, SETUP_STEP_REFUSE_PURGED},
     [SETUP_STATE_INVALID] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_INVALID,
-                             SETUP_STEP_REFUSE_INVALID},
-    [SETUP_STATE_ANSWERS_SAVED] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_TAKE_OVER,
-                                   SETUP_STEP_REFUSE_NO_REGISTRY},
+                             SETUP_STEP_REFUSE_INVALID, SETUP_STEP_REFUSE_INVALID},
+    [SETUP_STATE_ANSWERS_SAVED] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_BEGIN_ADOPTION,
+                                   SETUP_STEP_TAKE_OVER, SETUP_STEP_REFUSE_NO_REGISTRY},
     [SETUP_STATE_DRAFT] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                           SETUP_STEP_MOVE},
-    [SETUP_STATE_CONFIGURED] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEOVER_HERE] = {SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_RESUME_TAKEOVER,
-                                   SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEOVER_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OTHER_NODE,
-                                        SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEN_OVER] = {SETUP_STEP_CHANGE, SETUP_STEP_REPEAT_TAKEOVER, SETUP_STEP_MOVE},
+                           SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
+    [SETUP_STATE_CONFIGURED] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
+                                SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
+    [SETUP_STATE_TAKEOVER_HERE] = {SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_REFUSE_OWN_REGISTRY,
+                                   SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_MOVE},
+    [SETUP_STATE_TAKEOVER_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
+                                        SETUP_STEP_REFUSE_OTHER_NODE, SETUP_STEP_MOVE},
+    [SETUP_STATE_TAKEN_OVER] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
+                                SETUP_STEP_REPEAT_TAKEOVER, SETUP_STEP_MOVE},
+    [SETUP_STATE_ADOPTING_HERE] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION,
+                                   SETUP_STEP_REFUSE_ADOPTING, SETUP_STEP_REFUSE_ADOPTING},
+    [SETUP_STATE_ADOPTING_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_ADOPTING,
+                                        SETUP_STEP_REFUSE_ADOPTING, SETUP_STEP_REFUSE_ADOPTING},
+    [SETUP_STATE_ADOPTED] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION,
+                             SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
 };
 _Static_assert(ARRAY_SIZE(steps_by_state) == SETUP_STATE_COUNT, "each state has a row");
 
@@ -29,8 +38,10 @@ enum setup_step setup_step_choose(enum setup_request request, enum setup_state s
     switch (request) {
     case SETUP_REQUEST_SET_UP:
         return steps_by_state[state].set_up;
-    case SETUP_REQUEST_TAKE_OVER:
+    case SETUP_REQUEST_ADOPT:
         return steps_by_state[state].adopt;
+    case SETUP_REQUEST_TAKE_OVER:
+        return steps_by_state[state].take_over;
     case SETUP_REQUEST_MOVE:
         return steps_by_state[state].move;
     /* These repair a node in any state. Whether that is safe depends on the other nodes. */

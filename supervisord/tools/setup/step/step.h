@@ -11,7 +11,8 @@
 
 enum setup_request {
     SETUP_REQUEST_SET_UP,
-    SETUP_REQUEST_TAKE_OVER,
+    SETUP_REQUEST_ADOPT,
+    SETUP_REQUEST_TAKE_OVER, /* setup --adopt */
     SETUP_REQUEST_MOVE,
     SETUP_REQUEST_JOIN,
     SETUP_REQUEST_RESTORE,
@@ -30,6 +31,9 @@ enum setup_state {
     SETUP_STATE_TAKEOVER_HERE, /* This node has adopted images that have yet to move. */
     SETUP_STATE_TAKEOVER_ELSEWHERE,
     SETUP_STATE_TAKEN_OVER,
+    SETUP_STATE_ADOPTING_HERE, /* `reghactl adopt` has begun on this node. */
+    SETUP_STATE_ADOPTING_ELSEWHERE,
+    SETUP_STATE_ADOPTED,
     SETUP_STATE_COUNT,
 };
 
@@ -37,6 +41,8 @@ enum setup_step {
     SETUP_STEP_CREATE,
     SETUP_STEP_CHANGE,
     SETUP_STEP_REVIEW_DRAFT,
+    SETUP_STEP_BEGIN_ADOPTION,
+    SETUP_STEP_CONTINUE_ADOPTION,
     SETUP_STEP_TAKE_OVER,
     SETUP_STEP_RESUME_TAKEOVER,
     SETUP_STEP_REPEAT_TAKEOVER,
@@ -51,6 +57,7 @@ enum setup_step {
     SETUP_STEP_REFUSE_NO_REGISTRY,
     SETUP_STEP_REFUSE_OWN_REGISTRY,
     SETUP_STEP_REFUSE_OTHER_NODE,
+    SETUP_STEP_REFUSE_ADOPTING,
 
     /* These only follow another step. */
     SETUP_STEP_FINISH_DRAFT,   /* Continues an interrupted first setup with its saved answers. */

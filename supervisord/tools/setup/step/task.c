@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/flush.h"
@@ -58,7 +59,22 @@ static void warn_about_new_node(const struct setup_plan *plan)
     if (plan->garage.settings)
         setup_check_warn_memory();
     setup_check_warn_clock(plan->machine);
-    setup_takeover_report_abandoned_images(plan);
+    if (!plan->choices->adoption)
+        setup_takeover_report_abandoned_images(plan);
+}
+
+/* Saves what a repeated command needs. */
+static int begin_changes(const struct setup_plan *plan, struct err *err)
+{
+    const struct setup_adoption *adoption = plan->choices->adoption;
+    int r = setup_takeover_begin(plan, err);
+
+    if (r == 0)
+        r = setup_draft_begin(plan->machine, plan->step, plan->choices, err);
+    /* An adoption that was interrupted before it wrote regha.conf has left its record. */
+    if (r == 0 && plan->is_new_node)
+        setup_adopt_record_remove();
+    return r == 0 && adoption ? setup_adopt_record_save(&adoption->record, err) : r;
 }
 
 static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
@@ -74,8 +90,11 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
             puts("Nothing to change.");
         return 0;
     }
-    puts(options->dry_run ? "\nSetup would:" : "\nSetup will:");
+    printf("\n%s %s:\n", plan->choices->adoption ? "Adopt" : "Setup",
+           options->dry_run ? "would" : "will");
     setup_plan_print(plan, stdout);
+    if (plan->choices->adoption)
+        setup_adopt_report_plan(plan, stdout);
     if (plan->is_new_node)
         warn_about_new_node(plan);
     if (plan->garage.creates_directories)
@@ -90,9 +109,7 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
         return 0;
     if (setup_step_is_move(plan->step))
         return setup_move_apply(plan, call, err);
-    r = setup_takeover_begin(plan, err);
-    if (r == 0)
-        r = setup_draft_begin(plan->machine, plan->step, plan->choices, err);
+    r = begin_changes(plan, err);
     return r < 0 ? r : setup_plan_apply(plan, call, err);
 }
 
@@ -132,15 +149,17 @@ int setup_task_run(struct setup_task *task, enum setup_step step, struct err *er
     const struct setup_machine *machine = &task->machine;
     struct setup_plan plan = {
         .machine = machine, .options = task->options, .step = step, .choices = &task->choices};
-    const bool is_interactive = !task->options->assume_yes && !task->choices.drill &&
-                                step != SETUP_STEP_JOIN && setup_prompt_has_terminal();
+    const bool is_interactive = setup_prompt_is_interactive(task->options) &&
+                                !task->choices.drill && step != SETUP_STEP_JOIN;
     const int has_bucket =
         setup_questions_complete(machine, step, &task->choices, is_interactive, err);
 
     if (has_bucket < 0)
         return has_bucket;
     setup_move_choose_phase(machine, step, &task->choices);
-    int r = setup_plan_build(&plan, has_bucket == 1, err);
+    int r = task->choices.adoption ? setup_adoption_check(machine, &task->choices, err) : 0;
+    if (r == 0)
+        r = setup_plan_build(&plan, has_bucket == 1, err);
     if (r == 0)
         r = run_plan(&plan, task->call, err);
     setup_plan_free(&plan);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/net/node_proxy.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/model/router_family.h"
@@ -17,7 +18,8 @@
 /* As both firewalls write them, such as "5000/tcp". */
 struct client_ports {
     char registry[PORT_BYTES];
-    char issuer[PORT_BYTES]; /* "" without roles. */
+    char issuer[PORT_BYTES];  /* "" without roles. */
+    char adopted[PORT_BYTES]; /* "" unless the registry gets this port at a cutover. */
 };
 
 /* Returns true if `text` occurs in `rules` between blanks. */
@@ -59,6 +61,8 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
     add_unless_listed(firewall, rules, "ufw allow %s", ports->registry);
     if (ports->issuer[0] != '\0')
         add_unless_listed(firewall, rules, "ufw allow %s", ports->issuer);
+    if (ports->adopted[0] != '\0')
+        add_unless_listed(firewall, rules, "ufw allow %s", ports->adopted);
     if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET))
         add_unless_listed(firewall, rules, "ufw allow to 224.0.0.18");
     if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET6))
@@ -97,8 +101,13 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
 {
     char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "", garage[PORT_BYTES] = "";
     char options[SETUP_FIREWALL_COMMAND_BYTES];
-    const char *const ports[] = {
-        client_ports->registry, client_ports->issuer, tcp, udp, metrics, garage};
+    const char *const ports[] = {client_ports->registry,
+                                 client_ports->issuer,
+                                 client_ports->adopted,
+                                 tcp,
+                                 udp,
+                                 metrics,
+                                 garage};
     struct strbuf text = strbuf_from_buffer(options, sizeof(options));
 
     snprintf(tcp, sizeof(tcp), "%d/tcp", settings->cluster.port);
@@ -117,15 +126,21 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
         add_firewalld_rule(firewall, options);
 }
 
-void setup_firewall_inspect(const struct settings *settings, const char *port, uint16_t issuer_port,
+void setup_firewall_inspect(const struct settings *settings, const char *port,
+                            const struct registry_config_info *registry,
                             struct setup_firewall *ret_firewall)
 {
+    const bool uses_node_proxy = registry->has_node_proxy || registry->adoption.uses_node_proxy;
+    const uint16_t issuer_port = uses_node_proxy ? NODE_PROXY_PORT : registry->issuer_port;
     struct client_ports ports = {.issuer = ""};
     char rules[RULES_BYTES];
 
     snprintf(ports.registry, sizeof(ports.registry), "%s/tcp", port);
     if (issuer_port != 0)
         snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
+    if (registry->adoption.port != 0 && registry->adoption.port != registry->port &&
+        !uses_node_proxy)
+        snprintf(ports.adopted, sizeof(ports.adopted), "%u/tcp", registry->adoption.port);
     *ret_firewall = (struct setup_firewall){.name = NULL};
     if (setup_command_query(rules, sizeof(rules), "env LC_ALL=C ufw status") &&
         strstr(rules, "Status: active") &&

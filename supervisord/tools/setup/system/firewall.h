@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/answers.h"
 
@@ -19,8 +20,9 @@ struct setup_firewall {
     char commands[SETUP_FIREWALL_COMMANDS_MAX][SETUP_FIREWALL_COMMAND_BYTES];
 };
 
-/* Compares the firewall's rules with what `settings`, the registry's `port` and `issuer_port` (0 if none) need. */
-void setup_firewall_inspect(const struct settings *settings, const char *port, uint16_t issuer_port,
+/* Compares the firewall's rules with what `settings`, the registry's `port` and its other ports need. */
+void setup_firewall_inspect(const struct settings *settings, const char *port,
+                            const struct registry_config_info *registry,
                             struct setup_firewall *ret_firewall);
 
 /* Prints one indented line per command. `prefix` is "sudo " or "". */

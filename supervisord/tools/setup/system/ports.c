@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include "base/net/port_owner.h"
+#include "base/net/tcp_probe.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 
@@ -51,14 +53,21 @@ int setup_ports_check_registry(const struct settings *settings,
                       "or give the cluster another port with `reghactl setup --port`", err);
 }
 
-static int check_node_proxy(struct err *err)
+int setup_ports_check_nginx(struct err *err)
 {
     if (access(NGINX_PATH, X_OK) < 0)
         return err_set(err, ENOENT,
                        "this cluster serves port %d with nginx on every node, but " NGINX_PATH
                        " is missing; install nginx",
                        NODE_PROXY_PORT);
-    return check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
+    return 0;
+}
+
+static int check_node_proxy(struct err *err)
+{
+    const int r = setup_ports_check_nginx(err);
+
+    return r < 0 ? r : check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
 }
 
 int setup_ports_check_node(const struct settings *settings,
@@ -72,7 +81,7 @@ int setup_ports_check_node(const struct settings *settings,
         address_format_host(&settings->nodes[settings->self_index].address, own_address);
     if (r == 0 && !settings_is_local_node_witness(settings))
         r = check_port("", registry->issuer_port, "because clients log in at that port", err);
-    if (r == 0 && registry->has_node_proxy && !settings_is_local_node_witness(settings))
+    if (r == 0 && setup_machine_runs_node_proxy(settings, registry))
         r = check_node_proxy(err);
     if (r == 0)
         r = check_port(own_address, settings->cluster.port,
@@ -80,4 +89,23 @@ int setup_ports_check_node(const struct settings *settings,
     if (r == 0)
         r = check_port(own_address, settings->metrics.port, for_metrics, err);
     return r < 0 ? r : check_port("127.0.0.1", settings->metrics.port, for_metrics, err);
+}
+
+int setup_ports_check_other_nodes(const struct setup_machine *machine,
+                                  const struct setup_answers *answers, uint16_t port,
+                                  struct err *err)
+{
+    struct address address;
+
+    for (size_t i = 0; i < answers->node_count; i++) {
+        const char *node = answers->nodes[i].address;
+
+        if (!setup_check_is_local_address(machine, node) && address_parse(node, &address) == 0 &&
+            tcp_probe_connect(&address, port) == TCP_PROBE_CONNECTED)
+            return err_set(
+                err, EADDRINUSE,
+                "a program on node %s has port %u; stop it, or if that is the old registry, run this command there",
+                node, port);
+    }
+    return 0;
 }

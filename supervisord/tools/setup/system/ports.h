@@ -11,6 +11,7 @@
 
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/settings.h"
+#include "supervisord/tools/setup/machine.h"
 
 /* For a machine that does not run regha yet. `registry` is the first one's config.yml, or zero. */
 int setup_ports_check_node(const struct settings *settings,
@@ -19,5 +20,13 @@ int setup_ports_check_node(const struct settings *settings,
 /* Checks only the port for the registry's clients. */
 int setup_ports_check_registry(const struct settings *settings,
                                const struct registry_config_info *registry, struct err *err);
+
+/* Fails if a program on another node accepts connections at this port. */
+int setup_ports_check_other_nodes(const struct setup_machine *machine,
+                                  const struct setup_answers *answers, uint16_t port,
+                                  struct err *err);
+
+/* Fails unless the program for the node proxy is installed. */
+int setup_ports_check_nginx(struct err *err);
 
 #endif

@@ -7,9 +7,9 @@
 
 #include "base/cleanup.h"
 #include "supervisord/settings/managed_store.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/takeover/old_registry.h"
@@ -69,10 +69,8 @@ int setup_takeover_prepare(struct setup_machine *machine, const struct setup_opt
     if (r == 0)
         r = setup_old_registry_check_images(&old, err);
     if (r < 0)
-        return err_set(
-            err, -r,
-            "nothing to adopt: %s. For a container's volume, omit --adopt and run `reghactl import` later",
-            err->text);
+        return err_set(err, -r, "nothing to adopt: %s. For a container, run `reghactl adopt`",
+                       err->text);
     return take_over(machine, &old, options, choices, err);
 }
 
@@ -182,19 +180,10 @@ int setup_takeover_begin(const struct setup_plan *plan, struct err *err)
 
 bool setup_takeover_can_move(const struct setup_machine *machine, const struct setup_choices *move)
 {
-    const struct settings *settings = machine->settings;
-    struct err ignored_err;
-
-    if (!setup_machine_is_configured(machine) || !machine->is_reghad_running ||
-        !is_pending_here(machine) || !setup_choices_name_storage(move) ||
-        access(MANAGED_STORE_PENDING, F_OK) == 0)
-        return false;
-    for (size_t i = 0; i < settings->node_count; i++)
-        if ((int)i != settings->self_index &&
-            admin_daemon_command(settings, NULL, &ignored_err, "wait 1s heard %s",
-                                 settings->nodes[i].name) < 0)
-            return false;
-    return true;
+    return setup_machine_is_configured(machine) && machine->is_reghad_running &&
+           is_pending_here(machine) && setup_choices_name_storage(move) &&
+           access(MANAGED_STORE_PENDING, F_OK) < 0 &&
+           setup_check_are_all_nodes_reachable(machine->settings);
 }
 
 int setup_takeover_finish(const struct setup_machine *machine, const struct setup_choices *move,

@@ -16,6 +16,12 @@
 #define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
 #define SECRET_FILE_BYTES_MAX 4096
 
+#define NODES_HELP                                                                                 \
+    "  -a, --vip ADDRESS       virtual IP for clients, unused and in the nodes' network\n"         \
+    "  -n, --nodes LIST        all nodes: IP addresses or host names, each with an optional NAME=\n"
+
+#define VRID_HELP "      --vrid N            VRRP virtual router ID, unique in the network (51)\n"
+
 #define STORAGE_HELP                                                                               \
     "Storage:\n"                                                                                   \
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"  \
@@ -47,16 +53,13 @@ static const char setup_usage[] =
     "Prompts for missing values, lists the changes, and makes them after confirmation.\n"
     "\n"
     "Cluster:\n"
-    "      --recommended       turn on TLS, a login, roles, the shared configuration and undo\n"
-    "  -a, --vip ADDRESS       virtual IP for clients, unused and in the nodes' network\n"
-    "  -n, --nodes LIST        all nodes: IP addresses or host names, each with an optional NAME=\n"
-    "  -p, --port PORT         the registry's port (5000)\n"
-    "      --vrid N            VRRP virtual router ID, unique in the network (51)\n"
+    "      --recommended       turn on TLS, a login, roles, the shared configuration and undo\n" NODES_HELP
+    "  -p, --port PORT         the registry's port (5000)\n" VRID_HELP
     "      --shared-config     share the configuration, so that any node can change it\n"
     "      --restore BACKUP    rebuild a lost cluster; reads the recovery key from standard input\n"
     "      --snapshot NAME     use this snapshot of BACKUP (the newest)\n"
     "      --drill             only test BACKUP on this machine, with its own --vip and --directory\n"
-    "      --adopt             take over this machine's registry, with its images and users\n" STORAGE_HELP
+    "      --adopt             take over docker-registry in place; see also reghactl adopt\n" STORAGE_HELP
     "      --recover-store     rebuild that Garage from this node's copy, the only one left\n"
     "Security:\n"
     "      --tls               serve TLS with a certificate from the cluster's own CA\n"
@@ -87,6 +90,29 @@ static const char join_usage[] =
     "      --metadata-directory PATH  where this node keeps that Garage's metadata\n"
     "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n" GENERAL_HELP "\n"
     "Example: reghactl join --open-firewall\n";
+
+static const char adopt_usage[] =
+    "usage: reghactl adopt [OPTION...] [SOURCE]\n"
+    "\n"
+    "Builds a cluster beside an existing registry, imports the images while that registry serves,\n"
+    "and replaces it with the same name, port and passwords. Repeat the command to continue.\n"
+    "SOURCE is a docker or podman container, a service, a config.yml or a directory. The default\n"
+    "is the registry that runs on this machine.\n"
+    "\n"
+    "Cluster:\n" NODES_HELP VRID_HELP STORAGE_HELP
+    "Clients, if SOURCE or its nginx does not show this:\n"
+    "      --public-name NAME  the DNS name that they use\n"
+    "  -p, --port PORT         the port that they use\n"
+    "      --certificate FILE  the certificate chain that they get\n"
+    "      --certificate-key FILE  its private key\n"
+    "      --users FILE        the htpasswd file with their passwords\n"
+    "Decisions, which --yes does not imply:\n"
+    "      --open              let anyone pull and push\n"
+    "      --keep-apr1         accept apr1 passwords, which needs roles and a second port\n"
+    "      --node-proxy        run nginx on every node, so that those clients need only port 443\n"
+    "      --skip-broken       leave out the images that the old registry cannot serve either\n"
+    "      --cutover           stop the old registry for good, and replace it\n" GENERAL_HELP "\n"
+    "Example: reghactl adopt registry --vip 10.0.0.100 --nodes 10.0.0.11,10.0.0.12,10.0.0.13\n";
 
 static const char move_usage[] =
     "usage: reghactl store move OPTION...\n"
@@ -191,7 +217,8 @@ static void add_storage_entries(struct parser *parser)
     add_entries(parser, entries, ARRAY_SIZE(entries));
 }
 
-static void add_cluster_entries(struct parser *parser)
+/* Where and how clients reach the cluster. */
+static void add_address_entries(struct parser *parser)
 {
     struct setup_choices *given = &parser->options->given;
     const struct options_entry entries[] = {
@@ -200,13 +227,22 @@ static void add_cluster_entries(struct parser *parser)
         {"nodes", 'n', .value = &parser->nodes},
         {"port", 'p', OPTIONS_BUFFER(given->answers.port)},
         {"vrid", OPTIONS_BUFFER(given->answers.vrid)},
+        {"public-name", OPTIONS_BUFFER(given->public_name)},
+        {"certificate", .value = &given->certificate_path},
+        {"certificate-key", .value = &given->private_key_path},
+    };
+
+    add_entries(parser, entries, ARRAY_SIZE(entries));
+}
+
+static void add_feature_entries(struct parser *parser)
+{
+    struct setup_choices *given = &parser->options->given;
+    const struct options_entry entries[] = {
         {"recommended", .flag = &given->selects_recommended},
         {"shared-config", .flag = &given->enables[SETUP_FEATURE_SHARED_CONFIG]},
         {"tls", .flag = &given->enables[SETUP_FEATURE_TLS]},
-        {"certificate", .value = &given->certificate_path},
-        {"certificate-key", .value = &given->private_key_path},
         {"dns-name", .list = given->dns_names, &given->dns_name_count, SETUP_CHOICES_DNS_NAMES_MAX},
-        {"public-name", OPTIONS_BUFFER(given->public_name)},
         {"constrain-ca", .flag = &given->requires_constrained_ca},
         {"login", OPTIONS_BUFFER(given->login_user)},
     };
@@ -221,6 +257,24 @@ static void add_join_entries(struct parser *parser)
     };
 
     add_entries(parser, entries, ARRAY_SIZE(entries));
+    add_node_entries(parser);
+}
+
+static void add_adopt_entries(struct parser *parser)
+{
+    struct setup_adopt_options *adopt = &parser->options->adopt;
+    const struct options_entry entries[] = {
+        {"users", .value = &adopt->users_path},
+        {"open", .flag = &adopt->allows_open_access},
+        {"keep-apr1", .flag = &adopt->keeps_apr1},
+        {"node-proxy", .flag = &adopt->uses_node_proxy},
+        {"skip-broken", .flag = &adopt->skips_broken_images},
+        {"cutover", .flag = &adopt->cuts_over},
+    };
+
+    add_entries(parser, entries, ARRAY_SIZE(entries));
+    add_address_entries(parser);
+    add_storage_entries(parser);
     add_node_entries(parser);
 }
 
@@ -257,7 +311,8 @@ static void add_setup_entries(struct parser *parser)
     };
 
     add_entries(parser, entries, ARRAY_SIZE(entries));
-    add_cluster_entries(parser);
+    add_address_entries(parser);
+    add_feature_entries(parser);
     add_storage_entries(parser);
     add_join_entries(parser);
 }
@@ -272,6 +327,7 @@ static const struct command {
 } commands[] = {
     {"setup", 0, SETUP_REQUEST_SET_UP, setup_usage, add_setup_entries, setup_abbreviations},
     {"join", 1, SETUP_REQUEST_JOIN, join_usage, add_join_entries, NULL},
+    {"adopt", 1, SETUP_REQUEST_ADOPT, adopt_usage, add_adopt_entries, NULL},
     {"store move", 2, SETUP_REQUEST_MOVE, move_usage, add_move_entries, NULL},
     {"reset", 1, SETUP_REQUEST_RESET, reset_usage, add_reset_entries, NULL},
 };
@@ -460,6 +516,8 @@ static int read_arguments(struct parser *parser, const struct command *command, 
         return r;
     if (command->request == SETUP_REQUEST_JOIN)
         parser->options->join_source = optind < argc ? argv[optind++] : "-";
+    if (command->request == SETUP_REQUEST_ADOPT && optind < argc)
+        parser->options->adopt.source = argv[optind++];
     /* The argument is not printed, because it may be a secret. */
     return optind < argc ? report_usage_error(parser, "unexpected argument; see --help") : 0;
 }

@@ -25,8 +25,11 @@ void setup_outline_print(const struct setup_choices *choices, FILE *out)
     for (size_t i = 0; i < answers->node_count; i++)
         fprintf(out, "%s %s (%s)", i > 0 ? "," : "", answers->nodes[i].name,
                 answers->nodes[i].address);
-    fprintf(out, "\n  serve clients at %s, port %s", answers->virtual_address, answers->port);
-    if (choices->public_name[0] != '\0')
+    fprintf(out, "\n  %s at %s, port %s", choices->adoption ? "listen" : "serve clients",
+            answers->virtual_address, answers->port);
+    if (choices->adoption)
+        fputs(", and refuse pushes until the cutover", out);
+    else if (choices->public_name[0] != '\0')
         fprintf(out, ", as %s", choices->public_name);
     fputc('\n', out);
     print_storage(choices, out);

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* yaml_copy - copies a value from a parsed YAML document into the text of another one. */
+#ifndef SUPERVISORD_DISTRIBUTION_YAML_COPY_H
+#define SUPERVISORD_DISTRIBUTION_YAML_COPY_H
+
+#include "supervisord/distribution/yaml_tree.h"
+
+/*
+ * Sets the key `path` to `value`, as yaml_edit_set() does. A map is merged into the section, so the
+ * other keys there stay. Returns 0 or a negative errno.
+ */
+int yaml_copy_value(char **text, const char *path, const struct yaml_tree_node *value,
+                    struct err *err);
+
+#endif

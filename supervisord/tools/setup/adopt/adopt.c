@@ -1,0 +1,301 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/adopt/adopt.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include <json.h>
+
+#include "base/cleanup.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/name_lookup.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/adopt/cutover.h"
+#include "supervisord/tools/setup/adopt/readiness.h"
+#include "supervisord/tools/setup/adopt/report.h"
+#include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/source/proxy.h"
+#include "supervisord/tools/setup/ssh/join.h"
+#include "supervisord/tools/setup/system/ports.h"
+
+/* The functions below return PAUSED if the operator is to repeat the command later. */
+#define PAUSED 1
+
+/* The nodes. */
+
+static bool is_cluster_complete(const struct setup_machine *machine)
+{
+    return machine->is_reghad_running && admin_shared_is_enabled() &&
+           access(MANAGED_STORE_PENDING, F_OK) < 0 &&
+           setup_check_are_all_nodes_reachable(machine->settings);
+}
+
+static int join_nodes(struct setup_task *task, struct err *err)
+{
+    int r = setup_task_inspect(task, NULL, err);
+
+    if (r == 0)
+        r = setup_ssh_join_run(task->options, task->call->invite,
+                               task->machine.registry.adoption.uses_node_proxy, err);
+    if (r < 0 || is_cluster_complete(&task->machine))
+        return r;
+    if (!setup_prompt_is_interactive(task->options)) {
+        puts("\nNext: join the other nodes, and then repeat this command.");
+        return PAUSED;
+    }
+    puts(
+        "\nWaiting until all nodes have joined. You can press Ctrl-C, and repeat this command later.");
+    while (!is_cluster_complete(&task->machine))
+        admin_daemon_pause();
+    return 0;
+}
+
+/* Finishes an interrupted first setup, and prints a new join line. */
+static int repeat_setup(struct setup_task *task, struct err *err)
+{
+    task->choices = (struct setup_choices){.garage_program = task->options->given.garage_program};
+    memcpy(task->choices.metadata_directory, task->options->given.metadata_directory,
+           sizeof(task->choices.metadata_directory));
+    task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    return setup_task_run(task, SETUP_STEP_CHANGE, err);
+}
+
+/* The cutover. */
+
+static int confirm_cutover(const struct setup_task *task, struct setup_adopt_record *record,
+                           struct err *err)
+{
+    const struct setup_options *options = task->options;
+    const bool has_manual_steps = record->stop.manual_steps[0] != '\0';
+    const int users = setup_adopt_readiness_check_users(record, err);
+
+    if (users < 0)
+        return users;
+    setup_adopt_report_cutover(record);
+    /* An option cannot confirm what the operator has not yet seen. */
+    const bool is_confirmed =
+        options->adopt.cuts_over && users == 0 && !(has_manual_steps && task->choices.adoption);
+    if (is_confirmed ||
+        setup_prompt_confirm_if_interactive(
+            options,
+            has_manual_steps ? "\nHave you done your steps? Cut over now?" : "\nCut over now?",
+            false))
+        return setup_adopt_readiness_check_remote_stop(&task->machine, options, record, err);
+    if (options->adopt.cuts_over)
+        return err_set(err, EPERM, "the cutover needs the steps above; then repeat this command");
+    puts("\nNext: repeat this command for the cutover. With --yes, add --cutover.\n"
+         "Until then, the old registry serves the clients.");
+    return PAUSED;
+}
+
+static int prepare_cutover(const struct setup_task *task, const struct setup_adopt_images *images,
+                           struct err *err)
+{
+    const struct setup_machine *machine = &task->machine;
+    const struct registry_config_info *info = &machine->registry;
+
+    puts("\nImporting the images. The old registry keeps serving.");
+    int r = setup_adopt_images_import(images, err);
+    if (r == 0)
+        r = setup_adopt_readiness_check_source(machine, images->record, err);
+    if (r == 0)
+        r = confirm_cutover(task, images->record, err);
+    if (r == 0 && info->port != info->adoption.port && !info->adoption.uses_node_proxy)
+        r = setup_ports_check_other_nodes(machine, &machine->configured_values, info->adoption.port,
+                                          err);
+    /* Another import shortens the outage, unless the operator has already begun that. */
+    if (r == 0 && images->record->stop.manual_steps[0] == '\0')
+        r = setup_adopt_images_import(images, err);
+    if (r == 0 && !is_cluster_complete(machine))
+        r = err_set(err, EPERM, "the cutover needs all nodes; see `reghactl show cluster`");
+    return r;
+}
+
+/* The end. */
+
+static void guide_name_change(const struct setup_task *task,
+                              const struct setup_adopt_record *record)
+{
+    const char *vip = task->machine.configured_values.virtual_address;
+    const char *name = record->public_name;
+
+    if (name[0] == '\0') {
+        printf("\nNext: give the clients the address %s, which has failover.\n", vip);
+        return;
+    }
+    while (name_lookup_run(task->machine.settings, name) != NAME_LOOKUP_VIP) {
+        printf("\nNext: point %s at %s in DNS. Until then, clients have no failover.\n", name, vip);
+        if (!setup_prompt_confirm_if_interactive(task->options, "Check the name now?", true))
+            return;
+    }
+    printf("\n%s resolves to the VIP.\nNext: check the cluster with `reghactl show health`.\n",
+           name);
+}
+
+static int finish(struct setup_task *task, struct setup_adopt_record *record, struct err *err)
+{
+    const struct setup_adopt_images images = {task->options, task->call, record};
+    int r = record->phase == SETUP_ADOPT_PHASE_IMPORTING ? prepare_cutover(task, &images, err) : 0;
+
+    if (r == 0 && record->phase != SETUP_ADOPT_PHASE_FINISHED)
+        r = setup_adopt_cutover_run(&images, &task->machine.registry, err);
+    if (r != 0)
+        return r;
+    printf("\nThe cluster has replaced %s.\n", record->description);
+    setup_adopt_report_way_back(record);
+    guide_name_change(task, record);
+    return 0;
+}
+
+static int report_result(const struct setup_task *task, const struct setup_adopt_record *record,
+                         int result)
+{
+    if (task->call->json)
+        json_object_object_add(
+            task->call->json, "finished",
+            json_object_new_boolean(record->phase == SETUP_ADOPT_PHASE_FINISHED));
+    task->call->invite->node_count = 0; /* The join was offered already. */
+    return result == PAUSED ? 0 : result;
+}
+
+/* The first run. */
+
+static int inspect_proxy(const struct setup_task *task, struct setup_source *source,
+                         struct err *err)
+{
+    const struct setup_options *options = task->options;
+    const int r = setup_proxy_inspect(source, &task->machine, err);
+    const bool knows_login =
+        options->adopt.users_path || source->config.info.auth_backend[0] != '\0' ||
+        (options->adopt.allows_open_access && !source->may_have_login_in_proxy);
+
+    if (r == 0)
+        return 0;
+    if (options->given.answers.port[0] == '\0' || !knows_login) {
+        fprintf(stderr, "To replace the proxy anyway, give --port, --certificate and --users%s.\n",
+                source->may_have_login_in_proxy ? "" : " or --open");
+        return r;
+    }
+    fprintf(stderr, "Warning: %s.\n", err->text);
+    return 0;
+}
+
+static int inspect_source(struct setup_task *task, struct setup_adoption *adoption, struct err *err)
+{
+    const struct setup_adopt_images images = {task->options, task->call, &adoption->record};
+    struct setup_source *source = &adoption->source;
+    int r = setup_source_find(task->options->adopt.source, source, err);
+
+    if (r == 0)
+        r = inspect_proxy(task, source, err);
+    if (r == 0)
+        r = setup_adopt_record_set_source(&adoption->record, source, err);
+    if (r < 0)
+        return r;
+    printf("Checking %s%s.\n", source->description, source->proxy_file ? ", behind nginx" : "");
+    r = setup_adopt_images_check(&images, &adoption->size_bytes, err);
+    return r < 0 ? r : setup_adopt_access_complete(source, task->options, &adoption->access, err);
+}
+
+int setup_adopt_begin(struct setup_task *task, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = setup_adopt_record_lock(err);
+    CLEANUP(setup_adoption_fini) struct setup_adoption adoption = {.size_bytes = 0};
+    int r = lock_fd < 0 ? lock_fd : setup_task_inspect(task, NULL, err);
+
+    if (r == 0)
+        r = inspect_source(task, &adoption, err);
+    if (r == 0)
+        r = setup_adoption_prepare(&adoption, &task->machine, &task->choices, err);
+    if (r == 0)
+        r = setup_task_run(task, SETUP_STEP_BEGIN_ADOPTION, err);
+    if (r == 0 && !task->options->dry_run)
+        r = join_nodes(task, err);
+    if (r == 0 && !task->options->dry_run)
+        r = finish(task, &adoption.record, err);
+    task->choices.adoption = NULL;
+    return report_result(task, &adoption.record, r);
+}
+
+/* A repeated run. */
+
+static int check_same_answers(const struct setup_task *task,
+                              const struct setup_adopt_record *record, struct err *err)
+{
+    const char *source = task->options->adopt.source,
+               *vip = task->machine.configured_values.virtual_address;
+    struct address given, configured;
+
+    /* The path of config.yml also selects a service. */
+    if (source && !setup_source_has_name(record->source_name, source) &&
+        (!record->is_process || access(source, F_OK) < 0))
+        return err_set(
+            err, EEXIST,
+            "this cluster adopts %s; `reghactl import` adds the images of another registry later",
+            record->description);
+    if (address_parse(task->options->given.answers.virtual_address, &given) == 0 &&
+        address_parse(vip, &configured) == 0 && !address_is_same(&given, &configured))
+        return err_set(
+            err, EEXIST,
+            "this cluster has the VIP %s; to change an answer, run `reghactl reset` on each node",
+            vip);
+    return 0;
+}
+
+/* The operator may have changed the cluster or the old registry since the last run. */
+static int correct_phase(const struct setup_task *task, struct setup_adopt_record *record,
+                         struct err *err)
+{
+    const bool is_marked = task->machine.registry.adoption.node[0] != '\0';
+
+    /* A rollback of the last change brings the mark back, but clients may have pushed. */
+    if (is_marked && record->phase == SETUP_ADOPT_PHASE_FINISHED)
+        record->phase = SETUP_ADOPT_PHASE_OPENING;
+    if (!is_marked && record->phase < SETUP_ADOPT_PHASE_OPENING)
+        return err_set(
+            err, EPERM,
+            "an edit of config.yml has ended the adoption; stop %s, and add its last images with `reghactl import`",
+            record->description);
+    if (record->phase != SETUP_ADOPT_PHASE_STOPPING || task->options->dry_run ||
+        setup_adopt_record_is_source_running(record, err) != 1)
+        return 0;
+    /* After a reboot in the cutover, the operator has started the old registry. */
+    record->phase = SETUP_ADOPT_PHASE_IMPORTING;
+    return setup_adopt_cutover_undo(err);
+}
+
+static int resume(struct setup_task *task, struct setup_adopt_record *record, struct err *err)
+{
+    int r = 0;
+
+    task->call->is_changed = record->phase != SETUP_ADOPT_PHASE_FINISHED;
+    if (record->phase == SETUP_ADOPT_PHASE_IMPORTING && !is_cluster_complete(&task->machine)) {
+        r = repeat_setup(task, err);
+        if (r == 0)
+            r = join_nodes(task, err);
+    }
+    return r != 0 ? r : finish(task, record, err);
+}
+
+int setup_adopt_continue(struct setup_task *task, struct err *err)
+{
+    CLEANUP(cleanup_close) const int lock_fd = setup_adopt_record_lock(err);
+    CLEANUP(setup_adopt_record_fini) struct setup_adopt_record record = {.storage = NULL};
+    int r = lock_fd < 0 ? lock_fd : setup_adopt_record_load(&record, err);
+
+    if (r == 0)
+        r = setup_task_inspect(task, NULL, err);
+    if (r == 0)
+        r = check_same_answers(task, &record, err);
+    if (r == 0)
+        r = correct_phase(task, &record, err);
+    if (r < 0)
+        return r;
+    if (task->options->dry_run && record.phase != SETUP_ADOPT_PHASE_FINISHED)
+        printf("Adopt would continue the adoption of %s.\n", record.description);
+    else
+        r = resume(task, &record, err);
+    return report_result(task, &record, r);
+}

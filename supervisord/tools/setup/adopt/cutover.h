@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * cutover - replaces the old registry with the cluster, and loses no acknowledged push.
+ *
+ *     stop the old registry -> import -> compare -> take its port -> accept pushes
+ *
+ * Until the last step only the old registry has taken pushes, so a repeated cutover begins with the
+ * first step again. If the command ends before the cluster has the port, the old registry is started.
+ */
+#ifndef SUPERVISORD_SETUP_ADOPT_CUTOVER_H
+#define SUPERVISORD_SETUP_ADOPT_CUTOVER_H
+
+#include "supervisord/tools/setup/adopt/images.h"
+
+/* Continues from the record's phase. `info` is the cluster's config.yml. */
+int setup_adopt_cutover_run(const struct setup_adopt_images *images,
+                            const struct registry_config_info *info, struct err *err);
+
+/* Whether this node adopts a registry, and the cluster has not yet accepted a push. */
+bool setup_adopt_cutover_can_undo(void);
+
+/* Starts the old registry if an unfinished cutover has stopped it. The cluster must not have its port. */
+int setup_adopt_cutover_undo(struct err *err);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* readiness - the checks before a cutover, which can be days after the adoption began. */
+#ifndef SUPERVISORD_SETUP_ADOPT_READINESS_H
+#define SUPERVISORD_SETUP_ADOPT_READINESS_H
+
+#include "supervisord/tools/setup/adopt/record.h"
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
+
+/* Fails if the old registry has another storage, port, TLS or kind of login by now. Updates its stop. */
+int setup_adopt_readiness_check_source(const struct setup_machine *machine,
+                                       struct setup_adopt_record *record, struct err *err);
+
+/* Warns and returns 1 if the users file has changed since the last call. Otherwise returns 0, or a negative errno. */
+int setup_adopt_readiness_check_users(struct setup_adopt_record *record, struct err *err);
+
+/* Only a push could show that a registry on another machine is read-only, so the operator confirms that. */
+int setup_adopt_readiness_check_remote_stop(const struct setup_machine *machine,
+                                            const struct setup_options *options,
+                                            const struct setup_adopt_record *record,
+                                            struct err *err);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* report - what `reghactl adopt` prints before it begins, before the cutover and at the end. */
+#ifndef SUPERVISORD_SETUP_ADOPT_REPORT_H
+#define SUPERVISORD_SETUP_ADOPT_REPORT_H
+
+#include "supervisord/tools/setup/adopt/adoption.h"
+#include "supervisord/tools/setup/plan.h"
+
+/* Continues the plan of the new cluster. */
+void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out);
+
+void setup_adopt_report_cutover(const struct setup_adopt_record *record);
+void setup_adopt_report_way_back(const struct setup_adopt_record *record);
+
+#endif

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * inspect - reads the description of a container that `docker inspect` or `podman inspect` prints.
+ *
+ * The strings point into the parsed document, and are "" if a member is missing.
+ */
+#ifndef SUPERVISORD_SETUP_SOURCE_INSPECT_H
+#define SUPERVISORD_SETUP_SOURCE_INSPECT_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "base/err.h"
+
+struct json_object;
+
+struct setup_inspect {
+    struct json_object *document, *container;
+    const char *name, *id;
+    pid_t pid;
+    const char *restart_policy; /* As an argument of --restart; "" if there is none. */
+    bool is_removed_at_stop, uses_host_network;
+    const char *systemd_unit;  /* That podman has recorded. */
+    const char *compose_files; /* Of the Compose project. */
+    const char *orchestrator; /* "Swarm", "Kubernetes" or "a pod", if one controls the container. */
+};
+
+struct setup_inspect_mount {
+    char host_path[PATH_MAX]; /* Of the file that was looked up. */
+    /* The engine removes, or may unmount, the directory when the container is gone. */
+    bool is_anonymous_volume, is_temporary;
+};
+
+/* Call setup_inspect_fini() even after a failure. */
+int setup_inspect_parse(const char *text, struct setup_inspect *ret_inspect, struct err *err);
+void setup_inspect_fini(struct setup_inspect *inspect);
+
+/* Finds a file of the container on the host. Returns false if no mount has it. */
+bool setup_inspect_find_mount(const struct setup_inspect *inspect, const char *path,
+                              struct setup_inspect_mount *ret_mount);
+
+/* Returns the host's port for a port of the container, or 0. `*ret_host` is "" for all addresses. */
+uint16_t setup_inspect_find_published_port(const struct setup_inspect *inspect, uint16_t port,
+                                           const char **ret_host);
+
+/* Whether the container has this address in one of its networks. */
+bool setup_inspect_has_address(const struct setup_inspect *inspect, const char *address);
+
+#endif

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/source/nginx.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/macro.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/distribution/registry_endpoint.h"
+#include "supervisord/distribution/yaml_value.h"
+
+#define HTTP_PORT 80
+
+#define FOR_EACH_CHILD(child, parent)                                                              \
+    for (const struct setup_nginx_directive *child = (parent)->first_child; child;                 \
+         child = child->next)
+
+/* These change how a request is transported or logged, but not who may send it. */
+#define HARMLESS_NAMES                                                                             \
+    "listen server_name auth_basic auth_basic_user_file add_header more_set_headers access_log "   \
+    "error_log log_not_found chunked_transfer_encoding send_timeout sendfile server_tokens "       \
+    "charset root index error_page default_type http2 large_client_header_buffers "                \
+    "ignore_invalid_headers underscores_in_headers ssl"
+static const char *const harmless_prefixes[] = {"ssl_",       "proxy_", "client_", "gzip",
+                                                "keepalive_", "tcp_",   "resolver"};
+
+/* The http block has too many harmless directives to list, and these apply to all its sites. */
+#define RESTRICTING_NAMES                                                                                   \
+    "allow deny satisfy auth_request auth_pam auth_ldap auth_jwt ssl_client_certificate ssl_verify_client " \
+    "access_by_lua_file access_by_lua_block js_access modsecurity"
+
+struct search {
+    const struct setup_nginx_directive *root, *http;
+    const struct setup_nginx_backend *backend;
+    struct arena *arena;
+    struct err *err;
+    const struct setup_nginx_directive *server, *location;
+};
+
+static bool is(const struct setup_nginx_directive *directive, const char *name)
+{
+    return strcmp(directive->name, name) == 0;
+}
+
+static const struct setup_nginx_directive *find_child(const struct setup_nginx_directive *parent,
+                                                      const char *name)
+{
+    FOR_EACH_CHILD (child, parent)
+        if (is(child, name))
+            return child;
+    return NULL;
+}
+
+/* Returns the first argument of a directive that `block` has or inherits, or NULL. */
+static const char *find_inherited(const struct setup_nginx_directive *block, const char *name)
+{
+    for (; block; block = block->parent) {
+        const struct setup_nginx_directive *directive = find_child(block, name);
+
+        if (directive)
+            return directive->arguments[0];
+    }
+    return NULL;
+}
+
+static bool has_argument(const struct setup_nginx_directive *directive, const char *argument)
+{
+    for (size_t i = 0; i < SETUP_NGINX_SYNTAX_ARGUMENTS_MAX; i++)
+        if (strcmp(directive->arguments[i], argument) == 0)
+            return true;
+    return false;
+}
+
+static int refuse(const struct search *search, const struct setup_nginx_directive *directive)
+{
+    return err_set(search->err, ENOTSUP, "nginx does more than TLS and a login: %s has \"%s %s\"",
+                   directive->file, directive->name, directive->arguments[0]);
+}
+
+/* The site. */
+
+static bool names_registry(const struct search *search, const char *target)
+{
+    const struct setup_nginx_backend *backend = search->backend;
+    struct registry_endpoint endpoint;
+
+    if (!registry_endpoint_parse(target, &endpoint))
+        return false;
+    const uint16_t port = endpoint.port != 0 ? endpoint.port : endpoint.default_port;
+    return backend->is_registry(backend->owner, endpoint.host, port != 0 ? port : HTTP_PORT);
+}
+
+static bool has_registry_as_server(const struct search *search,
+                                   const struct setup_nginx_directive *upstream)
+{
+    FOR_EACH_CHILD (server, upstream)
+        if (is(server, "server") && names_registry(search, server->arguments[0]))
+            return true;
+    return false;
+}
+
+static bool forwards_to_registry(const struct search *search,
+                                 const struct setup_nginx_directive *location)
+{
+    const struct setup_nginx_directive *pass = find_child(location, "proxy_pass");
+    struct registry_endpoint endpoint;
+
+    if (!is(location, "location") || !pass ||
+        !registry_endpoint_parse(pass->arguments[0], &endpoint))
+        return false;
+    FOR_EACH_CHILD (upstream, search->http)
+        if (is(upstream, "upstream") && strcmp(upstream->arguments[0], endpoint.host) == 0)
+            return has_registry_as_server(search, upstream);
+    return names_registry(search, pass->arguments[0]);
+}
+
+static bool is_server_of_registry(const struct search *search,
+                                  const struct setup_nginx_directive *server)
+{
+    FOR_EACH_CHILD (location, server)
+        if (forwards_to_registry(search, location))
+            return true;
+    return false;
+}
+
+/* Returns the `listen` with TLS, or else the first one, or NULL. */
+static const struct setup_nginx_directive *find_listen(const struct setup_nginx_directive *server)
+{
+    FOR_EACH_CHILD (listen, server)
+        if (is(listen, "listen") && has_argument(listen, "ssl"))
+            return listen;
+    return find_child(server, "listen");
+}
+
+static bool uses_tls(const struct setup_nginx_directive *server)
+{
+    const struct setup_nginx_directive *listen = find_listen(server);
+    const char *former_switch = find_inherited(server, "ssl");
+
+    return (listen && has_argument(listen, "ssl")) ||
+           (former_switch && strcmp(former_switch, "on") == 0);
+}
+
+static uint16_t get_port(const struct setup_nginx_directive *listen)
+{
+    const char *address = listen ? listen->arguments[0] : "";
+    const char *colon = strrchr(address, ':');
+    const char *digits = colon ? colon + 1 : address;
+    const uint16_t port = url_parse_port(digits, strlen(digits));
+
+    return port != 0 ? port : HTTP_PORT;
+}
+
+static const char *get_host(const struct setup_nginx_directive *listen)
+{
+    const char *address = listen ? listen->arguments[0] : "";
+    const bool is_wildcard = address[strspn(address, "0123456789")] == '\0' || address[0] == '*' ||
+                             string_has_prefix(address, "0.0.0.0") ||
+                             string_has_prefix(address, "[::]");
+
+    return is_wildcard ? "" : address;
+}
+
+/* Of a site with TLS and one without, clients use the first. */
+static int find_server(struct search *search)
+{
+    FOR_EACH_CHILD (server, search->http) {
+        if (!is(server, "server") || !is_server_of_registry(search, server))
+            continue;
+        if (search->server && uses_tls(search->server) == uses_tls(server))
+            return err_set(search->err, ENOTSUP,
+                           "nginx has several sites for the registry, in %s and %s",
+                           search->server->file, server->file);
+        if (!search->server || uses_tls(server))
+            search->server = server;
+    }
+    return 0;
+}
+
+/* What the site does. */
+
+static bool has_only_return(const struct setup_nginx_directive *block)
+{
+    return block->first_child && is(block->first_child, "return") && !block->first_child->next;
+}
+
+/* Common recipes reject ancient clients, and redirect to HTTPS. */
+static bool is_harmless_condition(const struct setup_nginx_directive *condition)
+{
+    const char *first = condition->arguments[strcmp(condition->arguments[0], "(") == 0];
+
+    return has_only_return(condition) && !has_argument(condition, "!~") &&
+           !has_argument(condition, "!~*") &&
+           yaml_value_is_choice("$http_user_agent $host $scheme", first + (first[0] == '('), true);
+}
+
+static bool is_harmless(const struct setup_nginx_directive *directive)
+{
+    if (is(directive, "if"))
+        return is_harmless_condition(directive);
+    if (yaml_value_is_choice(RESTRICTING_NAMES, directive->name, true) ||
+        (is(directive, "proxy_set_header") &&
+         strcasecmp(directive->arguments[0], "Authorization") == 0 &&
+         !yaml_value_is_choice("$http_authorization", directive->arguments[1], true) &&
+         directive->arguments[1][0] != '\0'))
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(harmless_prefixes); i++)
+        if (string_has_prefix(directive->name, harmless_prefixes[i]))
+            return true;
+    return yaml_value_is_choice(HARMLESS_NAMES, directive->name, true);
+}
+
+/* Returns the path of a location, or "" if that is a regular expression. */
+static const char *get_path(const struct setup_nginx_directive *location)
+{
+    if (location->argument_count == 1)
+        return location->arguments[0];
+    return location->arguments[0][0] == '~' ? "" : location->arguments[1];
+}
+
+static const char *find_users(const struct setup_nginx_directive *location)
+{
+    const char *realm = find_inherited(location, "auth_basic");
+
+    return realm && strcmp(realm, "off") != 0 ? find_inherited(location, "auth_basic_user_file")
+                                              : NULL;
+}
+
+static bool have_same_users(const struct setup_nginx_directive *a,
+                            const struct setup_nginx_directive *b)
+{
+    const char *users_a = find_users(a), *users_b = find_users(b);
+
+    return users_a && users_b ? strcmp(users_a, users_b) == 0 : users_a == users_b;
+}
+
+static int check_registry_location(struct search *search,
+                                   const struct setup_nginx_directive *location)
+{
+    const struct setup_nginx_directive *pass = find_child(location, "proxy_pass");
+    const char *new_path = pass ? url_split(pass->arguments[0]).path_and_query : "";
+    const char *path = get_path(location);
+
+    /* Older recipes have these for Docker 1.x. */
+    if (yaml_value_is_choice("/_ping /v1/_ping", path, true))
+        return 0;
+    if (!yaml_value_is_choice("/ /v2 /v2/", path, true) ||
+        (search->location && !have_same_users(search->location, location)))
+        return refuse(search, location);
+    if (new_path[0] != '\0' && strcmp(new_path, path) != 0)
+        return refuse(search, pass);
+    FOR_EACH_CHILD (directive, location)
+        if (!is_harmless(directive))
+            return refuse(search, directive);
+    search->location = location;
+    return 0;
+}
+
+static bool is_harmless_location(const struct setup_nginx_directive *location)
+{
+    const char *path = get_path(location);
+
+    return strstr(location->arguments[location->argument_count > 1], ".well-known") ||
+           (path[0] != '\0' && !string_has_prefix(path, "/v2") && has_only_return(location));
+}
+
+static int check_server(struct search *search)
+{
+    int r = 0;
+
+    FOR_EACH_CHILD (directive, search->http)
+        if (yaml_value_is_choice(RESTRICTING_NAMES, directive->name, true))
+            return refuse(search, directive);
+    FOR_EACH_CHILD (directive, search->server) {
+        if (forwards_to_registry(search, directive))
+            r = check_registry_location(search, directive);
+        else if (is(directive, "location") ? !is_harmless_location(directive)
+                                           : !is_harmless(directive))
+            r = refuse(search, directive);
+        if (r < 0)
+            return r;
+    }
+    return search->location ? 0 : refuse(search, search->server);
+}
+
+/* The other sites. */
+
+static const char *get_name(const struct setup_nginx_directive *server)
+{
+    const struct setup_nginx_directive *name = find_child(server, "server_name");
+
+    return name ? name->arguments[0] : "";
+}
+
+static bool listens_on(const struct setup_nginx_directive *server, uint16_t port)
+{
+    FOR_EACH_CHILD (listen, server)
+        if (is(listen, "listen") && get_port(listen) == port)
+            return true;
+    return !find_child(server, "listen") && port == HTTP_PORT;
+}
+
+static int choose_removal(const struct search *search, struct setup_nginx_site *site)
+{
+    bool has_other_site = find_child(search->root, "stream") || find_child(search->root, "mail");
+    bool has_own_file = search->server->is_file_optional;
+
+    FOR_EACH_CHILD (server, search->http) {
+        if (!is(server, "server") || server == search->server)
+            continue;
+        if (listens_on(server, site->port))
+            return err_set(
+                search->err, ENOTSUP,
+                "nginx has another site on port %u, in %s, so the cluster cannot get that port here",
+                site->port, server->file);
+        const bool is_same_site =
+            site->name[0] != '\0' && strcmp(get_name(server), site->name) == 0;
+        has_other_site |= !is_same_site;
+        has_own_file &= is_same_site || strcmp(server->file, site->file) != 0;
+    }
+    if (has_own_file)
+        site->removal = SETUP_NGINX_REMOVAL_OF_FILE;
+    else
+        site->removal =
+            has_other_site ? SETUP_NGINX_REMOVAL_BY_HAND : SETUP_NGINX_REMOVAL_OF_SERVICE;
+    return 0;
+}
+
+static int resolve_file(const struct search *search, const char *path, const char **ret_path)
+{
+    if (!path || strchr(path, '$'))
+        return err_set(search->err, ENOTSUP,
+                       "%s does not name its certificate, key and users with fixed paths",
+                       search->server->file);
+    *ret_path = setup_nginx_syntax_resolve(search->root, path, search->arena);
+    return *ret_path ? 0 : err_set(search->err, ENOMEM, "out of memory");
+}
+
+static int describe_site(const struct search *search, struct setup_nginx_site *site)
+{
+    const struct setup_nginx_directive *server = search->server;
+    const char *users = find_users(search->location);
+    int r = 0;
+
+    *site = (struct setup_nginx_site){.file = server->file,
+                                      .name = get_name(server),
+                                      .host = get_host(find_listen(server)),
+                                      .port = get_port(find_listen(server))};
+    if (uses_tls(server))
+        r = resolve_file(search, find_inherited(server, "ssl_certificate"),
+                         &site->certificate_path);
+    if (r == 0 && uses_tls(server))
+        r = resolve_file(search, find_inherited(server, "ssl_certificate_key"), &site->key_path);
+    if (r == 0 && users)
+        r = resolve_file(search, users, &site->users_path);
+    return r < 0 ? r : choose_removal(search, site);
+}
+
+int setup_nginx_find_site(const struct setup_nginx_directive *root,
+                          const struct setup_nginx_backend *backend, struct arena *arena,
+                          struct setup_nginx_site *ret_site, struct err *err)
+{
+    struct search search = {root, find_child(root, "http"), backend, arena, err, .server = NULL};
+    int r = search.http ? find_server(&search) : 0;
+
+    if (r < 0 || !search.server)
+        return r;
+    r = check_server(&search);
+    if (r == 0)
+        r = describe_site(&search, ret_site);
+    return r < 0 ? r : 1;
+}

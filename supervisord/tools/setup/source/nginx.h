@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * nginx - finds the site of nginx that forwards to a registry, and checks that it adds only TLS and a login.
+ *
+ * An unknown directive is refused, because it may restrict the access, which the cluster would not.
+ */
+#ifndef SUPERVISORD_SETUP_SOURCE_NGINX_H
+#define SUPERVISORD_SETUP_SOURCE_NGINX_H
+
+#include <stdint.h>
+
+#include "supervisord/tools/setup/source/nginx_syntax.h"
+
+struct setup_nginx_backend {
+    const void *owner;
+    bool (*is_registry)(const void *owner, const char *host, uint16_t port);
+};
+
+enum setup_nginx_removal {
+    SETUP_NGINX_REMOVAL_OF_FILE,    /* The site has a file of its own. */
+    SETUP_NGINX_REMOVAL_OF_SERVICE, /* nginx serves nothing else. */
+    SETUP_NGINX_REMOVAL_BY_HAND,
+};
+
+/* The strings belong to the arena. */
+struct setup_nginx_site {
+    const char *file;
+    const char *name; /* The first server_name, or "". */
+    const char *host; /* The `listen` if it names one address, or "". */
+    uint16_t port;
+    const char *certificate_path, *key_path; /* NULL without TLS. */
+    const char *users_path;                  /* NULL without a login. */
+    enum setup_nginx_removal removal;
+};
+
+/* Returns 1, 0 if no site forwards to the registry, or a negative errno with the reason. */
+int setup_nginx_find_site(const struct setup_nginx_directive *root,
+                          const struct setup_nginx_backend *backend, struct arena *arena,
+                          struct setup_nginx_site *ret_site, struct err *err);
+
+#endif

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/source/proxy.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "base/cleanup.h"
+#include "base/net/port_owner.h"
+#include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/source/nginx.h"
+
+#define NGINX_PATH "/usr/sbin/nginx"
+#define HTTPS_PORT 443
+#define NGINX_UNIT "nginx.service"
+
+struct registry_matcher {
+    const struct setup_source *source;
+    const struct setup_machine *machine;
+};
+
+static bool is_registry(const void *owner, const char *host, uint16_t port)
+{
+    const struct registry_matcher *matcher = owner;
+    const struct setup_source *source = matcher->source;
+    const struct setup_process *process = source->process;
+
+    if (process->engine && setup_inspect_has_address(&process->container, host))
+        return port == source->config.info.port;
+    return port == source->own_port && (registry_endpoint_is_loopback(host) ||
+                                        setup_check_is_local_address(matcher->machine, host));
+}
+
+static int plan_removal(struct setup_source *source, const struct setup_nginx_site *site,
+                        struct err *err)
+{
+    if (site->removal == SETUP_NGINX_REMOVAL_BY_HAND) {
+        setup_stop_add_manual_step(
+            &source->stop, "remove the registry's site from %s, and reload nginx", site->file);
+        return 0;
+    }
+    const struct setup_stop_action *action =
+        site->removal == SETUP_NGINX_REMOVAL_OF_FILE
+            ? setup_stop_add(&source->stop, SETUP_STOP_NGINX_SITE, site->file, err)
+            : setup_stop_add(&source->stop, SETUP_STOP_UNIT, NGINX_UNIT, err);
+    return action ? 0 : -ENAMETOOLONG;
+}
+
+static int use_site(struct setup_source *source, const struct setup_nginx_site *site,
+                    struct err *err)
+{
+    if (site->users_path && !source->config.info.is_open &&
+        (!source->users_path || strcmp(source->users_path, site->users_path) != 0))
+        return err_set(err, ENOTSUP,
+                       "both nginx and the registry check logins, with different users");
+    source->proxy_file = site->file;
+    source->has_unknown_proxy = false;
+    source->port = site->port;
+    source->public_name = site->name;
+    source->client_host = site->host;
+    source->certificate_path = site->certificate_path;
+    source->key_path = site->key_path;
+    source->has_users_in_proxy = site->users_path && !source->users_path;
+    if (source->has_users_in_proxy)
+        source->users_path = site->users_path;
+    return plan_removal(source, site, err);
+}
+
+static int inspect_nginx(struct setup_source *source, const struct setup_machine *machine,
+                         struct err *err)
+{
+    const char *const command[] = {NGINX_PATH, "-T", NULL};
+    const struct registry_matcher matcher = {source, machine};
+    const struct setup_nginx_backend backend = {&matcher, is_registry};
+    CLEANUP(cleanup_free_string) char *dump = NULL;
+    const struct setup_nginx_directive *root = NULL;
+    struct setup_nginx_site site = {.file = NULL};
+
+    if (!source->process || access(NGINX_PATH, X_OK) < 0 ||
+        !setup_command_check_unit_state("is-active", NGINX_UNIT))
+        return 0;
+    int r = setup_command_capture(command, &dump, err);
+    if (r == 0)
+        r = setup_nginx_syntax_parse(dump, source->arena, &root, err);
+    if (r == 0)
+        r = setup_nginx_find_site(root, &backend, source->arena, &site, err);
+    if (r == 1)
+        r = use_site(source, &site, err);
+    source->may_have_login_in_proxy = r < 0 && (!dump || strstr(dump, "auth_"));
+    return r;
+}
+
+int setup_proxy_inspect(struct setup_source *source, const struct setup_machine *machine,
+                        struct err *err)
+{
+    const int r = inspect_nginx(source, machine, err);
+
+    /* The owner of that port may be a proxy that adopt cannot read, so the operator must name the port. */
+    if (source->process && !source->proxy_file && !source->certificate_path &&
+        source->own_port != HTTPS_PORT && port_owner_exists("", HTTPS_PORT))
+        source->port = 0;
+    return r;
+}
