@@ -375,7 +375,7 @@ static int prepare_directories(const struct setup_garage_server *server, struct 
         if (mkdir(format_path(server, subdirectories[i], path), 0700) < 0 && errno != EEXIST)
             return err_set_from_errno(err, "cannot create %s", path);
         if (stat(path, &status) < 0 || status.st_uid != uid)
-            r = setup_command_run(err, "chown -RH " MANAGED_STORE_USER ": %s", path);
+            r = setup_command_run(err, "chown -R " MANAGED_STORE_USER ": %s/", path);
     }
     return r;
 }
