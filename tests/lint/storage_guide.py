@@ -4,6 +4,7 @@
 
 storage_guide.py ROOT prints one line per finding; exit status 1 if any. A test takes blocks with a call such as
 blocks("Heading", "text") or follow("Heading"). An index or an unpacking selects blocks; any other use takes all.
+A block of the kind `console` shows output, and needs no test.
 """
 import ast
 import pathlib
@@ -23,7 +24,7 @@ def storage_blocks(page):
         chapter = heading if level == "##" else chapter
         languages = re.findall(r"^ *```(\w*)\n.*?^ *```$", text, re.M | re.S)
         if STORAGE_HEADING.search(f"{chapter} {heading}"):
-            yield from ((heading, language, languages.count(language)) for language in sorted(set(languages)))
+            yield from ((heading, kind, languages.count(kind)) for kind in sorted(set(languages) - {"console"}))
 
 
 def readings(source):
