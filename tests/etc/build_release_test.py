@@ -58,7 +58,7 @@ class BuildRelease(unittest.TestCase):
     def test_release_has_the_archive_all_built_files_and_their_checksums(self):
         (self.tree / "garage_local.deb").touch()
         self.assertEqual(self.build(), "")
-        expected = {"regha-1.2.0.tar.gz", "regha_1.2.0.deb", "garage_plain-crate.deb", "garage_plain-crate.tar.gz"}
+        expected = {"regha-1.2.0.tar.gz", "regha_1.2.0.deb", "garage_crate.deb", "garage_crate.tar.gz"}
         self.assertEqual(self.files(), expected | {"SHA256SUMS"})
         verified = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.output, text=True)
         self.assertEqual({line.partition(":")[0] for line in verified.splitlines()}, expected)
@@ -73,7 +73,7 @@ class BuildRelease(unittest.TestCase):
         self.assertEqual(self.files(), before)
         self.build("--garage", "prebuilt")
         self.assertEqual(self.files() - before, {"garage_prebuilt.deb", "garage_prebuilt.tar.gz"})
-        self.assertNotIn("garage_plain-crate.deb", self.files())
+        self.assertNotIn("garage_crate.deb", self.files())
 
     def test_other_code_does_not_get_the_version_of_a_release(self):
         (self.tree / "README.md").write_text("edited")

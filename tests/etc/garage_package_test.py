@@ -246,12 +246,7 @@ class GaragePackage(unittest.TestCase):
             self.assertNotIn("warning", self.run_script(option).stderr)
 
     def test_terminal_gets_a_question(self):
-        for typed, expected in (
-            (b"\n", (0, "plain-crate\n")),
-            (b"crate\n", (0, "crate\n")),
-            (b"y\n prebuilt\n", (0, "prebuilt\n")),
-            (b"\x04", (1, "")),
-        ):
+        for typed, expected in ((b"\n", (0, "crate\n")), (b"y\n prebuilt\n", (0, "prebuilt\n")), (b"\x04", (1, ""))):
             keyboard, terminal = os.openpty()
             self.addCleanup(os.close, keyboard)
             self.addCleanup(os.close, terminal)
