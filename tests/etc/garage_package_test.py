@@ -179,7 +179,8 @@ class GaragePackage(unittest.TestCase):
         self.script = pathlib.Path(shutil.copy(SCRIPT, self.inputs))
         self.script.write_text(re.sub(r"(?<=\nCRATE_SHA256=)\w+", checksum, SCRIPT.read_text()))
         write_files(self.inputs, {f"garage-patches/{number}.edits": text for number, text in enumerate(patches)})
-        shutil.copy(SCRIPT.with_name("garage-patches") / "apply.awk", self.inputs / "garage-patches")
+        for name in ("apply.awk", "LICENSE"):
+            shutil.copy(SCRIPT.with_name("garage-patches") / name, self.inputs / "garage-patches")
         files = {
             "config.toml": f'source.crates-io.replace-with = "company"\nsource.company.registry = "sparse+{url}"\n',
             "registry/cache/0-former/garage-2.5.0.crate": "damaged",
@@ -206,6 +207,7 @@ class GaragePackage(unittest.TestCase):
         with tarfile.open(self.output / f"garage_{version}.tar.gz") as archive:
             archive.extractall(self.inputs)
         tree = self.inputs / f"garage-{version}"
+        self.assertIn("GNU AFFERO GENERAL PUBLIC LICENSE", (tree / "LICENSE").read_text())
         command = (tree / "BUILDING").read_text().splitlines()[-1] + " --offline --quiet && target/release/garage"
         environment = {"PATH": f"{find_toolchain()}:/usr/bin:/bin", "HOME": tree}
         return subprocess.check_output(command, shell=True, cwd=tree, env=environment, text=True)
