@@ -266,6 +266,15 @@ class GaragePackage(unittest.TestCase):
         self.machine["RUST"] = "1.63.0"
         self.assert_refused(["--crate"], "Rust .* is not installed; run: apt satisfy '.*cargo-web")
 
+    def test_versioned_rust_replaces_an_old_default(self):
+        self.machine["RUST"] = "1.75.0"
+        self.assertIn("| cargo-1.89", self.run_script("--build-depends", "--crate").stdout)
+        for name, body in (("rustc-1.89", "echo rustc 1.89.0"), ("cargo-1.89", 'echo "with $RUSTC" >&2; exit 1')):
+            (self.inputs / name).write_text(f"#!/bin/sh\n{body}\n")
+            (self.inputs / name).chmod(0o755)
+        self.assertNotIn("cargo", self.run_script("--build-depends", "--crate").stdout)
+        self.assert_refused(["--crate"], "with rustc-1.89\n.*cargo cannot download")
+
     def test_malformed_arguments_are_refused(self):
         self.assert_refused([self.program, ""], "64 hexadecimal digits")
         self.assert_refused([self.program, sha256(GARAGE)[:12]], "64 hexadecimal digits")
