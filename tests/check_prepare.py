@@ -5,10 +5,10 @@ import sys
 
 from check_run import ROOT, Aside, run
 
-# The statements of a list run one after the other. tests/lab/kit and tests/boot both have a module `machine`.
+# The statements of a list run one after the other.
 GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
              ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
-MAIN_DOWNLOADS = (("tests/boot", "import machine; machine.make_root(print)"),
+MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),

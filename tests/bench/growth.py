@@ -16,7 +16,7 @@ import sys
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / "boot"), str(TESTS / "supervisord/gc")]
 from growth_stores import OnGarage, OnMinio  # noqa: E402
-from machine import MachineError  # noqa: E402
+from nspawn_machine import MachineError  # noqa: E402
 from pretended import TREE, Store  # noqa: E402
 from registry_client import REQUEST_ERRORS, Command, make_image  # noqa: E402
 from resources import CpuMeter  # noqa: E402

@@ -10,7 +10,7 @@ import lmdb
 import msgpack
 
 from first_pull import minio
-from machine import run, wait_for
+from nspawn_machine import run, wait_for
 from recommended import ADDRESSES, DIRECTORY, RecommendedCluster
 
 BATCH_SIZE = 20_000

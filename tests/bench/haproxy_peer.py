@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 from faults import process_ids
-from machine import MachineError, root_with, wait_for
+from nspawn_machine import MachineError, root_with, wait_for
 from operate import CONFIG_YML
 from recommended import VIP, RecommendedCluster
 from registry_client import REQUEST_ERRORS, Command, digest

@@ -24,7 +24,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from machine import run, wait_for
+from nspawn_machine import run, wait_for
 from recommended import DIRECTORY, RecommendedCluster
 from registry_client import Command, digest, make_image
 from resources import CpuMeter, server_mib

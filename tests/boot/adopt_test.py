@@ -6,8 +6,8 @@ import ssl
 
 import pytest
 
-from machine import wait_for
 from move_load import Load, check_pulls
+from nspawn_machine import wait_for
 from operate import CONFIG_YML, REGHA_CONF, blocks
 from recommended import COMMAND_TIMEOUT_S, FIRST_NODES, NAME, VIP
 from registry_client import REQUEST_ERRORS, RegistryClient, StatusError, make_image

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-from machine import run
+from nspawn_machine import run
 from run import expect
 
 ASK = """import http.client, signal, ssl, sys, time

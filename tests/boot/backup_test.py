@@ -7,7 +7,7 @@ import tempfile
 
 import pytest
 
-from machine import run, wait_for
+from nspawn_machine import run, wait_for
 from operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
 from recommended import DIRECTORY, FIRST_NODES, VIP
 

@@ -8,7 +8,7 @@ import os
 import shutil
 
 from first_pull import USER, add_user, readme
-from machine import cached, fresh_root, in_root, run, without_services
+from nspawn_machine import cached, fresh_root, in_root, run, without_services
 from run import ROOT, say
 
 CLONE = f"home/{USER}/regha"

@@ -14,7 +14,7 @@ import subprocess
 
 import pytest
 
-from machine import root_with, run, wait_for
+from nspawn_machine import root_with, run, wait_for
 from operate import blocks
 from recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
 from registry_client import REQUEST_ERRORS

@@ -14,8 +14,9 @@ import subprocess
 import sys
 import tempfile
 
-from machine import NUMBERS, MachineError, run, wait_for
-from run import ROOT, expect, from_lab
+from lab_kit import client_programs, engines, kubelet, real_clients
+from nspawn_machine import NUMBERS, MachineError, run, wait_for
+from run import ROOT, expect
 
 PRIVATE_DIRECTORIES = ("/run", "/opt", "/var/lib", "/var/log", "/var/tmp", "/usr/local/share/ca-certificates")
 DOCKERD = "dockerd --storage-driver=vfs --bridge=none --iptables=false --ip6tables=false --ip-forward=false"
@@ -48,21 +49,21 @@ PUSH_BASE = r"""mkdir -p base/var/lib/dpkg; echo $BASE >base/data; [ ! -e /opt/i
 
 
 def fetch(package, program):
-    return from_lab(f"str(client_programs.fetch({package!r}, {program!r}))", "client_programs")
+    return str(client_programs.fetch(package, program))
 
 
 @functools.cache
 def find_basic_programs():
     """The search path for docker and crane."""
-    crane = from_lab("str(client_programs.find_crane())", "client_programs")
-    return from_lab("real_clients.search_path('docker')", "real_clients") + ":" + crane
+    crane = str(client_programs.find_crane())
+    return real_clients.search_path("docker") + ":" + crane
 
 
 @functools.cache
 def find_all_programs():
     """The search path for all clients and nginx, in which containerd 2 precedes docker's containerd."""
-    from_lab("engines.unpack('nginx', 'nginx')", "engines")
-    containerd = from_lab("str(client_programs.build(*client_programs.CONTAINERD))", "client_programs")
+    engines.unpack("nginx", "nginx")
+    containerd = str(client_programs.build(*client_programs.CONTAINERD))
     directories = [fetch(name, name) for name in ("docker-buildx", "oras", "cosign", "syft")]
     directories += [fetch("kubernetes-helm", "helm"), fetch("kubernetes-node", "kubelet")]
     return ":".join(["/opt", containerd, find_basic_programs(), *directories])
@@ -143,7 +144,7 @@ class ClientMachine(FreshMachine):
 
     def start_containerd(self):
         """With its default configuration."""
-        self.shell(from_lab("kubelet.preparation()", "kubelet"))
+        self.shell(kubelet.preparation())
         self.start_daemon("containerd", "ctr --connect-timeout 1s version")
 
     def run_pod(self):
@@ -154,5 +155,5 @@ class ClientMachine(FreshMachine):
         spec = {"hostNetwork": True, "containers": [{"name": "app", "image": self.environment["BASE"]}]}
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "app"}, "spec": spec}
         self.write("/run/pods/app.json", json.dumps(pod))
-        self.write("/run/kubelet.json", json.dumps(from_lab("kubelet.CONFIG", "kubelet")))
+        self.write("/run/kubelet.json", json.dumps(kubelet.CONFIG))
         self.start_daemon("kubelet --config /run/kubelet.json", 'curl -s 127.0.0.1:10255/pods | grep "running.:"')

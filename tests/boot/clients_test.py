@@ -10,10 +10,10 @@ import re
 import pytest
 
 from client_machine import JOBS, ClientMachine, FreshMachine, find_all_programs, printed_commands
-from machine import run, wait_for
+from lab_kit import guide
+from nspawn_machine import run, wait_for
 from operate import REGHA_CONF, under_load
 from recommended import NAME, VIP
-from run import from_lab
 
 SERVER_ADDRESS = "10.0.0.50"
 UPSTREAM_CONFIG = "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}}"
@@ -22,7 +22,7 @@ pytestmark = pytest.mark.long
 
 
 def recipe(heading, language):
-    return from_lab(f"guide.blocks({heading!r}, {language!r}, '10.0.0.')")
+    return guide.blocks(heading, language, "10.0.0.")
 
 
 @pytest.fixture(scope="module")

@@ -3,7 +3,7 @@
 import pytest
 
 import run
-from machine import Machine, wait_for
+from nspawn_machine import Machine, wait_for
 from run import expect
 
 TREE, DIGEST = "/var/lib/docker-registry/docker/registry/v2", "a" * 64

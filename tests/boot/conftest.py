@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Scenarios on booted machines. They need a pytest process without tests/lab, which has another module `machine`."""
+"""The fixtures of the scenarios on booted machines."""
+
 import contextlib
 import os
 import pathlib
@@ -9,9 +10,9 @@ import tempfile
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+from lab_kit import garage
 from package import make_package
 from recommended import RecommendedCluster
-from run import from_lab
 
 
 @pytest.fixture(scope="session")
@@ -36,8 +37,8 @@ def former(work):
 @pytest.fixture(scope="session")
 def open_cluster(request):
     """A context manager for a RecommendedCluster without machines. It prints their journals after a failure."""
-    if not from_lab("garage.find()"):
-        pytest.skip(from_lab("garage.MISSING"))
+    if not garage.find():
+        pytest.skip(garage.MISSING)
 
     @contextlib.contextmanager
     def open_cluster(**options):

@@ -17,11 +17,12 @@ import time
 
 import pytest
 
-from machine import run, wait_for
+from lab_kit import garage, guide
+from nspawn_machine import run, wait_for
 from operate import follow, inline, under_load
 from recommended import DIRECTORY, garage_package
 from registry_client import REQUEST_ERRORS
-from run import from_lab, host_pid
+from run import host_pid
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
@@ -60,7 +61,7 @@ def garage_version(node):
 
 def test_settings_are_those_for_an_existing_garage(cluster):
     """The scenarios in tests/lab/storage run with the guide's settings."""
-    (settings,) = from_lab("guide.blocks('An existing Garage', 'text')")
+    (settings,) = guide.blocks("An existing Garage", "text")
     generated = cluster.nodes["n2"].read("/etc/garage.toml").splitlines()
     assert [line for line in settings.splitlines() if line not in generated and "bootstrap_peers" not in line] == []
 
@@ -221,7 +222,7 @@ def running_garages(cluster):
 
 def change_garage(cluster, build, repository):
     """Gives the nodes a Garage of the lab's BUILDS under load. Returns images that were pushed after each node."""
-    package, images = garage_package(from_lab(f"garage.require({build!r})")), []
+    package, images = garage_package(garage.require(build)), []
     version = run("dpkg-deb", "--field", package, "Version").strip()
     with under_load(cluster):
         for node in cluster.members:

@@ -13,9 +13,9 @@ import textwrap
 import time
 
 from client_machine import DOCKERD, ClientMachine, printed_commands
-from machine import MachineError, run, wait_for
+from lab_kit import LabError, real_clients
+from nspawn_machine import MachineError, run, wait_for
 from recommended import VIP, RecommendedCluster
-from run import from_lab
 from takeover import seconds_until_served
 from traffic import Traffic
 
@@ -47,7 +47,7 @@ class Demo:
         self.log(f"n1# {self.cluster.setup_command()}")
         first = self.cluster.create().members[0]
         self.reghactl(first, "show cluster")
-        self.client = ClientMachine(from_lab("real_clients.search_path('docker')", "real_clients"))
+        self.client = ClientMachine(real_clients.search_path("docker"))
         self.cluster.enter_context(self.client).start(self.cluster.lan, "10.0.0.201")
         self.client.start_daemon(DOCKERD, "docker version")
         self.client.paste(printed_commands(first), self.cluster.client.login[1])
@@ -129,7 +129,7 @@ def main():
 if __name__ == "__main__":
     try:
         main()
-    except MachineError as error:
+    except (MachineError, LabError) as error:
         sys.exit(f"demo: {error}")
     except KeyboardInterrupt:
         sys.exit("demo: interrupted; all machines have been removed")

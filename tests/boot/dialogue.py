@@ -10,7 +10,7 @@ import select
 import subprocess
 import time
 
-from machine import MachineError, wait_for
+from nspawn_machine import MachineError, wait_for
 from recommended import COMMAND_TIMEOUT_S
 
 CTRL_C = "\x03"

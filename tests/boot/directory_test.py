@@ -9,7 +9,7 @@ import tempfile
 
 import pytest
 
-from machine import Lan, Machine, run, wait_for
+from nspawn_machine import Lan, Machine, run, wait_for
 from run import BUILD, expect, run_case, say
 
 ADDRESSES, VIP = ("10.77.0.11", "10.77.0.12"), "10.77.0.100"

@@ -8,7 +8,7 @@ import os
 import pathlib
 import struct
 
-from machine import run
+from nspawn_machine import run
 from slow_flush import SlowImage
 
 FIFREEZE, FITHAW, FS_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D

@@ -14,7 +14,7 @@ import tempfile
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, NAME, VIP, find_join_line, find_password, garage_package
 from run import ROOT
 

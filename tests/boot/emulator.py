@@ -21,7 +21,7 @@ import sys
 import sysconfig
 import tempfile
 
-from machine import MachineError, debian_mirror, run
+from nspawn_machine import MachineError, debian_mirror, run
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))

@@ -3,8 +3,8 @@
 
 import pytest
 
-from machine import run
 from minio_cluster import MinioCluster
+from nspawn_machine import run
 from operate import blocks, follow, printed_password, printed_recovery_key, under_load
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]

@@ -8,7 +8,7 @@ import pathlib
 import tempfile
 import threading
 
-from machine import own_cgroups, run, wait_for
+from nspawn_machine import own_cgroups, run, wait_for
 
 CPU_PERIOD_US = 100_000
 CPU_CONTROLLER_V1 = pathlib.Path("/sys/fs/cgroup/cpu")

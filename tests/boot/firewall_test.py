@@ -8,7 +8,7 @@ import time
 import pytest
 
 import faults
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import VIP
 from registry_client import REQUEST_ERRORS, make_image
 

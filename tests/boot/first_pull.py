@@ -19,7 +19,7 @@ import tempfile
 import time
 
 from asker import Asker, newer
-from machine import Lan, Machine, MachineError, fresh_root, in_root, run, wait_for
+from nspawn_machine import Lan, Machine, MachineError, fresh_root, in_root, run, wait_for
 from run import ROOT, expect, say
 
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"

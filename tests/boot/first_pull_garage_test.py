@@ -10,9 +10,10 @@ import pytest
 
 import first_pull
 from first_pull import ADDRESSES, USER
-from machine import Lan, Machine, codename, fresh_root, wait_for
+from lab_kit import garage
+from nspawn_machine import Lan, Machine, codename, fresh_root, wait_for
 from recommended import DIRECTORY, garage_package
-from run import expect, from_lab, say
+from run import expect, say
 
 ANSWERS = {"Addresses of all nodes": " ".join(ADDRESSES), "Directory for the images": ""}
 
@@ -81,7 +82,7 @@ CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pu
 
 @pytest.fixture(scope="class")
 def cluster(package):
-    if not from_lab("garage.find()"):
+    if not garage.find():
         pytest.skip("Garage is not in PATH, and could not be downloaded")
     with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(codename(), package, Cluster) as cluster:
         yield cluster

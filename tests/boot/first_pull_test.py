@@ -4,7 +4,7 @@ import pytest
 
 from built_root import built_root, find_package
 from first_pull import CASES, it_took_less_than_the_limit, run_case, unopened
-from machine import codename
+from nspawn_machine import codename
 
 pytestmark = pytest.mark.steps
 

@@ -13,7 +13,7 @@ import uuid
 import pytest
 
 from built_root import HOST_CA_BUNDLE, add_security_updates
-from machine import codename, fresh_root, run
+from nspawn_machine import codename, fresh_root, run
 from run import ROOT, say
 
 pytestmark = pytest.mark.long

@@ -5,8 +5,9 @@ import re
 
 import pytest
 
-from machine import Machine, MachineError, wait_for
-from run import BUILD, from_lab, say
+from lab_kit import garage, recipe
+from nspawn_machine import Machine, MachineError, wait_for
+from run import BUILD, say
 
 UNITS = "/usr/lib/systemd/system"
 
@@ -23,13 +24,13 @@ def wait_for_codes(machine, codes):
 
 @pytest.mark.long
 def test_upgraded_node_warns_until_garage_is_durable():
-    on_each_node, on_one_node, set_peers = from_lab("recipe.garage_scripts()")
+    on_each_node, on_one_node, set_peers = recipe.garage_scripts()
     with contextlib.closing(Machine(say)) as machine:
         def shell(script):
             return machine.run("env", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", f"ADDRESS={machine.address}",
                                f"RPC_SECRET={'5e' * 32}", "bash", "-ec", script, seconds=240)
 
-        machine.options.append(f"--bind-ro={from_lab('garage.find()')}:/usr/local/bin/garage")
+        machine.options.append(f"--bind-ro={garage.find()}:/usr/local/bin/garage")
         machine.open()
         machine.boot()
         shell(on_each_node.replace("\ndata_fsync = true", "").replace("factor = 3", "factor = 1"))

@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import make_image
 
 pytestmark = pytest.mark.long

@@ -6,7 +6,7 @@ import re
 import pytest
 
 import faults
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import FIRST_NODES, RecommendedCluster, find_join_line
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]

@@ -11,7 +11,7 @@ import time
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import Command, StatusError, make_image
 
 MEASURED_S = int(os.environ.get("REGHA_LAB_SECONDS", "240"))

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 import run
-from machine import wait_for
+from nspawn_machine import wait_for
 
 CONFIG = run.CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
 

@@ -12,7 +12,7 @@ import pathlib
 import ssl
 import sys
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import ADDRESSES, COMMAND_TIMEOUT_S, DIRECTORY, FIRST_NODES, VIP, Node, RecommendedCluster
 from registry_client import RegistryClient, make_image
 

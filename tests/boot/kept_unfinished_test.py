@@ -13,7 +13,7 @@ from kept_store import (
     log_in_as_before_adoption,
     renew_certificate,
 )
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import FIRST_NODES, VIP
 from run import ROOT
 

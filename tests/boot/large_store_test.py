@@ -6,7 +6,7 @@ import hashlib
 import pytest
 
 import faults
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import make_image
 from storage_steps import eventually, wait_for_issue
 

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import follow, printed_password
 from recommended import DIRECTORY, FIRST_NODES, find_join_line
 from storage_steps import refuses

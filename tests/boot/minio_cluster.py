@@ -9,7 +9,7 @@ import subprocess
 import zipfile
 
 from first_pull import minio
-from machine import Lan, in_root, make_root, run, wait_for
+from nspawn_machine import Lan, in_root, make_root, run, wait_for
 from recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
 from run import BUILD, expect, say
 from traffic import Client, in_namespace

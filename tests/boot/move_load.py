@@ -7,7 +7,7 @@ import itertools
 import threading
 import time
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import REQUEST_ERRORS, ContentError, make_image
 
 

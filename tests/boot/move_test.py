@@ -11,8 +11,8 @@ import threading
 
 import pytest
 
-from machine import wait_for
 from move_load import Load
+from nspawn_machine import wait_for
 from operate import REGHA_CONF, blocks
 from recommended import ADDRESSES, FIRST_NODES, VIP
 from registry_client import REQUEST_ERRORS, Command, RegistryClient, StatusError, make_image

@@ -22,7 +22,7 @@ import sysconfig
 import tempfile
 
 import emulator
-from machine import run
+from nspawn_machine import run
 
 RELEASE = "bookworm"
 MODULES = re.compile(emulator.MODULES.pattern +

@@ -11,9 +11,10 @@ import shutil
 import subprocess
 import urllib.parse
 
-from machine import run
+from lab_kit import garage, golang, registry
+from nspawn_machine import run
 from recommended import CLIENT_ADDRESS, NAME
-from run import expect, from_lab
+from run import expect
 
 USERS = {"alice": "old$ecret", "bob": "another secret"}
 CERTIFICATE, KEY = "/srv/certs/site.crt", "/srv/certs/site.key"
@@ -69,7 +70,7 @@ def import_image(node, version, import_command="podman import --quiet"):
     node.write(f"/root/image{config}", IMAGE_CONFIG)
     program = node.path("/usr/bin/docker-registry")
     if version == 3:
-        program = from_lab("golang.cached('registry') or golang.build('registry', registry.DISTRIBUTION)")
+        program = golang.cached("registry") or golang.build("registry", registry.DISTRIBUTION)
         expect(program, "Distribution 3 could not be built")
     node.path("/root/image/bin").mkdir()
     shutil.copy(program, node.path("/root/image/bin/registry"))
@@ -279,17 +280,19 @@ class Bucket:
 
     def __init__(self, node):
         self._namespace = node.lan.name
-        program, port, self.region, self.name, self.access_key, self.secret_key = from_lab(
-            "[garage.find(), garage.S3_PORT, garage.REGION, garage.BUCKET, garage.ACCESS_KEY, garage.SECRET_KEY]"
-        )
-        self.endpoint = f"http://{CLIENT_ADDRESS}:{port}"
+        self.region, self.name = garage.REGION, garage.BUCKET
+        self.access_key, self.secret_key = garage.ACCESS_KEY, garage.SECRET_KEY
+        self.endpoint = f"http://{CLIENT_ADDRESS}:{garage.S3_PORT}"
         config = node.folder / "garage.toml"
-        config.write_text(from_lab(f"garage.configuration('{node.folder}/garage', '{CLIENT_ADDRESS}', 1)"))
-        garage = ["ip", "netns", "exec", self._namespace, program, "-c", str(config)]
-        server = node.undo.enter_context(subprocess.Popen([*garage, "server"], stderr=subprocess.DEVNULL))
+        config.write_text(garage.configuration(node.folder / "garage", CLIENT_ADDRESS, 1))
+        command = ["ip", "netns", "exec", self._namespace, garage.find(), "-c", config]
+        server = node.undo.enter_context(subprocess.Popen([*command, "server"], stderr=subprocess.DEVNULL))
         node.undo.callback(server.kill)
-        runner = f"lambda *words: subprocess.run([*{garage}, *words], capture_output=True, text=True)"
-        from_lab(f"garage.initialize([{runner}])", "garage, subprocess")
+
+        def run_garage(*words):
+            return subprocess.run([*command, *words], capture_output=True, text=True, check=False)
+
+        garage.initialize([run_garage])
 
     def _list_after(self, key):
         return run(

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import CLUSTER_KEY, blocks, inline
 from recommended import DIRECTORY
 from traffic import LAYER_BYTES

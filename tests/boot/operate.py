@@ -6,7 +6,7 @@ import re
 import ssl
 import textwrap
 
-from machine import run
+from nspawn_machine import run
 from recommended import VIP
 from run import ROOT, expect
 from traffic import Traffic

@@ -12,7 +12,7 @@ import socket
 import pytest
 
 from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import (
     CLUSTER_KEY,
     CONFIG_YML,

@@ -15,7 +15,7 @@ import tempfile
 
 import pytest
 
-import machine
+import nspawn_machine
 from run import CONFIG, REGISTRY, expect, wait_serving
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -47,7 +47,7 @@ def in_root(root, *argv):
 
 
 def make_root(release):
-    if release == machine.codename():
+    if release == nspawn_machine.codename():
         return pathlib.Path("/")
     root = CACHE / f"build-{release}"
     stamp = root / "regha-stamp"
@@ -57,7 +57,7 @@ def make_root(release):
     print(f"    making a root of {release} in {root}: some minutes, once", flush=True)
     shutil.rmtree(root, ignore_errors=True)
     CACHE.mkdir(parents=True, exist_ok=True)
-    run("debootstrap", "--variant=minbase", release, root, machine.debian_mirror())
+    run("debootstrap", "--variant=minbase", release, root, nspawn_machine.debian_mirror())
     in_root(root, "apt-get", "install", "-q", "-y", "--no-install-recommends", *packages)
     in_root(root, "apt-get", "clean")
     stamp.write_text(" ".join(packages))
@@ -101,7 +101,7 @@ def install(root, folder):
 
 def boot(root, installed):
     """Old forms of credentials and of polkit's answers: what reghad is given, and a registry that is a unit."""
-    old = machine.Machine(lambda text: print("   ", text, flush=True), root)
+    old = nspawn_machine.Machine(lambda text: print("   ", text, flush=True), root)
     try:
         old.open()
         run("cp", "-a", f"{installed}/.", old.root)

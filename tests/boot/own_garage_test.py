@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import printed_password, under_load
 from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, find_join_line
 from run import expect

@@ -10,7 +10,7 @@ import tempfile
 import time
 
 from asker import Asker, newer
-from machine import Machine, MachineError, in_root, run, wait_for, without_services
+from nspawn_machine import Machine, MachineError, in_root, run, wait_for, without_services
 from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
 

@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from machine import Machine
+from nspawn_machine import Machine
 from package import CASES, an_upgrade_from_a_former_package, make_build, make_package
 from run import BUILD, REGISTRY, run_case, say
 

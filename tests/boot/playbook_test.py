@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from machine import root_with, run
+from nspawn_machine import root_with, run
 from operate import running_version, under_load
 from recommended import FIRST_NODES, garage_package
 from run import ROOT, say

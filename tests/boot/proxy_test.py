@@ -10,23 +10,19 @@ import re
 import shutil
 import ssl
 import subprocess
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
-from machine import run, wait_for
+from lab_kit import engines, guide, web_interface
+from nspawn_machine import run, wait_for
 from operate import REGHA_CONF, follow, under_load
 from recommended import CLIENT_ADDRESS, NAME, VIP, find_join_line
 from registry_client import REQUEST_ERRORS, Command, digest, make_image
-from run import ROOT, from_lab, say
+from run import say
 from traffic import authorization
-
-sys.path.append(str(ROOT / "tests/lab/kit"))
-import guide
-import web_interface
 
 ON_EACH_NODE, ON_ONE_NODE = guide.blocks("Only port 443")
 ORIGIN = f"https://{NAME}"
@@ -43,8 +39,8 @@ pytestmark = pytest.mark.long
 
 @functools.cache
 def find_nginx():
-    from_lab("engines.unpack('nginx', 'nginx')", "engines")
-    return from_lab("str(engines.UNPACKED)", "engines") + "/usr/sbin/nginx"
+    engines.unpack("nginx", "nginx")
+    return f"{engines.UNPACKED}/usr/sbin/nginx"
 
 
 def install_nginx(node):

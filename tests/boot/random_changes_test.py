@@ -18,7 +18,7 @@ import time
 
 import pytest
 
-from machine import MachineError, wait_for
+from nspawn_machine import MachineError, wait_for
 from minio_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, MinioCluster
 from operate import CONFIG_YML, REGHA_CONF, differing_files, issue_certificate
 from run import expect, say

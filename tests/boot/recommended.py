@@ -16,9 +16,10 @@ import ssl
 import zlib
 
 from disk import Disk
-from machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
+from lab_kit import garage, golang, registry
+from nspawn_machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
 from registry_client import REQUEST_ERRORS, RegistryClient, make_image
-from run import BUILD, ROOT, expect, from_lab, say
+from run import BUILD, ROOT, expect, say
 from traffic import LAYER_BYTES, in_namespace
 
 VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
@@ -30,7 +31,7 @@ COMMAND_TIMEOUT_S = 900
 
 
 def garage_package(program=None):
-    program, script = program or from_lab("garage.find()"), ROOT / "etc/garage-package"
+    program, script = program or garage.find(), ROOT / "etc/garage-package"
 
     def fill(directory):
         directory.mkdir()
@@ -102,7 +103,7 @@ class Node(BootedNode):
         self.undo.callback(self.disk.unmount)
         self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
         if os.environ.get("REGHA_LAB_REGISTRY") == "3":
-            program = from_lab("str(golang.build('registry', registry.DISTRIBUTION))")
+            program = str(golang.build("registry", registry.DISTRIBUTION))
             self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
         self.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')

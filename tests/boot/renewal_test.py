@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 import run
-from machine import Machine, wait_for
+from nspawn_machine import Machine, wait_for
 from run import expect
 from traffic import authorization, in_namespace
 

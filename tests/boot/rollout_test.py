@@ -16,7 +16,7 @@ import traceback
 
 import pytest
 
-from machine import run
+from nspawn_machine import run
 from registry_client import Command, ContentError, RegistryClient, digest, make_image
 from resources import server_mib
 

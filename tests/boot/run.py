@@ -13,9 +13,8 @@ import signal
 import subprocess
 import sys
 import time
-import unittest
 
-from machine import Machine, MachineError, run, wait_for
+from nspawn_machine import Machine, MachineError, run, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
@@ -43,16 +42,6 @@ http: { addr: ":5000" }
 
 def say(text):
     print(text, flush=True)
-
-
-def from_lab(expression, modules="garage, golang, guide, recipe, registry"):
-    """Evaluates an expression in tests/lab/kit, whose module `machine` cannot be imported beside this directory's."""
-    done = subprocess.run([sys.executable, "-B", "-c", f"import json, {modules}; print(json.dumps({expression}))"],
-                          cwd=ROOT / "tests/lab/kit", capture_output=True, text=True, check=False)
-    if skipped := re.search(r"^unittest.case.SkipTest: (.*)", done.stderr, re.M):
-        raise unittest.SkipTest(skipped[1])
-    expect(done.returncode == 0, f"{expression}: {done.stderr[-1500:]}")
-    return json.loads(done.stdout.splitlines()[-1])
 
 
 def expect(condition, text):

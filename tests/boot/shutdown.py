@@ -7,7 +7,7 @@ import os
 import signal
 
 from asker import Asker
-from machine import Lan, Machine, run, wait_for
+from nspawn_machine import Lan, Machine, run, wait_for
 from run import BUILD, CONFIG, REGISTRY, VIP, expect, has_address, say
 
 ADDRESSES, CLIENT = (Machine.ADDRESS, "10.77.0.12"), "10.77.0.200"

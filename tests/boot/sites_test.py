@@ -9,7 +9,7 @@ import time
 import pytest
 
 from client_machine import FreshMachine
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import REGHA_CONF, blocks, follow, printed_recovery_key
 from recommended import ADDRESSES, NAME, VIP
 

@@ -8,7 +8,7 @@ import socketserver
 import threading
 import time
 
-from machine import run
+from nspawn_machine import run
 from traffic import in_namespace
 
 S3_PORT, PROXY_PORT = 3900, 3990

@@ -12,7 +12,7 @@ import time
 import pytest
 
 from faults import starved_cpu
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import REQUEST_ERRORS, make_image
 from run import say
 from slow_store import store_proxy

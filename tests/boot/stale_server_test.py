@@ -15,7 +15,7 @@ import time
 import pytest
 
 import faults
-from machine import run, wait_for
+from nspawn_machine import run, wait_for
 from operate import follow, inline
 from recommended import DIRECTORY
 from registry_client import make_image

@@ -14,7 +14,7 @@ import time
 import pytest
 
 import faults
-from machine import wait_for
+from nspawn_machine import wait_for
 from storage_steps import (
     COLLECT,
     DELETE_REPOSITORY,

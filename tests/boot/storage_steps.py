@@ -6,7 +6,7 @@ import itertools
 import re
 import time
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import REQUEST_ERRORS, make_image
 
 LAYER_BYTES = 150_000  # More than the blocks of the base layers and the write probe.

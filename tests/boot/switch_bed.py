@@ -11,12 +11,13 @@ import ssl
 import tempfile
 from collections.abc import Callable
 
-from machine import MachineError, root_with, run, wait_for
+from lab_kit import certificates
 from move_load import LatestLoad, check_pulls
+from nspawn_machine import MachineError, root_with, run, wait_for
 from old_registries import CERTIFICATE, KEY
 from recommended import FIRST_NODES, NAME, VIP, Node, RecommendedCluster
 from registry_client import REQUEST_ERRORS, RegistryClient, make_image, make_index
-from run import BUILD, from_lab, say
+from run import BUILD, say
 from traffic import authorization, in_namespace
 
 PACKAGES = ("apache2-utils", "nginx", "iptables", "busybox-static", "curl")
@@ -105,7 +106,7 @@ class SwitchBed(RecommendedCluster):
     def _make_certificate(self):
         """A chain for NAME from a private CA, which only the clients trust."""
         directory = self._directory / "certificates"
-        from_lab(f"certificates.make(pathlib.Path('{directory}'))", "certificates, pathlib")
+        certificates.make(directory)
         self.ca_pem = (directory / "root.crt").read_text()
         if self.old.has_tls:
             self.old.node.write(CERTIFICATE, (directory / "good.pem").read_text())

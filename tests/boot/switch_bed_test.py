@@ -4,7 +4,7 @@
 import pytest
 
 from dialogue import CTRL_C, converse
-from machine import MachineError, wait_for
+from nspawn_machine import MachineError, wait_for
 from old_registries import SOURCES, OpenContainer
 from recommended import NAME, VIP
 from registry_client import StatusError, make_image

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from dialogue import CTRL_C, converse
-from machine import run
+from nspawn_machine import run
 from old_registries import CERTIFICATE, KEY, SOURCES, USERS, ProxiedPackage, S3Container
 from operate import blocks
 from recommended import NAME, VIP

@@ -5,7 +5,7 @@ import concurrent.futures
 import contextlib
 import time
 
-from machine import wait_for
+from nspawn_machine import wait_for
 from registry_client import REQUEST_ERRORS
 
 ATTEMPT_INTERVAL_S = 0.05

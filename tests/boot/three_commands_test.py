@@ -15,7 +15,7 @@ import pytest
 import first_pull
 from built_root import CLONE, built_root, find_package
 from first_pull import ADDRESSES, PASSWORD, USER, add_user
-from machine import Lan, Machine, fresh_root, in_root, wait_for
+from nspawn_machine import Lan, Machine, fresh_root, in_root, wait_for
 from recommended import garage_package
 from run import say
 

@@ -8,8 +8,8 @@ import socket
 
 import pytest
 
-from machine import wait_for
 from minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
+from nspawn_machine import wait_for
 from slow_clients import LongTransfers, push_layer, short_requests
 from traffic import authorization, in_namespace
 

@@ -8,7 +8,7 @@ import shutil
 import pytest
 
 from asker import Asker
-from machine import Lan, Machine, wait_for
+from nspawn_machine import Lan, Machine, wait_for
 from run import VIP, expect, has_address, say
 from shutdown import ADDRESSES, CLIENT, start
 

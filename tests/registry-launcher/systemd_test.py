@@ -8,7 +8,7 @@ import contextlib, os, pathlib, shutil, signal, statistics, subprocess, sys, thr
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "boot"))
-from machine import Machine, MachineError, wait_for
+from nspawn_machine import Machine, MachineError, wait_for
 
 SKIPPED = 77
 BUILD, WANT, *ONLY = sys.argv[1:]

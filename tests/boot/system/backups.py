@@ -6,7 +6,7 @@ import pathlib
 import shutil
 import tempfile
 
-from machine import MachineError, run, wait_for
+from nspawn_machine import MachineError, run, wait_for
 from recommended import COMMAND_TIMEOUT_S
 from registry_client import digest
 from system.history import Event

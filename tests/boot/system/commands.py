@@ -6,7 +6,7 @@ import functools
 import json
 import re
 
-from machine import MachineError, wait_for
+from nspawn_machine import MachineError, wait_for
 from system.clients import PASSWORD
 from system.history import USER_EXISTS
 from system.model import RETAINED_PREFIX

@@ -8,7 +8,7 @@ import re
 import subprocess
 
 from faults import process_ids
-from machine import wait_for
+from nspawn_machine import wait_for
 from operate import CONFIG_YML
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")

@@ -9,7 +9,7 @@ import signal
 import typing
 
 import faults
-from machine import wait_for
+from nspawn_machine import wait_for
 from recommended import find_join_line
 from system.checker import ALL_NODES_OFF, NO_FAULT
 from system.commands import COMMANDS

@@ -8,7 +8,7 @@ import re
 import threading
 import time
 
-from machine import MachineError, run, wait_for
+from nspawn_machine import MachineError, run, wait_for
 from registry_client import make_image
 from run import say
 from system import backups, commands, monitors

@@ -109,7 +109,7 @@ class Example:
             shutil.copy(self.package, context / "regha_0.deb")
         else:
             pack_build(self.lab, context / "regha_0.deb")
-        root = run(PYTHON, "-Bc", "from machine import *; print(fresh_root(print, codename()))", cwd=ROOT / "tests/boot").splitlines()[-1]
+        root = run(PYTHON, "-Bc", "from nspawn_machine import *; print(fresh_root(print, codename()))", cwd=ROOT / "tests/boot").splitlines()[-1]
         # crun refuses a host with cgroups of both versions. This mount namespace is the lab's own.
         kernel.mount("none", "/sys/fs/cgroup", "cgroup2")
         (ram / "containers.conf").write_text(CONTAINERS_CONF + f'tmp_dir = "{ram}/libpod"\n')

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The modules of tests/lab/kit that booted machines use. Only pytest has that directory in its path."""
+
+import pathlib
+import sys
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab/kit"))
+import certificates
+import client_programs
+import engines
+import garage
+import golang
+import guide
+import kubelet
+import real_clients
+import recipe
+import registry
+import web_interface
+from machine import LabError
+
+__all__ = [
+    "LabError",
+    "certificates",
+    "client_programs",
+    "engines",
+    "garage",
+    "golang",
+    "guide",
+    "kubelet",
+    "real_clients",
+    "recipe",
+    "registry",
+    "web_interface",
+]
