@@ -150,7 +150,7 @@ static bool is_drain_unit_masked(void)
 
 static void plan_units(struct setup_plan *plan)
 {
-    /* Its unit stays enabled after the cutover too, for the way back. */
+    /* An adopted registry's unit is not disabled, so that the operator can return to it. */
     const bool has_old_registry =
         plan->choices->adoption ||
         (!plan->is_new_node && access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0);

@@ -7,15 +7,13 @@ usage: adoption_test.py PROGRAMS [--all]. The cases that start regha need --all.
 import ctypes
 import json
 import os
-import pathlib
 import pty
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
 
-from names_test import CONFIG, Node
+from names_test import CONFIG, Node, run_cases
 from program_test import ADDRESS, ENVIRONMENT, KEY, NODE, PATH, PROGRAM, hear, images, minio, wait_for
 
 OLD, KEPT, MARKER = "/var/lib/docker-registry", "/var/lib/regha-adopted", "/etc/regha/adoption"
@@ -345,17 +343,7 @@ def main():
     if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("skopeo"):
         print("skipped: needs root, docker-registry and skopeo")
         return 77
-    with tempfile.TemporaryDirectory(prefix="regha-adoption-") as directory:
-        os.chmod(directory, 0o755)
-        node = OldNode(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            node.begin()
-            for case in CASES + LONG_CASES if "--all" in sys.argv else CASES:
-                node.reset()
-                case(node)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            node.machine.switch_off()
+    run_cases(OldNode, CASES + LONG_CASES if "--all" in sys.argv else CASES)
     return 0
 
 

@@ -6,14 +6,12 @@ usage: first_day_test.py PROGRAMS [--all]. Most cases need --all, because each s
 
 import json
 import os
-import pathlib
 import pty
 import re
 import subprocess
 import sys
-import tempfile
 
-from names_test import NAME, Node
+from names_test import NAME, Node, run_cases
 from program_test import ADDRESS, ENVIRONMENT, KEY, NODE, PATH, hear, minio
 
 CONF, RECORD, MARK = "/etc/regha/regha.conf", "/etc/regha/local/draft.json", "/var/lib/regha/draft"
@@ -237,17 +235,7 @@ def main():
     if os.geteuid() != 0 or not minio.find():
         print("skipped: needs root and MinIO")
         return 77
-    with tempfile.TemporaryDirectory(prefix="regha-first-day-") as directory:
-        os.chmod(directory, 0o755)
-        node = FirstNode(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            node.begin()
-            for case in CASES + LONG_CASES if "--all" in sys.argv else CASES:
-                node.reset()
-                case(node)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            node.machine.switch_off()
+    run_cases(FirstNode, CASES + LONG_CASES if "--all" in sys.argv else CASES)
     return 0
 
 

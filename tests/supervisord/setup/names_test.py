@@ -222,21 +222,26 @@ CASES = (
 )
 
 
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="regha-names-") as directory:
+def run_cases(node_class, cases):
+    """Resets one node before each case. The first argument of the test is the directory of the programs."""
+    with tempfile.TemporaryDirectory(prefix="regha-setup-") as directory:
         os.chmod(directory, 0o755)
-        node = Node(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
+        node = node_class(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
         try:
             node.begin()
-            for case in CASES:
+            for case in cases:
                 node.reset()
                 case(node)
                 print(f"ok {case.__name__}", flush=True)
         finally:
             node.machine.switch_off()
+
+
+def main():
+    if os.geteuid() != 0:
+        print("skipped: needs root")
+        return 77
+    run_cases(Node, CASES)
     return 0
 
 

@@ -3,12 +3,11 @@
 
 import json
 import os
-import pathlib
 import shutil
 import sys
-import tempfile
 
 from adoption_test import CLOSED_CONFIG, HTPASSWD, LOGIN, OLD, OPEN_CONFIG, USERS, OldNode
+from names_test import run_cases
 from program_test import ADDRESS, NODE, images, wait_for
 
 NAME, TREE = "registry.example.org", f"{OLD}/docker/registry/v2"
@@ -164,17 +163,7 @@ def main():
     if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("skopeo"):
         print("skipped: needs root, docker-registry and skopeo")
         return 77
-    with tempfile.TemporaryDirectory(prefix="regha-switch-") as directory:
-        os.chmod(directory, 0o755)
-        node = SwitchingNode(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            node.begin()
-            for case in (case for case in CASES if case.__name__ in sys.argv[2:] or not sys.argv[2:]):
-                node.reset()
-                case(node)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            node.machine.switch_off()
+    run_cases(SwitchingNode, [case for case in CASES if case.__name__ in sys.argv[2:] or not sys.argv[2:]])
     return 0
 
 

@@ -44,7 +44,7 @@ int admin_htpasswd_set_rights(char **text, const char *name, const struct htpass
 /* Adds the user as an admin, or changes the password and keeps the rights. */
 int admin_htpasswd_set_user(char **text, const char *name,
                             const struct admin_htpasswd_password *password, struct err *err);
-/* Like admin_htpasswd_set_user(), for a password that is already hashed. */
+/* Stores an existing password hash. A new user is an admin, and an old one keeps the rights. */
 int admin_htpasswd_set_hash(char **text, const char *name, const char *hash, struct err *err);
 int admin_htpasswd_remove_user(char **text, const char *name, struct err *err);
 
