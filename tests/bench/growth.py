@@ -3,7 +3,8 @@
 
 Each image has ten tiny blobs of its own, which makes 24 objects, and lies in one of 100 repositories below team/.
 Garage scans all later keys for each upload, so one push goes to a name before those, and one to a name after them.
-The CPU time is that of all machines. gc collects one repository, with the shortest waits.
+The CPU time is that of all machines. gc collects one repository, with the shortest waits, while a client pushes. It
+leaves the cache of manifests that the second `usage` reads.
 """
 
 import argparse
@@ -12,6 +13,7 @@ import contextlib
 import os
 import pathlib
 import sys
+import threading
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / "boot"), str(TESTS / "supervisord/gc")]
@@ -23,7 +25,7 @@ from resources import CpuMeter  # noqa: E402
 
 CLUSTERS = {"garage": OnGarage, "minio": OnMinio}
 REPOSITORY_COUNT, BLOB_COUNT, PARALLEL_PUSHES = 100, 10, 5
-TIMEOUT_S = 7200
+TIMEOUT_S, PUSH_PAUSE_S = 7200, 5
 
 
 class Images(Store):
@@ -52,6 +54,23 @@ def list_operations(cluster):
         with concurrent.futures.ThreadPoolExecutor(PARALLEL_PUSHES) as pool:
             list(pool.map(push, ["app"] * PARALLEL_PUSHES))
 
+    def push_until(has_ended):
+        while not has_ended.wait(PUSH_PAUSE_S):
+            push("busy")
+
+    def collect_beside_pushes():
+        has_ended, first = threading.Event(), len(pushed)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            pushes = pool.submit(push_until, has_ended)
+            try:
+                reghactl(f"gc --grace 1s --confirm --delete-repository {pushed[0]}")()
+            finally:
+                has_ended.set()
+        pushes.result()
+        for repository in pushed[first:]:
+            client.pull(repository, "latest")
+        print(f"  {len(pushed) - first} images were pushed during gc, and pulled after it")
+
     def list_catalog():
         with contextlib.closing(Command(client, "app")) as command:
             command.request("GET", "/v2/_catalog?n=1000", 200)
@@ -59,14 +78,16 @@ def list_operations(cluster):
     def reghactl(arguments):
         return lambda: cluster.members[0].run("reghactl", *arguments.split(), seconds=TIMEOUT_S)
 
-    yield "pull", 10, lambda: client.pull("team/r0", "v0")
+    yield "pull", 30, lambda: client.pull("team/r0", "v0")
     yield "tags", 3, lambda: client.tags("team/r0")
     yield "catalog", 1, list_catalog
-    yield "push, last name", 3, lambda: push("web")
-    yield "push, first name", 3, lambda: push("app")
+    yield "push, last name", 10, lambda: push("web")
+    yield "push, first name", 10, lambda: push("app")
+    yield "images of one repository", 5, reghactl(f"images {pushed[0]}")
     yield "usage", 1, reghactl("usage")
     yield "verify", 1, reghactl("verify")
-    yield "gc", 1, reghactl(f"gc --grace 1s --confirm --delete-repository {pushed[0]}")
+    yield "gc", 1, collect_beside_pushes
+    yield "usage after gc", 1, reghactl("usage")
     yield f"{PARALLEL_PUSHES} pushes at once", 1, push_in_parallel
 
 
@@ -74,7 +95,7 @@ def measure(cluster, skipped):
     """Returns the number of failed operations."""
     meter, failure_count = CpuMeter(cluster.nodes.values()), 0
     for name, count, operation in list_operations(cluster):
-        if name in skipped:
+        if name.split()[0] in skipped:
             continue
         try:
             elapsed_s, used = meter.measure(lambda: [operation() for _ in range(count)])
@@ -83,7 +104,7 @@ def measure(cluster, skipped):
             failure_count += 1
             continue
         shares = ", ".join(f"{program} {seconds / count:.2f}" for program, seconds in used.most_common(2))
-        print(f"  {name}: {elapsed_s / count:.2f} s, CPU {used.total() / count:.2f} s ({shares})", flush=True)
+        print(f"  {name}: {elapsed_s / count:.3f} s, CPU {used.total() / count:.2f} s ({shares})", flush=True)
     print(cluster.members[0].output("reghactl", "show", "health")[1], flush=True)
     return failure_count
 
