@@ -712,13 +712,11 @@ uint64_t gc_mark_get_listing_cost_in_keys(const struct gc_mark_state *mark)
     return mark->store->kind->reads_whole_pages ? KEYS_PER_PAGE : REQUEST_COST_IN_LISTED_KEYS;
 }
 
-int gc_mark_list_directory(struct gc_mark_state *mark, const char *directory)
+int gc_mark_queue_directory_listing(struct gc_mark_state *mark, const char *directory)
 {
-    int r = queue_recursive_listing(mark->store, directory);
+    const int r = queue_recursive_listing(mark->store, directory);
 
-    if (r == 0)
-        r = queue_hidden_directory_check(mark->store, directory);
-    return r < 0 ? r : gc_mark_run_listings(mark);
+    return r < 0 ? r : queue_hidden_directory_check(mark->store, directory);
 }
 
 int gc_mark_list_all(struct gc_mark_state *mark)

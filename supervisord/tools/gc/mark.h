@@ -37,14 +37,14 @@ int gc_mark_add_known_manifest(struct gc_mark_state *mark, struct gc_blob *blob,
 int gc_mark_recheck_deleted_blobs(struct gc_mark_state *mark);
 
 /* These queue a listing of one directory, which gc_mark_run_listings() adds to the graph. */
+int gc_mark_queue_directory_listing(struct gc_mark_state *mark, const char *directory);
 int gc_mark_queue_link_listing(struct gc_mark_state *mark, const char *link_key);
 int gc_mark_queue_tag_listing(struct gc_mark_state *mark, const struct gc_tag *tag);
 int gc_mark_queue_blob_listing(struct gc_mark_state *mark, const struct gc_blob *blob);
 int gc_mark_run_listings(struct gc_mark_state *mark);
 
-/* The steps of a scan, for inventory/scan.h. These two read no manifest. */
+/* The steps of a scan, for inventory/scan.h. The first reads no manifest. */
 int gc_mark_list_all(struct gc_mark_state *mark);
-int gc_mark_list_directory(struct gc_mark_state *mark, const char *directory);
 /* Sets the target of a tag whose read was deferred, or queues that read if `target` is NULL. */
 int gc_mark_resolve_tag(struct gc_mark_state *mark, struct gc_tag *tag, struct gc_blob *target);
 int gc_mark_add_known_reference(struct gc_mark_state *mark, struct gc_blob *manifest,

@@ -15,6 +15,7 @@ from pretended import Bucket, Folder, Reghad, data, error, named, revision
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 CACHE = "regha/gc-manifests"
 PATTERNS = ("a/b", "a", "a/*", "a/b*", "*/c", "a/[b]", "a/\\b", "*", "none/x", "../..", "/a", "a/", "a/b/_layers", "A")
+PATTERNS += ("z*", "a*", "a/bc*", "a/b?", "a/b/c*", "a/_*", "a//*", "../*", "none*", "A/b*")
 
 
 class Case(unittest.TestCase):
@@ -84,6 +85,15 @@ class InBucket(Case):
         self.assertNotIn(("LIST", "repositories/"), self.store.asked)
         self.run_job("images", pattern="*z")
         self.assertEqual(self.read_keys("blobs/"), [data(self.other)])
+
+    def test_wildcard_lists_no_repository_with_another_beginning(self):
+        self.make_store_seem_large()
+        for name in ("zoo", "b", "c"):
+            self.store.image(self.store.layer(name, name), tag="t", repository=name)
+        pages = []
+        self.store.garble = lambda page: pages.append(page) or page
+        self.assertCountEqual(self.run_job("images", pattern="z*").images, ["z:t", "zoo:t"])
+        self.assertEqual(set(re.findall(r"repositories/([\w/]+)/_manifests/", "".join(pages))), {"z", "zoo"})
 
     def test_tag_is_read_unless_its_etag_names_the_target(self):
         tags = "repositories/a/b/_manifests/tags/"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/gc/inventory/scan.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "base/net/s3.h"
@@ -48,23 +49,96 @@ int gc_inventory_scan_all(struct gc_mark_state *mark)
     return r < 0 ? r : read_manifests_through_cache(mark);
 }
 
-/* Lists the deepest directory that contains all matches. A valid name has no wildcard and no "..". */
+static int list_directory(struct gc_mark_state *mark, const char *directory)
+{
+    const int r = gc_mark_queue_directory_listing(mark, directory);
+
+    return r < 0 ? r : gc_mark_run_listings(mark);
+}
+
+struct subdirectory {
+    struct subdirectory *next;
+    const char *key;
+};
+
+/* The entries of a directory whose keys begin with `prefix`. */
+struct selection {
+    struct gc_mark_state *mark;
+    const char *prefix;
+    struct subdirectory *matches;
+    uint64_t match_count, other_count;
+    bool has_matching_file; /* Only a recursive listing of its directory reports such a file. */
+};
+
+static int select_entry(void *owner, const struct store_request *request,
+                        const struct store_listing_entry *entry)
+{
+    struct selection *selection = owner;
+    struct arena *arena = selection->mark->arena;
+
+    (void)request;
+    if (!string_has_prefix(entry->key, selection->prefix)) {
+        selection->other_count++;
+        return 0;
+    }
+    struct subdirectory *match = arena_allocate(arena, 1, sizeof(*match));
+    const char *key = arena_strdup(arena, entry->key);
+    if (!match || !key)
+        return gc_graph_fail_no_memory(selection->mark);
+    *match = (struct subdirectory){.next = selection->matches, .key = key};
+    selection->matches = match;
+    selection->match_count++;
+    selection->has_matching_file |= key[strlen(key) - 1] != '/';
+    return 0;
+}
+
+/* Lists the subdirectories that begin with `prefix`. If most do, one listing of all is cheaper. */
+static int list_subdirectories(struct gc_mark_state *mark, const char *directory,
+                               const char *prefix)
+{
+    struct selection selection = {.mark = mark, .prefix = prefix};
+    const struct store_handlers handlers = {.owner = &selection, .on_entry = select_entry};
+    int r = store_run_request(mark->store, STORE_LIST_ONE_LEVEL, directory, &handlers);
+
+    if (r < 0)
+        return r;
+    if (selection.has_matching_file || selection.match_count > selection.other_count)
+        return list_directory(mark, directory);
+    for (const struct subdirectory *each = selection.matches; each && r == 0; each = each->next)
+        r = gc_mark_queue_directory_listing(mark, each->key);
+    return r < 0 ? r : gc_mark_run_listings(mark);
+}
+
+/* Shortens `directory` to its deepest ancestor with a valid name, which has no wildcard or "..". */
+static void cut_to_valid_directory(char *directory)
+{
+    char *name = directory + strlen(STORE_KEY_REPOSITORIES_DIR);
+
+    for (char *slash = strrchr(name, '/'); slash; slash = strrchr(name, '/')) {
+        *slash = '\0';
+        if (store_key_is_valid_repository(name)) {
+            slash[0] = '/';
+            slash[1] = '\0';
+            return;
+        }
+    }
+    name[0] = '\0';
+}
+
+/* Lists the repositories whose names begin with the text before the pattern's first wildcard. */
 static int list_repositories(struct gc_mark_state *mark, const char *pattern)
 {
-    char name[STORE_KEY_BYTES], directory[STORE_KEY_BYTES];
+    char prefix[STORE_KEY_BYTES], directory[STORE_KEY_BYTES];
+    const size_t literal_length = strcspn(pattern, "*?[\\");
 
-    strbuf_format_message(name, sizeof(name), "%s", pattern);
-    while (!store_key_is_valid_repository(name)) {
-        char *slash = strrchr(name, '/');
-
-        if (!slash)
-            return gc_mark_list_directory(mark, STORE_KEY_REPOSITORIES_DIR);
-        *slash = '\0';
-    }
-    const int r =
-        strbuf_format_exact(directory, sizeof(directory), STORE_KEY_REPOSITORIES_DIR "%s/", name);
-    return r < 0 ? err_set(mark->store->err, -r, "the pattern is too long")
-                 : gc_mark_list_directory(mark, directory);
+    if (strbuf_format_exact(prefix, sizeof(prefix), STORE_KEY_REPOSITORIES_DIR "%.*s%s",
+                            (int)literal_length, pattern,
+                            pattern[literal_length] == '\0' ? "/" : "") < 0)
+        return err_set(mark->store->err, ENAMETOOLONG, "the pattern is too long");
+    memcpy(directory, prefix, sizeof(directory));
+    cut_to_valid_directory(directory);
+    return strcmp(directory, prefix) == 0 ? list_directory(mark, directory)
+                                          : list_subdirectories(mark, directory, prefix);
 }
 
 static int count_sampled_blob(void *owner, const struct store_request *request,
@@ -121,6 +195,6 @@ int gc_inventory_scan_matching(struct gc_mark_state *mark, const char *pattern)
         return r;
     if (mark->blob_count * gc_mark_get_listing_cost_in_keys(mark) <= stored_count)
         return list_each_blob_and_read_manifests(mark);
-    r = gc_mark_list_directory(mark, STORE_KEY_BLOBS_DIR);
+    r = list_directory(mark, STORE_KEY_BLOBS_DIR);
     return r < 0 ? r : read_manifests_through_cache(mark);
 }
