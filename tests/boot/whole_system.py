@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs clients, faults, commands and scheduled gc at once on the recommended cluster, and checks the history.
 
-The seed fixes the faults, the commands and the clients' choices, but not their timing.
+The seed fixes the faults, the commands and the clients' choices, but not their timing. The default Garage is the
+patched build, which is compiled once.
 """
 
 import argparse
 import itertools
+import os
 import pathlib
 import signal
 import sys
@@ -58,6 +60,7 @@ def record(options):
 
 def main():
     options = parse_options()
+    os.environ.setdefault("REGHA_GARAGE", "crate")
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
     history = History.load(options.check) if options.check else record(options)
