@@ -7,8 +7,8 @@ import re
 import pytest
 
 from nspawn_machine import wait_for
-from operate import follow, printed_password
-from recommended import DIRECTORY, FIRST_NODES, find_join_line
+from operate import follow
+from recommended import DIRECTORY, FIRST_NODES, find_join_line, find_password
 from storage_steps import refuses
 
 SSD, DROP_IN = "/srv/ssd", "/etc/systemd/system/garage.service.d/regha-metadata.conf"
@@ -49,7 +49,7 @@ def test_draft_is_corrected_and_nodes_inherit_the_directory(cluster):
     assert [has_database(path) for path in n1.path("/srv/wrong").iterdir()] == [True]
     n2.shell(find_join_line(output))
     n3.shell(find_join_line(output).replace("--join", f"--metadata-directory {DIRECTORY} --join"))
-    cluster.log_in(printed_password(output))
+    cluster.log_in(find_password(output))
     cluster.wait_healthy()
     cluster.push("app", "1")
     assert has_database(n1.path(SSD)) and has_database(n2.path(SSD)) and has_database(n3.disk.path)
@@ -94,4 +94,5 @@ def test_reset_moves_the_metadata_aside_on_its_disk(cluster):
     result = json.loads(n1.run("reghactl", "reset", "--yes", "--force", "--json", seconds=300))
     assert result["garage_metadata"].startswith(f"{SSD}/") and has_database(n1.path(result["garage_metadata"]))
     assert not n1.path(DROP_IN).exists() and not (n1.disk.path / "meta").is_symlink()
-    assert "metadata in" not in n1.shell(f"{cluster.setup_command()} --dry-run --vip 10.0.0.101")
+    other_cluster = cluster.setup_command().replace("n2=10.0.0.12,n3=10.0.0.13", "n4=10.0.0.14,n5=10.0.0.15")
+    assert "metadata in" not in n1.shell(f"{other_cluster} --dry-run --vip 10.0.0.101")
