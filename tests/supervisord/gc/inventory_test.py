@@ -50,10 +50,6 @@ class Case(unittest.TestCase):
     def read_keys(self, prefix):
         return [key for verb, key in self.store.asked if verb == "GET" and key.startswith(prefix)]
 
-    def make_store_seem_large(self):
-        for number in range(10):
-            self.store.put(data(f"{number:064}"), "in the sampled directory")
-
     def check_patterns(self):
         images = self.run_job("images").images
         self.assertEqual(len(images), 7)
@@ -68,26 +64,33 @@ class InDirectory(Case):
         return Folder(self.directory)
 
     def test_pattern_selects_rows_of_the_whole_list(self):
-        self.make_store_seem_large()
         self.check_patterns()
 
 
 class InBucket(Case):
     def test_pattern_selects_rows_of_the_whole_list(self):
         self.check_patterns()
-        self.make_store_seem_large()
-        self.check_patterns()
 
     def test_pattern_reads_no_other_repository(self):
-        self.make_store_seem_large()
         self.run_job("images", pattern="z")
         self.assertNotIn(("LIST", "blobs/"), self.store.asked)
+        self.assertNotIn(("LIST", "blobs/sha256/00/"), self.store.asked)
         self.assertNotIn(("LIST", "repositories/"), self.store.asked)
         self.run_job("images", pattern="*z")
         self.assertEqual(self.read_keys("blobs/"), [data(self.other)])
 
+    def test_many_blobs_are_listed_singly_only_in_a_large_store(self):
+        for number in range(70):
+            self.store.image(self.store.layer(f"{number}", "many"), tag=f"t{number}", repository="many")
+        images = {name: image for name, image in self.run_job("images").images.items() if name.startswith("many:")}
+        self.assertEqual((len(images), self.run_job("images", pattern="many").images), (70, images))
+        self.assertIn(("LIST", "blobs/"), self.store.asked)
+        for number in range(20):
+            self.store.put(data(f"{number:064}"), "in the sampled directory")
+        self.assertEqual(self.run_job("images", pattern="many").images, images)
+        self.assertNotIn(("LIST", "blobs/"), self.store.asked)
+
     def test_wildcard_lists_no_repository_with_another_beginning(self):
-        self.make_store_seem_large()
         for name in ("zoo", "b", "c"):
             self.store.image(self.store.layer(name, name), tag="t", repository=name)
         pages = []

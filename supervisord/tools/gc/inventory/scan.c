@@ -12,6 +12,8 @@
 /* The first byte of a digest selects the directory, so each has about the same number of blobs. */
 #define BLOB_DIRECTORY_COUNT 256
 #define SAMPLE_DIRECTORY     STORE_KEY_BLOBS_DIR "sha256/00/"
+/* In a large store, the sample costs more than one listing for each of this many blobs. */
+#define FEW_BLOBS_MAX 64
 
 /* A link contains a digest, and most stores list the MD5 of an object's content as its ETag. */
 static struct gc_blob *find_target_by_etag(const struct gc_tag *tag)
@@ -189,8 +191,11 @@ int gc_inventory_scan_matching(struct gc_mark_state *mark, const char *pattern)
     int r = mark->arena ? list_repositories(mark, pattern) : gc_graph_fail_no_memory(mark);
     if (r == 0)
         r = resolve_tags(mark);
-    if (r == 0)
-        r = estimate_stored_blobs(mark->store, &stored_count);
+    if (r < 0)
+        return r;
+    if (mark->blob_count <= FEW_BLOBS_MAX)
+        return list_each_blob_and_read_manifests(mark);
+    r = estimate_stored_blobs(mark->store, &stored_count);
     if (r < 0)
         return r;
     if (mark->blob_count * gc_mark_get_listing_cost_in_keys(mark) <= stored_count)
