@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* flush - measures how long a disk takes to flush. Garage does that some 600 times for a small push. */
+/* flush - measures how long a disk takes to flush. Garage does that hundreds of times for a small push. */
 #ifndef SUPERVISORD_SETUP_GARAGE_FLUSH_H
 #define SUPERVISORD_SETUP_GARAGE_FLUSH_H
 
