@@ -162,14 +162,42 @@ static void write_regha_conf_line(char diff_marker, size_t line_number, const ch
     free(copy);
 }
 
-/* Writes the lines that occur more often in `text` than in `other`, and returns their number. */
+/* Returns the size of the whole lines with which both texts begin. */
+static size_t measure_common_first_lines(const char *a, const char *b)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; a[i] != '\0' && a[i] == b[i]; i++)
+        if (a[i] == '\n')
+            bytes = i + 1;
+    return bytes;
+}
+
+static bool ends_with_lines(const char *text, const char *lines)
+{
+    if (strlen(lines) > strlen(text))
+        return false;
+    const char *start = text + strlen(text) - strlen(lines);
+
+    return (start == text || start[-1] == '\n') && strcmp(start, lines) == 0;
+}
+
+/*
+ * Writes the lines that occur more often in `text` than in `other`, and returns their number. The
+ * common first and last lines are skipped, so that a new "};" does not list all the others.
+ */
 static size_t write_lines_missing_in_other(char diff_marker, const char *text, const char *other,
                                            bool is_regha_conf, FILE *out)
 {
+    const size_t common_bytes = measure_common_first_lines(text, other);
     size_t line_number = 0, count = 0;
 
     for (const char *line = text; *line != '\0'; line += text_splice_next_line(line, 0)) {
         line_number++;
+        if (line < text + common_bytes)
+            continue;
+        if (ends_with_lines(other + common_bytes, line))
+            break;
         if (count_line_occurrences(text, line) <= count_line_occurrences(other, line))
             continue;
         if (count++ >= SHOWN_DIFF_LINES_MAX)

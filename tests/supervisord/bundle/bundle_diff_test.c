@@ -110,6 +110,30 @@ static void regha_conf_diff_hides_whole_lists(void **unused)
     free(shown);
 }
 
+static void repeated_line_is_shown_only_where_it_changed(void **unused)
+{
+    static const char *const cases[][3] = {
+        {"a = {\n};\nc = {\n};\n", "a = {\n};\nb = {\n};\nc = {\n};\n",
+         "  + line 3: b = {\n  + line 4: };\n"},
+        {"};\nb = {\n};\n};\n", "};\n};\n", "  - line 2: b = {\n  - line 3: };\n"},
+        {"};\n};\n", "};\n};\n};\n", "  + line 3: };\n"},
+        {"a = 1;\n", "aa = 1;\n", "  - line 1: a = 1;\n  + line 1: aa = 1;\n"},
+        {"};", "};\n};", "  + line 1: };\n"},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        char *shown = NULL;
+        size_t bytes = 0;
+        FILE *out = open_memstream(&shown, &bytes);
+
+        bundle_diff_write_lines(cases[i][0], cases[i][1], true, out);
+        fclose(out);
+        assert_string_equal(shown, cases[i][2]);
+        free(shown);
+    }
+}
+
 static void long_diff_is_truncated_with_line_count(void **unused)
 {
     const struct bundle current = make_bundle("", "");
@@ -135,6 +159,7 @@ int main(void)
         cmocka_unit_test(diff_shows_changed_line),
         cmocka_unit_test(diff_hides_secrets),
         cmocka_unit_test(regha_conf_diff_hides_whole_lists),
+        cmocka_unit_test(repeated_line_is_shown_only_where_it_changed),
         cmocka_unit_test(long_diff_is_truncated_with_line_count),
     };
 
