@@ -238,7 +238,7 @@ static void write_registry_port(const struct settings *settings,
                    registry_endpoint_is_loopback(endpoint.host)))
         return;
     if (router)
-        fprintf(out, "TCP %-6s from clients to %s: registry \"%s\"\n", colon + 1,
+        fprintf(out, "TCP %-6s from clients and nodes to %s: registry \"%s\"\n", colon + 1,
                 address_format_host(vrrp_params_client_facing_address(&router->params), text),
                 registry->params.name);
 }
