@@ -235,7 +235,8 @@ static const struct config_key retention_rule_keys[] = {
      CONFIG_KEY_HELP("the wildcard patterns of the tags that the rule counts and removes")},
     {"group_separator", CONFIG_KEY_TEXT(settings_retention_rule, group_separator),
      CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
-     CONFIG_KEY_HELP("the character that ends the prefix by which tags are counted separately")},
+     CONFIG_KEY_HELP(
+         "the character that ends a tag's prefix, so that each prefix has its own count")},
     {"keep_images", CONFIG_KEY_INT(settings_retention_rule, keep_images),
      CONFIG_KEY_RANGE(1, 1000000), CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("how many of the most recently pushed images are kept in each repository")},
@@ -285,7 +286,7 @@ static const struct config_key backup_config_keys[] = {
      CONFIG_KEY_HELP("the number of past months whose first snapshot is kept")},
     {"check_every", CONFIG_KEY_DURATION(settings_backup, check_period_ns),
      CONFIG_KEY_RANGE(0, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("720h"), CONFIG_KEY_OMIT_IF_UNSET,
-     CONFIG_KEY_HELP("the period in which the scheduled backups read all data back")},
+     CONFIG_KEY_HELP("how long the scheduled backups take to check all of the backup's data once")},
     {"follow", CONFIG_KEY_BOOL(settings_backup, is_followed),
      CONFIG_KEY_DEFAULT_DESCRIPTION("false"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
@@ -333,11 +334,11 @@ static const struct config_key gc_config_keys[] = {
      CONFIG_KEY_HELP("the limit on garbage collection's storage requests per second")},
     {"closed", CONFIG_KEY_DURATION(settings_gc, registry_pause_duration_ns),
      CONFIG_KEY_RANGE(NS_PER_S, NS_PER_MINUTE), CONFIG_KEY_DEFAULT("2s"),
-     CONFIG_KEY_HELP("no effect, because garbage collection pauses no registry")},
+     CONFIG_KEY_HELP("an obsolete key that has no effect")},
     {"settle", CONFIG_KEY_DURATION(settings_gc, unanswered_request_wait_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("30s"),
      CONFIG_KEY_HELP(
-         "the longest time that a manifest's push, or a request to the storage, can take")},
+         "how long garbage collection waits for running pushes and storage requests to end")},
     {"consistent_listing", CONFIG_KEY_BOOL(settings_gc, has_consistent_listing),
      CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP(
@@ -386,7 +387,7 @@ static const struct config_key store_config_keys[] = {
     {"managed_directory", CONFIG_KEY_PATH(settings_store, managed_directory),
      CONFIG_KEY_DEFAULT_DESCRIPTION("none"), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
-         "the directory on each node of the Garage that regha has created and operates")},
+         "the directory in which the Garage that setup created keeps its data on each node")},
     {"download_mib", CONFIG_KEY_INT(settings_store, download_mib), CONFIG_KEY_RANGE(0, 1024),
      CONFIG_KEY_DEFAULT_DESCRIPTION("56 with store.managed_directory, otherwise 0"),
      CONFIG_KEY_OMIT_IF_UNSET,
@@ -401,10 +402,10 @@ static const struct config_key store_config_keys[] = {
      CONFIG_KEY_DEFAULT_DESCRIPTION("3% of the disk, at least 1 GiB and at most 64 GiB"),
      CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
-         "the free space in MiB on any of the store's disks below which pushes are refused")},
+         "how many MiB must be free on each of the store's disks for pushes to be accepted")},
     {"warning_percent", CONFIG_KEY_INT(settings_store, warning_percent), CONFIG_KEY_RANGE(0, 90),
      CONFIG_KEY_DEFAULT_DESCRIPTION("10"), CONFIG_KEY_OMIT_IF_UNSET,
-     CONFIG_KEY_HELP("the percentage of free space or inodes below which health reports a disk")},
+     CONFIG_KEY_HELP("the percentage of free space or inodes below which a disk gets a warning")},
     {.name = NULL},
 };
 
@@ -519,7 +520,7 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_OMIT_IF_UNSET, CONFIG_KEY_HELP("the storage that holds the registry's images")},
     {"require_login", CONFIG_KEY_BOOL(settings_registry, requires_login), CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_DEFAULT_DESCRIPTION("unset"),
-     CONFIG_KEY_HELP("whether regha refuses files with which the registry would require no login")},
+     CONFIG_KEY_HELP("whether regha refuses a configuration that turns off the registry's login")},
     {"publish", CONFIG_KEY_ENUM(settings_registry, publish_mode),
      CONFIG_KEY_CHOICES(publish_mode_names), CONFIG_KEY_DEFAULT("when-all-agree"),
      CONFIG_KEY_HELP(
