@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 COMMENT_OR_LITERAL = re.compile(r"""/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'""", re.S)
 STRING = r'"(?:\\.|[^"\\\n])*"'
 COMMENT_OR_STRINGS = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\\n])*'|LOG_ID\((?:\s*{STRING})+|((?:{STRING}\s*)+)", re.S)
-PARAGRAPH = re.compile(r"^ *```.*?```$|^(?:#|    |\|)[^\n]*|^ *((?:[^\n]+\n)+?)(?=\n| *(?:- |\d+\. |```)|\Z)", re.M | re.S)
+PARAGRAPH = re.compile(r"^ *```.*?```$|^(?:#|    |\||<!--)[^\n]*|^ *((?:[^\n]+\n)+?)(?=\n| *(?:- |\d+\. |```)|\Z)", re.M | re.S)
 LINES_BEFORE, LINES_AFTER = 3, 6
 
 
