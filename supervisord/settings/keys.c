@@ -339,8 +339,7 @@ static const struct config_key gc_config_keys[] = {
      CONFIG_KEY_HELP("an obsolete key that has no effect")},
     {"settle", CONFIG_KEY_DURATION(settings_gc, unanswered_request_wait_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("30s"),
-     CONFIG_KEY_HELP(
-         "how long garbage collection waits for running pushes and storage requests to end")},
+     CONFIG_KEY_HELP("the longest time that a manifest upload or a storage request may take")},
     {"consistent_listing", CONFIG_KEY_BOOL(settings_gc, has_consistent_listing),
      CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP(
@@ -787,7 +786,8 @@ static const struct config_key policy_config_keys[] = {
          "how long a starting node waits for its first probe results before it joins the election")},
     {"forget", CONFIG_KEY_DURATION(settings_failover_policy, failure_expiry_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 24 * NS_PER_HOUR), CONFIG_KEY_DEFAULT("5m"),
-     CONFIG_KEY_HELP("how long a node's priority stays lowered after a failure")},
+     CONFIG_KEY_HELP(
+         "how long a failure lowers a node's priority before the node may be tried again")},
     {"orphan_grace", CONFIG_KEY_DURATION(settings_failover_policy, supervisor_loss_grace_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("10s"),
      CONFIG_KEY_HELP("how long regha-vrrp keeps its priority while reghad is not running")},
