@@ -339,7 +339,7 @@ static const struct config_key gc_config_keys[] = {
      CONFIG_KEY_HELP("an obsolete key that has no effect")},
     {"settle", CONFIG_KEY_DURATION(settings_gc, unanswered_request_wait_ns),
      CONFIG_KEY_RANGE(NS_PER_S, 10 * NS_PER_MINUTE), CONFIG_KEY_DEFAULT("30s"),
-     CONFIG_KEY_HELP("the longest time that a manifest upload or a storage request may take")},
+     CONFIG_KEY_HELP("how long garbage collection pauses after each batch of deletions")},
     {"consistent_listing", CONFIG_KEY_BOOL(settings_gc, has_consistent_listing),
      CONFIG_KEY_DEFAULT("false"),
      CONFIG_KEY_HELP(
