@@ -13,6 +13,8 @@ from slow_flush import SlowImage
 
 FIFREEZE, FITHAW, FS_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
 WITHOUT_LOG_FLUSH = struct.pack("I", 2)
+LOOP_SET_STATUS64, LOOP_GET_STATUS64 = 0x4C04, 0x4C05
+LOOP_STATUS_BYTES, LOOP_SIZE_LIMIT_OFFSET = 232, 32  # of struct loop_info64
 SECTOR_BYTES, WRITTEN_SECTORS_FIELD, FLUSHES_FIELD = 512, 6, 15  # of a block device's file "stat"
 
 
@@ -33,11 +35,11 @@ class Disk:
         """Takes a new loop device, because another mount namespace can still hold the stopped file system."""
         if self.can_delay_flushes:
             self.slow_image = SlowImage(self.image)
-        device = run("losetup", "--find", "--show", self.image).strip()
+        self.device = run("losetup", "--find", "--show", self.image).strip()
         try:
-            run("mount", "-o", "errors=remount-ro", device, self.path)
+            run("mount", "-o", "errors=remount-ro", self.device, self.path)
         finally:
-            run("losetup", "--detach", device)  # takes effect when the file system is unmounted
+            run("losetup", "--detach", self.device)  # takes effect when the file system is unmounted
 
     def _control(self, request, argument=0):
         assert self.path.is_mount(), f"{self.path} is not mounted"
@@ -95,8 +97,21 @@ class Disk:
         finally:
             self._control(FITHAW)
 
+    def _disconnect_device(self):
+        """Shrinks the loop device to one sector, so that it can no longer write to the file system's blocks.
+
+        Another mount namespace can hold the stopped file system for minutes. Its last unmount writes out the cached
+        metadata, which would corrupt the image under the next mount.
+        """
+        with open(self.device, "r+b", buffering=0) as device:
+            status = bytearray(LOOP_STATUS_BYTES)
+            fcntl.ioctl(device, LOOP_GET_STATUS64, status)
+            struct.pack_into("Q", status, LOOP_SIZE_LIMIT_OFFSET, SECTOR_BYTES)
+            fcntl.ioctl(device, LOOP_SET_STATUS64, status)
+
     def remount(self):
         self.cut()
+        self._disconnect_device()
         self.unmount()
         self._mount()
 
