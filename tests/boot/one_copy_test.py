@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The recommended cluster loses two of its three copies, and recovers as the manual describes."""
 
+import re
 import time
 
 import pytest
@@ -23,6 +24,12 @@ def lose_machine(node):
     node.power_on()
 
 
+def failed_zones(node):
+    """Each node is a zone of Garage."""
+    output = node.try_shell(inline("Recover from one copy", "garage status"))[1]
+    return set(re.findall(r"\bn\d\b", output.partition("FAILED NODES")[2]))
+
+
 def layer_blocks(node):
     return {file.name for file in node.disk.path.glob("data/??/??/*.zst") if file.stat().st_size >= LAYER_BYTES}
 
@@ -34,14 +41,14 @@ def test_recovery(recommended, lose):
     (command,) = blocks("Recover from one copy", "sh")
     cluster.push(repository, "saved")
     status, output = survivor.try_shell(command)
-    assert status != 0 and "is running" in output, output
+    assert status != 0 and "is running; if that machine was just lost" in output, output
     survivor.shell("reghactl wait 4m redundant")
     saved_blocks, key = layer_blocks(survivor), survivor.read(CLUSTER_KEY)
     secret = survivor.read("/etc/regha/garage/rpc.secret").strip()
 
     cluster.on_all(lose, lost)
-    unconfirmed = command.replace("--yes", "</dev/null")
-    wait_for("Garage to notice", lambda: "nothing was changed" in survivor.try_shell(unconfirmed)[1], 120, 1)
+    wait_for("Garage to notice", lambda: failed_zones(survivor) == {"n2", "n3"}, 120, 1)
+    assert "nothing was changed" in survivor.try_shell(command.replace("--yes", "</dev/null"))[1]
     assert secret in survivor.read("/etc/garage.toml")
     started = time.monotonic()
     assert "missing or damaged" in survivor.shell(command)

@@ -201,10 +201,10 @@ void admin_layout_plan_recovery(const struct admin_layout_record *record,
             "with %zu storage servers, none has all images; restore a backup as in regha-recover(7)",
             role_count);
     else if (running)
-        choose(
-            ret_step, ADMIN_LAYOUT_REFUSE,
-            "the storage server of %s is running; for one lost disk, use `reghactl node replace`",
-            running->role.node);
+        choose(ret_step, ADMIN_LAYOUT_REFUSE,
+               "Garage reports that the server of %s is running; if that machine was just lost, "
+               "try again in two minutes; for one lost disk, use `reghactl node replace`",
+               running->role.node);
     else
         choose(ret_step, ADMIN_LAYOUT_CLAIM, "the copies on %s are given up", names);
 }
