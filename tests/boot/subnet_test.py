@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The recommended cluster, with the Garage that setup created, moves to another subnet as the manual describes."""
+
+import pytest
+
+from nspawn_machine import run
+from operate import REGHA_CONF, blocks, guide
+from recommended import CLIENT_ADDRESS, VIP
+
+pytestmark = pytest.mark.long
+OLD_SUBNET, NEW_SUBNET = "10.0.0.", "10.1.0."
+
+
+def moved(text):
+    return text.replace(OLD_SUBNET, NEW_SUBNET)
+
+
+def move_machines(cluster):
+    run("ip", "-n", cluster.lan.name, "address", "flush", "dev", "lan")
+    run("ip", "-n", cluster.lan.name, "address", "add", f"{moved(CLIENT_ADDRESS)}/24", "dev", "lan")
+    for node in cluster.members:
+        node.address = moved(node.address)
+        node.shell(f"""ip address flush eth0; ip address add {node.address}/24 dev eth0
+            ip route replace default via {moved(CLIENT_ADDRESS)}""")
+
+
+def test_images_and_logins_stay(recommended):
+    cluster, first = recommended, recommended.members[0]
+    stop, setup = blocks("Move to another subnet", "sh")
+    cluster.push("app", "before")
+    replace_ca, finish = guide("Replace the CA")
+    first.shell(f"{replace_ca} --permit {moved(VIP)}\n{finish}")
+    cluster.log_in(cluster.client.login[1])
+
+    cluster.on_all(lambda node: node.shell(stop))
+    move_machines(cluster)
+    first.path(REGHA_CONF).write_text(first.read(REGHA_CONF).replace(CLIENT_ADDRESS, moved(CLIENT_ADDRESS)))
+    cluster.paste_join_line(first.shell(setup), "n2", "n3")
+    cluster.wait_healthy()
+
+    cluster.client = cluster.client.using(host=moved(cluster.client.host))
+    cluster.pull("app", "before")
+    cluster.push("app", "after")
+    for node in cluster.members:
+        assert OLD_SUBNET not in node.shell("cat /etc/garage.toml; garage status")
+    first.shell("reghactl wait 4m redundant; reghactl verify --deep")
