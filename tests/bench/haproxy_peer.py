@@ -4,11 +4,17 @@
 The peer has the same registries, TLS and VRRP interval. HAProxy checks each registry's TCP port every 100 ms, and
 retries a connection on another one. The peer has no login, which saves its clients a connection and a request.
 Neither side waits for its transfers before the VIP is moved.
+
+regha keeps the timeouts that setup gives Garage, and the peer gets shorter ones. Each failover reports how many of the
+two remaining Garage servers have waited for the dead one. Their metrics count only a wait that ends in an RPC timeout,
+so the number says nothing if that timeout is longer than the outage. A round takes a minute.
 """
 
 import argparse
 import concurrent.futures
 import contextlib
+import http.client
+import os
 import pathlib
 import re
 import statistics
@@ -20,11 +26,12 @@ from faults import process_ids
 from nspawn_machine import MachineError, root_with, wait_for
 from operate import CONFIG_YML
 from recommended import VIP, RecommendedCluster
-from registry_client import REQUEST_ERRORS, Command, digest
+from registry_client import REQUEST_ERRORS, Command, digest, make_image
 from resources import cpu_seconds
 from run import say
-from single_registry import IMAGES, LINK_MBIT, Side
+from single_registry import IMAGES, LAYER_BYTES, LINK_MBIT, Side, limited_links
 from takeover import time_power_off
+from traffic import in_namespace
 
 KEEPALIVED_CONF = """\
 vrrp_instance registry {{
@@ -53,9 +60,12 @@ listen registry
     default-server check inter 100ms fall 3 rise 2
 """
 DIAGNOSIS = "set +e; systemctl status garage docker-registry; garage status; ss -tno"
-BACKEND_PORT = 5001
+BACKEND_PORT, GARAGE_ADMIN_PORT = 5001, 3903
+RPC_TIMEOUTS_MS, PING_TIMEOUT_MS = (100, 2000), 1000
+SLOW_FAILOVER_S = 1
 OUTAGE_LIMIT_S = 400  # without a circuit breaker, Garage waits for a silent node
-IDLE_S, DOWNLOAD_COUNT = 20, 30
+ATTEMPT_TIMEOUT_S = 10  # a manifest request can wait for several RPC timeouts
+IDLE_S, DOWNLOAD_COUNT, PUSH_COUNT = 20, 30, 10
 PULL_COUNT, PULL_INTERVAL_S, PULL_LIMIT_S = 50, 0.2, 3
 
 
@@ -103,6 +113,22 @@ def replace_regha(cluster):
     cluster.on_all(lambda node: node.power_on())
 
 
+def set_garage_timeouts(cluster, rpc_timeout_ms):
+    timeouts = f"rpc_timeout_msec = {rpc_timeout_ms}\nrpc_ping_timeout_msec = {PING_TIMEOUT_MS}\n"
+    for node in cluster.members:
+        others = re.sub(r"^rpc_\w*timeout_msec = .*\n", "", node.read("/etc/garage.toml"), flags=re.M)
+        node.path("/etc/garage.toml").write_text(timeouts + others)
+    cluster.on_all(lambda node: node.shell("systemctl restart garage"))
+
+
+def count_rpc_timeouts(node):
+    """Only those of the table of objects, because each S3 request reads that."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", GARAGE_ADMIN_PORT, timeout=30)) as connection:
+        in_namespace(node.name, connection.request, "GET", "/metrics")
+        metrics = connection.getresponse().read().decode()
+    return sum(map(float, re.findall(r'^\w*rpc_timeout_counter\w*\{.*Rpc:object".*\} (\S+)$', metrics, re.M)))
+
+
 def count_quick_pulls(client):
     def is_quick(number):
         time.sleep(number * PULL_INTERVAL_S)
@@ -117,18 +143,27 @@ def count_quick_pulls(client):
         return sum(pool.map(is_quick, range(PULL_COUNT)))
 
 
+def measure_power_off(cluster):
+    """The pulls start when the VIP has answered again, and the other attempts to reach it have ended."""
+    active = cluster.active()
+    timeouts_before = {node: count_rpc_timeouts(node) for node in cluster.members if node is not active}
+    seconds = time_power_off(active, cluster.client, "app", "small", OUTAGE_LIMIT_S, ATTEMPT_TIMEOUT_S)
+    quick_count = count_quick_pulls(cluster.client)
+    waiting_count = sum(count_rpc_timeouts(node) > before for node, before in timeouts_before.items())
+    say(f"    {active.node_name}: {seconds:.2f} s, {quick_count} quick pulls, {waiting_count} servers waited")
+    active.power_on()
+    return seconds, quick_count
+
+
 def measure_power_offs(cluster, manager, round_count):
-    """The pulls start when the VIP has answered again."""
-    times, quick_counts = [], []
+    rounds = []
     for _ in range(round_count):
-        active = cluster.active()
-        times.append(time_power_off(active, cluster.client, "app", "small", OUTAGE_LIMIT_S))
-        quick_counts.append(count_quick_pulls(cluster.client))
-        say(f"    {active.node_name} lost power: served after {times[-1]:.2f} s, {quick_counts[-1]} quick pulls")
-        active.power_on()
         manager.wait_ready(cluster)
+        rounds.append(measure_power_off(cluster))
+    times, quick_counts = zip(*rounds, strict=True)
     return (
-        f"served after {statistics.median(times):.2f} s ({min(times):.2f} to {max(times):.2f}); "
+        f"served after {statistics.median(times):.2f} s ({min(times):.2f} to {max(times):.2f}), "
+        f"{sum(seconds > SLOW_FAILOVER_S for seconds in times)} of {round_count} above {SLOW_FAILOVER_S} s; "
         f"{sum(quick_counts)} of {round_count * PULL_COUNT} pulls finish within {PULL_LIMIT_S} s"
     )
 
@@ -166,25 +201,57 @@ def measure_idle(node, programs):
     return f"{kib / 1024:.0f} MiB and {100 * used_s / IDLE_S:.1f} % of a CPU"
 
 
+def measure_rollout(side):
+    try:
+        return f"{side.rollout_s():.0f} s"
+    except REQUEST_ERRORS as error:
+        return f"failed: {error!r}"
+
+
+def measure_pushes(cluster):
+    """A short RPC timeout also applies to the blocks of a healthy cluster."""
+
+    def succeeds(number):
+        try:
+            cluster.client.push("pushed", f"v{number}", make_image(os.urandom(8).hex(), LAYER_BYTES["medium"]))
+        except REQUEST_ERRORS:
+            return False
+        return True
+
+    with limited_links(cluster.members), concurrent.futures.ThreadPoolExecutor(PUSH_COUNT) as pool:
+        return f"{sum(pool.map(succeeds, range(PUSH_COUNT)))} of {PUSH_COUNT} succeed"
+
+
 def measure(cluster, side, manager, round_count):
     manager.wait_ready(cluster)
     say(manager.NAME)
     say(f"  idle Active node: {measure_idle(cluster.active(), manager.PROGRAMS)}")
-    say(f"  rollout at {LINK_MBIT} Mbit/s: {side.rollout_s():.0f} s")
+    say(f"  rollout at {LINK_MBIT} Mbit/s: {measure_rollout(side)}")
+    say(f"  parallel pushes at {LINK_MBIT} Mbit/s: {measure_pushes(cluster)}")
     say(f"  the VIP is moved: {measure_move(cluster, manager)}")
-    manager.wait_ready(cluster)
     say(f"  the Active node loses power: {measure_power_offs(cluster, manager, round_count)}")
+
+
+def measure_peer(cluster, side, timeouts_ms, round_count):
+    replace_regha(cluster)
+    for timeout_ms in timeouts_ms:
+        say(f"Garage's RPC timeout is {timeout_ms} ms")
+        set_garage_timeouts(cluster, timeout_ms)
+        measure(cluster, side, Peer, round_count)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=5, help="number of power failures")
+    parser.add_argument("--rounds", type=int, default=30, help="number of power failures")
+    parser.add_argument("--rpc-timeout-ms", type=int, nargs="+", default=RPC_TIMEOUTS_MS, help="of the peer's Garage")
+    parser.add_argument("--only", choices=("regha", "peer"))
     options = parser.parse_args()
     with RecommendedCluster(root=root_with(say, "haproxy", "keepalived")) as cluster:
         side = Side(cluster.create().members, cluster.client)
-        measure(cluster, side, Regha, options.rounds)
-        replace_regha(cluster)
-        measure(cluster, side, Peer, options.rounds)
+        if options.only != "peer":
+            measure(cluster, side, Regha, options.rounds)
+        if options.only != "regha":
+            measure_peer(cluster, side, options.rpc_timeout_ms, options.rounds)
 
 
 if __name__ == "__main__":

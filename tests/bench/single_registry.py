@@ -62,6 +62,15 @@ def write_new_image(directory):
         (directory / digest(blob).removeprefix("sha256:")).write_bytes(blob)
 
 
+@contextlib.contextmanager
+def limited_links(nodes):
+    with contextlib.ExitStack() as undo:
+        for node in nodes:
+            run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
+            undo.callback(run, *f"tc -n {node.name} qdisc del dev eth0 root".split())
+        yield
+
+
 class Side:
     def __init__(self, nodes, client):
         self.nodes, self.client, self.meter = nodes, client, CpuMeter(nodes)
@@ -108,10 +117,7 @@ class Side:
             return (self.add_stalled_downloads(stack) - before) / STALLED_DOWNLOADS
 
     def rollout_s(self):
-        with contextlib.ExitStack() as undo:
-            for node in self.nodes:
-                run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
-                undo.callback(run, *f"tc -n {node.name} qdisc del dev eth0 root".split())
+        with limited_links(self.nodes):
             started = time.monotonic()
             self.pull("medium", ROLLOUT_CLIENTS, ROLLOUT_CLIENTS)
             return time.monotonic() - started

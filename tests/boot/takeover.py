@@ -19,9 +19,9 @@ def seconds_until_served(cluster, repository, tag):
     return seconds
 
 
-def time_power_off(node, client, repository, tag, limit_s=30):
+def time_power_off(node, client, repository, tag, limit_s=30, attempt_timeout_s=3):
     """From the loss of the node to the first login and manifest of a client that starts after it."""
-    client, served = client.using(timeout_s=3), []
+    client, served = client.using(timeout_s=attempt_timeout_s), []
 
     def attempt():
         with contextlib.suppress(*REQUEST_ERRORS):
