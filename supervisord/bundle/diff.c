@@ -77,8 +77,12 @@ static size_t get_yaml_key_length(const char *line)
 {
     const size_t indent = strspn(line, " -");
     const size_t name = strspn(line + indent, "abcdefghijklmnopqrstuvwxyz0123456789_");
+    const char *end = line + indent + name;
 
-    return name > 0 && line[indent + name] == ':' ? indent + name + 1 : 0;
+    /* Without a space after the colon, the line is part of a value, such as "user:password". */
+    if (name == 0 || end[0] != ':' || (end[1] != '\0' && !strchr(" \t\r\n", end[1])))
+        return 0;
+    return indent + name + 1;
 }
 
 static bool is_free_of_secrets(const char *line, size_t length)

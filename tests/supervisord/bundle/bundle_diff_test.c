@@ -66,6 +66,7 @@ static void diff_hides_secrets(void **unused)
         {"  s3: {bucket: a, secretkey: hunter2}", "  s3: (not shown)"},
         {"  - hunter2", "(not shown)"},
         {"    hunter2", "(not shown)"},
+        {"    admin:hunter2", "(not shown)"},
         {"  X-Door: [hunter2]", "(not shown)"},
     };
 
@@ -110,7 +111,7 @@ static void regha_conf_diff_hides_whole_lists(void **unused)
     free(shown);
 }
 
-static void repeated_line_is_shown_only_where_it_changed(void **unused)
+static void common_first_and_last_lines_are_not_shown(void **unused)
 {
     static const char *const cases[][3] = {
         {"a = {\n};\nc = {\n};\n", "a = {\n};\nb = {\n};\nc = {\n};\n",
@@ -159,7 +160,7 @@ int main(void)
         cmocka_unit_test(diff_shows_changed_line),
         cmocka_unit_test(diff_hides_secrets),
         cmocka_unit_test(regha_conf_diff_hides_whole_lists),
-        cmocka_unit_test(repeated_line_is_shown_only_where_it_changed),
+        cmocka_unit_test(common_first_and_last_lines_are_not_shown),
         cmocka_unit_test(long_diff_is_truncated_with_line_count),
     };
 
