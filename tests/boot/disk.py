@@ -103,7 +103,7 @@ class Disk:
         Another mount namespace can hold the stopped file system for minutes. Its last unmount writes out the cached
         metadata, which would corrupt the image under the next mount.
         """
-        with open(self.device, "r+b", buffering=0) as device:
+        with open(self.device, "rb", buffering=0) as device:
             status = bytearray(LOOP_STATUS_BYTES)
             fcntl.ioctl(device, LOOP_GET_STATUS64, status)
             struct.pack_into("Q", status, LOOP_SIZE_LIMIT_OFFSET, SECTOR_BYTES)

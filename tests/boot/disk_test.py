@@ -27,7 +27,7 @@ def held_in_another_namespace(disk):
 
     argv = ["unshare", "--mount", "sh", "-c", "echo ready; exec cat"]
     with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
-        holder.stdout.readline()
+        assert holder.stdout.readline() == b"ready\n"
         yield
     wait_for("the last unmount", is_unmounted)
 
