@@ -48,9 +48,11 @@ def main():
         os.execvp("unshare", ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
     shell("mount -t tmpfs -o mode=755 none /run; cp -a /etc /run/etc")
     lab.add_users("/run", ROOT / "etc/sysusers.d")
+    # A link-local address would appear a second or two later, and Chromium aborts its requests when addresses change.
     shell(f"""mount --bind /run/etc /etc; mount -t tmpfs -o mode=755 none /var/lib
         install -d -m 2755 -o regha-issuer -g regha /run/regha/issuer
-        ip link add lan type veth peer name far; for link in lo lan far; do ip link set $link up; done
+        ip link add lan type veth peer name far; for link in lan far; do ip link set $link addrgenmode none; done
+        for link in lo lan far; do ip link set $link up; done
         ip address add 192.0.2.11/24 dev lan; ip address add {VIP}/24 dev lan""")
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
 
