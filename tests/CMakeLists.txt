@@ -20,6 +20,7 @@ function(regha_lint name script)
 endfunction()
 regha_lint(style style_lint.py ${CMAKE_SOURCE_DIR})
 regha_lint(style_fails style_lint_test.py)
+regha_lint(source_walks source_walks_test.py)
 if(NOT REGHA_SANITIZE) # Sanitizers add variables to every object.
   get_property(pure_objects GLOBAL PROPERTY REGHA_PURE_OBJECTS)
   regha_lint(purity purity.py ${pure_objects})

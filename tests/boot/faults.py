@@ -21,9 +21,9 @@ def unified_cgroup(node):
 def process_ids(node):
     """The machine's processes, as the test sees them."""
     pids = []
-    with contextlib.suppress(OSError):  # A unit can end meanwhile.
-        for file in unified_cgroup(node).rglob("cgroup.procs"):
-            pids += file.read_text().split()
+    for directory, _, _ in os.walk(unified_cgroup(node)):
+        with contextlib.suppress(OSError):  # A unit can end meanwhile.
+            pids += pathlib.Path(directory, "cgroup.procs").read_text().split()
     return pids
 
 

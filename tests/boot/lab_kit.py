@@ -6,6 +6,7 @@ import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab/kit"))
 import certificates
+import changing_tree
 import client_programs
 import engines
 import garage
@@ -21,6 +22,7 @@ from machine import LabError
 __all__ = [
     "LabError",
     "certificates",
+    "changing_tree",
     "client_programs",
     "engines",
     "garage",

@@ -301,11 +301,9 @@ class Machine:
     def _remove_cgroup(folder):
         """The kernel takes a moment to let go of one whose last process has just ended."""
         def is_gone():
-            for path in sorted((path for path in folder.rglob("*") if path.is_dir()), reverse=True):
+            for path, _, _ in os.walk(folder, topdown=False):
                 with contextlib.suppress(OSError):
-                    path.rmdir()
-            with contextlib.suppress(OSError):
-                folder.rmdir()
+                    os.rmdir(path)
             return not folder.exists()
         with contextlib.suppress(MachineError):
             wait_for("the end of its cgroups", is_gone, 5, 0.05)

@@ -6,6 +6,7 @@ import re
 import ssl
 import textwrap
 
+from lab_kit import changing_tree
 from nspawn_machine import run
 from recommended import VIP
 from run import ROOT, expect
@@ -52,9 +53,15 @@ def follow(heading, node):
 
 def config_files(node):
     """{path: content} of the configuration files that all members must share."""
-    files = (file for directory in CONFIG_DIRECTORIES for file in (node.root / directory).rglob("*"))
-    paths = (str(file.relative_to(node.root)) for file in files if file.is_file())
-    return {path: (node.root / path).read_bytes() for path in paths if not LOCAL_FILE.search(path)}
+
+    def is_shared(file):
+        return not LOCAL_FILE.search(str(file.relative_to(node.root)))
+
+    return {
+        str(file.relative_to(node.root)): content
+        for directory in CONFIG_DIRECTORIES
+        for file, content in changing_tree.read_files(node.root / directory, is_shared).items()
+    }
 
 
 def differing_files(cluster):

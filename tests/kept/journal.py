@@ -6,6 +6,7 @@ TEXT = r'"(?:\\.|[^"\\\n])*"'
 SENTENCE = re.compile(rf'({TEXT}(?:\s*{TEXT})*)(?:\s*LOG_ID\(\s*({TEXT}(?:\s*{TEXT})*)\s*\))?')
 CALL = re.compile(r"\blog_(err|warning|info|debug|write|limited)\s*\(")
 ROW = re.compile(rf'\{{\s*{SENTENCE.pattern},\s*"([a-z_]+)"\}}')  # of a table: a sentence, and the field of its object
+SOURCE_DIRECTORIES = ("probes", "registry-launcher", "supervisord", "vrrp")
 OFFSET, PRIME = 0x6C62272E07BB014262B821756295C58D, (1 << 88) + 0x13B
 
 
@@ -42,8 +43,9 @@ def arguments(text, at):
 
 
 def sources(tree):
-    for path in sorted(tree.glob("*/**/*.c")):
-        if path.relative_to(tree).parts[0] != "tests" and not path.relative_to(tree).parts[0].startswith("build"):
+    """Enters no build directory, because another build may be changing it."""
+    for directory in SOURCE_DIRECTORIES:
+        for path in sorted((tree / directory).rglob("*.c")):
             yield path.read_text()
 
 

@@ -47,8 +47,12 @@ def say(path, line, message):
 def folder_of(path):
     return next((folder for folder in map(str, path.parents) if folder in FOLDERS), None)
 
+def source_files(root: pathlib.Path, pattern: str) -> list[pathlib.Path]:
+    """Enters no build directory, because another build may be changing it."""
+    return [file for top in {folder.partition("/")[0] for folder in FOLDERS} for file in (root / top).rglob(pattern)]
+
 def pure_files(root):
-    listed = "\n".join(file.read_text() for file in root.rglob("CMakeLists.txt"))
+    listed = "\n".join(file.read_text() for file in source_files(root, "CMakeLists.txt"))
     calls = re.findall(r"^regha_pure\((\S+)\s([^)]+)\)", listed, re.M)
     return {f"{folder}/{name}" for folder, names in calls for name in names.split()}
 
@@ -189,8 +193,7 @@ def check_calls(path, lines):
 
 def main(root):
     pure, includes = pure_files(root), {}
-    files = [file for folder in {folder.partition("/")[0] for folder in FOLDERS}
-             for file in (root / folder).rglob("*.[ch]") if folder_of(file.relative_to(root))]
+    files = [file for file in source_files(root, "*.[ch]") if folder_of(file.relative_to(root))]
     functions = functions_of(files)
     for file in sorted(files):
         path, text = file.relative_to(root), file.read_text()

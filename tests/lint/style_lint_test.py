@@ -63,7 +63,8 @@ ROWS += [(f"supervisord/{low}/a.c", f'#include "supervisord/{high}/b.h"',
           f"supervisord/{low} may not include supervisord/{high}/b.h, which is not below it") for low, high in UPWARDS]
 
 def findings(root, name, text):
-    (root / "CMakeLists.txt").write_text("regha_pure(vrrp protocol/fsm protocol/packet)\n")
+    (root / "vrrp").mkdir(exist_ok=True)
+    (root / "vrrp/CMakeLists.txt").write_text("regha_pure(vrrp protocol/fsm protocol/packet)\n")
     file = root / name
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(text)

@@ -7,6 +7,7 @@ import textwrap
 
 import pytest
 
+import changing_tree
 from default_cluster import DefaultCluster
 from lab import CLIENT, VIP
 from machine import wait_for
@@ -151,7 +152,7 @@ def test_a_file_that_was_not_written_is_no_edit(cluster):
         wait_for("n3 to save the change", lambda state=state, mark=mark: mark.encode() in state.read_bytes(), 60)
     obstruction.rmdir()
     cluster.wait_in_sync()
-    assert not list(n3.etc.rglob("*.unpublished*"))
+    assert not changing_tree.find(n3.etc, "*.unpublished*")
 
 
 @pytest.mark.long

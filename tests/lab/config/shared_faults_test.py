@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import changing_tree
 import registry
 from machine import wait_for
 from scenario import require
@@ -114,7 +115,7 @@ def test_writer_crashes(cluster):
     obstruction.rmdir()
     cluster.revive(n3)
     cluster.wait_in_sync()
-    require(not list(n3.etc.rglob("*.unpublished*")), "a file of the cluster was taken for a local edit")
+    require(not changing_tree.find(n3.etc, "*.unpublished*"), "a file of the cluster was taken for a local edit")
     edit(n1, REGHA_CONF, "", "# interrupted\n")
     command = n1.spawn(ADMIN, "apply")
     wait_for("the trial", lambda: "# interrupted" in path_of(n2, REGHA_CONF).read_text(), 30, every=0.005)

@@ -3,6 +3,7 @@
 import json
 import shutil
 
+import changing_tree
 import registry
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
@@ -41,9 +42,11 @@ def edit(node, path, old, new):
 
 def files_of(node):
     """{path: content} of the files that the shared configuration manages."""
-    found = [file for directory in ("regha", "docker/registry") for file in (node.etc / directory).rglob("*")]
-    return {str(file.relative_to(node.etc)): file.read_bytes() for file in found
-            if file.is_file() and file.parent.name != "shared" and ".unpublished" not in file.name}
+    def is_managed(file):
+        return file.parent.name != "shared" and ".unpublished" not in file.name
+
+    return {str(file.relative_to(node.etc)): content for directory in ("regha", "docker/registry")
+            for file, content in changing_tree.read_files(node.etc / directory, is_managed).items()}
 
 
 def everywhere(cluster, path, text):

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import changing_tree
 from machine import PYTHON, wait_for
 from pair import SECONDS, ip, shown, wait_router, wait_said
 from registry import PATH
@@ -75,7 +76,7 @@ def test_first_bundle(pair):
     pair.start(pair.nodes[:1])
     folder = pair.nodes[0].disk / "state/regha/bundles"
     wait_for("a generation", lambda: any(row["generation"] for row in shown(pair.nodes[0], "bundle")), 60, every=0.2)
-    stored = wait_for("a stored bundle", lambda: list(folder.rglob("*.bundle")), SECONDS)
+    stored = wait_for("a stored bundle", lambda: changing_tree.find(folder, "*.bundle"), SECONDS)
     require(all(b"#\n" * 50 in path.read_bytes() for path in stored), "the first bundle lacks the password file")
 
 

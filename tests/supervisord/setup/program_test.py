@@ -17,6 +17,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tests/lab/kit"))
+import changing_tree
 import images
 import lab
 import minio
@@ -150,14 +151,14 @@ def first_pull(stage, words):
         "/etc/docker/registry/config.yml").read_text()
     for path, mode in zip(FILES, (0o644, 0o600, 0o640)):
         assert (stage.folder / path.lstrip("/")).stat().st_mode & 0o777 == mode, path
-    assert not list((stage.folder / "disk/registry").rglob("setup*")), "the test object is still there"
+    assert not changing_tree.find(stage.folder / "disk/registry", "setup*"), "the test object is still there"
     probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.manifest.v1+json",
                                f"http://{REGISTRY}/v2/regha/any/manifests/latest").stdout
     assert '"config":' in probed, f"the probe finds no image: {probed}"
     image = images.make(stage.folder, "first", [300_000])
     images.push(stage.machine, image, REGISTRY)
     images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
-    assert list((stage.folder / "disk/registry").rglob("link*")), "the image is not in MinIO"
+    assert changing_tree.find(stage.folder / "disk/registry", "link*"), "the image is not in MinIO"
     print("  ok --yes: an image was pushed, pulled, and is in MinIO", flush=True)
 
 
