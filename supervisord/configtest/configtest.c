@@ -79,7 +79,9 @@ static void warn_about_other_vrrp_daemon(const struct settings *settings, FILE *
         if (keepalived_other_daemon_uses_vrid(&other_daemon, &settings->routers[i].params))
             fprintf(err,
                     "warning: keepalived on this machine uses VRID %u, so virtual router \"%s\" "
-                    "stays inactive on this node until keepalived stops\n",
+                    "stays inactive on this node until keepalived stops; if the user regha cannot "
+                    "read " KEEPALIVED_CONF
+                    ", stop keepalived before you start reghad, or both can become Active\n",
                     settings->routers[i].params.vrid, settings->routers[i].params.name);
 }
 

@@ -214,6 +214,7 @@ def to_regha(cluster, node):
     node.start()
     judged = node.run("/usr/local/sbin/reghad", "-t").stderr
     require("uses VRID 51" in judged, f"-t does not warn of the keepalived beside it: {judged}")
+    require("if the user regha cannot read" in judged, f"-t does not name the condition for waiting: {judged}")
     wait_for(f"regha on {node.name} to leave the VRID to keepalived",
              lambda: "keepalived" in ((cluster.router(node) or {}).get("why_not") or ""), 15)
     cluster.stop_keepalived(node)
