@@ -223,6 +223,14 @@ class Promotions(TwoSites):
         self.assertIn("keeps its certificate", self.promote()["output"])
         self.assertEqual(CA.read_text(), own)
 
+    def test_renamed_snapshot_needs_force(self):
+        secure()
+        self.become_second_site()
+        (copy,) = (self.mirror.tree / "regha/baseline").iterdir()
+        copy.rename(copy.with_name("20990101T000000Z"))
+        self.assertIn("--force accepts it", self.promote(status=6)["error"])
+        self.assertEqual(self.promote("--force")["users"], ["alice"])
+
     def test_users_are_the_newest_even_if_an_image_is_damaged(self):
         self.become_second_site()
         switch_site("second", "main")
