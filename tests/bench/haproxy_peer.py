@@ -244,7 +244,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=30, help="number of power failures")
     parser.add_argument("--rpc-timeout-ms", type=int, nargs="+", default=RPC_TIMEOUTS_MS, help="of the peer's Garage")
-    parser.add_argument("--only", choices=("regha", "peer"))
+    parser.add_argument("--only", choices=("regha", "peer"), help="measure only this side")
     options = parser.parse_args()
     with RecommendedCluster(root=root_with(say, "haproxy", "keepalived")) as cluster:
         side = Side(cluster.create().members, cluster.client)
