@@ -222,7 +222,7 @@ class Machine:
 
     def install(self, build):
         """On the running machine, as somebody does who builds it there."""
-        # flock, because "cmake --install" writes to the build directory and machines are set up in parallel.
+        # flock, because machines are set up in parallel, and a build older than 0.4.0 does not lock its directory.
         run("flock", build, "cmake", "--install", build, env={**os.environ, "DESTDIR": str(self.root)})
 
     def _mount(self, what, where, *options):
