@@ -6,6 +6,7 @@ import ssl
 
 import pytest
 
+from lab_kit import changing_tree
 from move_load import Load, check_pulls
 from nspawn_machine import wait_for
 from operate import CONFIG_YML, REGHA_CONF, blocks
@@ -61,7 +62,7 @@ def kill_setup(node, condition):
 
 
 def files_below(node, directory):
-    return {path: path.read_bytes() for path in node.path(directory).rglob("*") if path.is_file()}
+    return changing_tree.read_files(node.path(directory))
 
 
 def import_volume(node):

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from lab_kit import garage
 from nspawn_machine import wait_for
 from operate import CLUSTER_KEY, blocks, inline
 from recommended import DIRECTORY
@@ -31,7 +32,7 @@ def failed_zones(node):
 
 
 def layer_blocks(node):
-    return {file.name for file in node.disk.path.glob("data/??/??/*.zst") if file.stat().st_size >= LAYER_BYTES}
+    return {file.name for file in garage.block_files(node.disk.path, LAYER_BYTES)}
 
 
 @pytest.mark.parametrize("lose", [lose_disk, lose_machine])

@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+from lab_kit import garage
 from nspawn_machine import wait_for
 from operate import printed_password, under_load
 from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, find_join_line
@@ -49,10 +50,7 @@ def count_copies(cluster):
     """{block of a layer: number of members that have it}. The write probe leaves smaller, unused blocks."""
     counts = collections.Counter()
     for node in cluster.members:
-        for file in node.disk.path.glob("data/??/??/*"):
-            with contextlib.suppress(FileNotFoundError):
-                if file.stat().st_size >= LAYER_BYTES and ".tmp" not in file.name:
-                    counts[file.name[:64]] += 1
+        counts.update(file.name[:64] for file in garage.block_files(node.disk.path, LAYER_BYTES))
     return counts
 
 

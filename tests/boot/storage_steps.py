@@ -6,6 +6,7 @@ import itertools
 import re
 import time
 
+from lab_kit import garage
 from nspawn_machine import wait_for
 from registry_client import REQUEST_ERRORS, make_image
 
@@ -48,12 +49,7 @@ def refuses(node, command, reason):
 
 
 def layer_blocks(node):
-    blocks = set()
-    for file in node.disk.path.glob("data/??/??/*"):
-        with contextlib.suppress(FileNotFoundError):
-            if file.suffix in ("", ".zst") and file.stat().st_size >= LAYER_BYTES:
-                blocks.add(file.relative_to(node.disk.path))
-    return blocks
+    return {file.relative_to(node.disk.path) for file in garage.block_files(node.disk.path, LAYER_BYTES)}
 
 
 def push_until(has_ended, client, repository, images, pause_s=2):

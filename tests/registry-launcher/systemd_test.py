@@ -247,7 +247,7 @@ def test_bus(machine, want):
 def host_pid(machine, pid):
     """The number outside of a process of the machine."""
     own = os.readlink(f"/proc/{machine.leader}/ns/pid")
-    for status in pathlib.Path("/proc").glob("[0-9]*/status"):
+    for status in (process / "status" for process in pathlib.Path("/proc").glob("[0-9]*")):
         try:
             if os.readlink(status.parent / "ns/pid") == own and f"\t{pid}\n" in next(
                     line for line in status.read_text().splitlines(True) if line.startswith("NSpid:")):

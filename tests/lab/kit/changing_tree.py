@@ -16,7 +16,7 @@ def find(top, pattern):
     ]
 
 
-def read_files(top, is_wanted):
+def read_files(top, is_wanted=lambda _: True):
     """{path: content} of the regular files below `top` whose path `is_wanted` accepts."""
     contents = {}
     for path in find(top, "*"):

@@ -44,6 +44,16 @@ DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadat
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
 
+def block_files(directory, min_bytes=0):
+    """The complete blocks in the subdirectory `data`. A running Garage renames and deletes files there."""
+    found = set()
+    for path in directory.glob("data/??/??/*"):
+        with contextlib.suppress(FileNotFoundError):
+            if path.suffix in ("", ".zst") and path.stat().st_size >= min_bytes:
+                found.add(path)
+    return found
+
+
 def cache_directory(build):
     """For a key of BUILDS. Another pin in etc/garage-package, or another patch, gets another directory."""
     source, _ = BUILDS[build]

@@ -48,7 +48,7 @@ def run_once_allowed(node, script):
 
 
 def blocks(node):
-    return {path for path in (node.disk / "data").glob("*/*/*") if path.stat().st_size >= MIB}
+    return garage.block_files(node.disk, MIB)
 
 
 def push_and_empty_blocks(cluster, name, nodes):

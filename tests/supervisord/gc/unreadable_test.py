@@ -105,7 +105,7 @@ class Garage(RealStore):
         self.check_healing()
 
     def data_files(self):
-        return (self.store.minio.directory / "data").glob("*/*/*")
+        return real.garage.block_files(self.store.minio.directory)
 
     def damage(self, name, digests, files):
         how, part = name.split("-")

@@ -83,7 +83,7 @@ class WithRegistry:
         server = self.store.minio
 
         def count():
-            blocks = [path for path in (server.directory / "data").glob("*/*/*") if path.stat().st_size >= MIB]
+            blocks = real.garage.block_files(server.directory, MIB)
             return sum(
                 bool(re.search(r"Refcount:\s+[1-9]", server.run("block", "info", path.name[:64]).stdout))
                 for path in blocks
