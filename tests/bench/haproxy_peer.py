@@ -23,6 +23,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 from faults import process_ids
+from lab_kit import garage
 from nspawn_machine import MachineError, root_with, wait_for
 from operate import CONFIG_YML
 from recommended import VIP, RecommendedCluster
@@ -60,7 +61,7 @@ listen registry
     default-server check inter 100ms fall 3 rise 2
 """
 DIAGNOSIS = "set +e; systemctl status garage docker-registry; garage status; ss -tno"
-BACKEND_PORT, GARAGE_ADMIN_PORT = 5001, 3903
+BACKEND_PORT = 5001
 RPC_TIMEOUTS_MS, PING_TIMEOUT_MS = (100, 2000), 1000
 SLOW_FAILOVER_S = 1
 OUTAGE_LIMIT_S = 400  # without a circuit breaker, Garage waits for a silent node
@@ -122,8 +123,8 @@ def set_garage_timeouts(cluster, rpc_timeout_ms):
 
 
 def count_rpc_timeouts(node):
-    """Only those of the table of objects, because each S3 request reads that."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", GARAGE_ADMIN_PORT, timeout=30)) as connection:
+    """Counts only the timeouts of Garage's object table, which each S3 request reads."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", garage.ADMIN_PORT, timeout=30)) as connection:
         in_namespace(node.name, connection.request, "GET", "/metrics")
         metrics = connection.getresponse().read().decode()
     return sum(map(float, re.findall(r'^\w*rpc_timeout_counter\w*\{.*Rpc:object".*\} (\S+)$', metrics, re.M)))
@@ -243,7 +244,7 @@ def measure_peer(cluster, side, timeouts_ms, round_count):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=30, help="number of power failures")
-    parser.add_argument("--rpc-timeout-ms", type=int, nargs="+", default=RPC_TIMEOUTS_MS, help="of the peer's Garage")
+    parser.add_argument("--rpc-timeout-ms", type=int, nargs="+", default=RPC_TIMEOUTS_MS, help="for the peer's Garage")
     parser.add_argument("--only", choices=("regha", "peer"), help="measure only this side")
     options = parser.parse_args()
     with RecommendedCluster(root=root_with(say, "haproxy", "keepalived")) as cluster:
