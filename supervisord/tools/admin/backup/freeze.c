@@ -34,7 +34,7 @@ int admin_freeze_check_nodes(const struct admin_backup_task *task)
             admin_daemon_command(settings, NULL, task->err, "wait 3s heard %s", name) < 0)
             return err_set(
                 task->err, EPERM,
-                "node %s is not reachable, and every node must refuse pushes; start it or remove it",
+                "node %s is not reachable, so pushes cannot be turned off there; start or remove that node",
                 name);
     }
     return 0;

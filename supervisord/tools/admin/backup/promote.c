@@ -87,7 +87,7 @@ static void print_next_steps(struct admin_backup_task *task, const char *name)
     if (!task->reads_key)
         admin_backup_task_print(
             task,
-            "This site keeps its own certificate and users. For those of the main site, run:\n"
+            "This site keeps its own certificate and users. To use the main site's instead, run:\n"
             "  reghactl backup promote --confirm --key-stdin <recovery.key");
     else if (name[0] != '\0')
         admin_backup_task_print(task, "Point %s to this site in DNS.", name);
