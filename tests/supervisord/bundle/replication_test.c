@@ -46,6 +46,7 @@ struct node {
     struct world_node *node_pointers[NODES];
     struct world_event events[WORLD_EVENTS_MAX];
     char dir[64];
+    bool evaluates_after_each_request; /* Otherwise only at the end of a loop iteration. */
 };
 
 struct fixture {
@@ -66,7 +67,11 @@ struct fixture {
 
 static void dispatch(void *owner, const struct incoming_request *call, struct monotime now)
 {
-    bundle_server_handle_request(((struct node *)owner)->bundles, call, now);
+    struct node *node = owner;
+
+    bundle_server_handle_request(node->bundles, call, now);
+    if (node->evaluates_after_each_request)
+        (void)bundle_replication_evaluate(node->bundles, now);
 }
 
 static struct agreement *agreement_of(const struct fixture *fixture, int node_index)
@@ -337,10 +342,16 @@ static void identical_files_are_published_automatically(void **state)
     assert_int_equal(*votes, earlier_votes + 1);
 }
 
-static bool one_second_elapsed(struct fixture *fixture)
+static bool reports_expected_issue(struct fixture *fixture)
 {
-    return monotime_is_deadline_reached(fixture->deadline,
-                                        monotime_add(monotime_now(), TIMEOUT_NS - NS_PER_S));
+    return strstr(bundle_status(fixture, 0)->replication_issue, fixture->expected_issue) != NULL;
+}
+
+/* Waits until the bundle issue of n1 contains `text`. */
+static void await_issue(struct fixture *fixture, const char *text)
+{
+    fixture->expected_issue = text;
+    await(fixture, text, reports_expected_issue);
 }
 
 /*
@@ -362,7 +373,7 @@ static void rolled_back_files_are_not_republished(void **state)
     stop_node(fixture, 0);
     start_node(fixture, 0);
     capture(fixture, 0, "version: 0.2");
-    await(fixture, "a second to pass", one_second_elapsed);
+    await_issue(fixture, "a different bundle was published after them");
     await_generation(fixture, 3);
     assert_true(bundle_status(fixture, 0)->differs_from_local_files);
     for (int i = 0; i < NODES; i++)
@@ -409,11 +420,6 @@ static void publish_previous(struct fixture *fixture, uint64_t previous, uint64_
     await_generation(fixture, generation);
 }
 
-static bool reports_expected_issue(struct fixture *fixture)
-{
-    return strstr(bundle_status(fixture, 0)->replication_issue, fixture->expected_issue) != NULL;
-}
-
 /* Files are copied to the nodes one at a time, and an error in them is copied too. */
 static void unsettled_or_invalid_files_are_not_published(void **state)
 {
@@ -425,13 +431,11 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     first->auto_publish_delay_ns = TIMEOUT_NS;
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
-    fixture->expected_issue = "if they stay unchanged";
-    await(fixture, "the new files to be seen everywhere", reports_expected_issue);
+    await_issue(fixture, "if they stay unchanged");
     snprintf(fixture->nodes[0].world_registry.config_error,
              sizeof(fixture->nodes[0].world_registry.config_error), "line 1");
     first->auto_publish_delay_ns = 0;
-    fixture->expected_issue = "the files are invalid";
-    await(fixture, "the mistake to be told", reports_expected_issue);
+    await_issue(fixture, "the files are invalid");
     assert_int_equal(bundle_status(fixture, 0)->generation, 1);
     assert_int_equal(publish(fixture, 0, 0, &err), 0);
     await_generation(fixture, 2);
@@ -505,10 +509,8 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     set_first_node_paused(fixture, true);
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
-    await(fixture, "a second to pass", one_second_elapsed);
+    await_issue(fixture, "published after reghactl resume");
     await_generation(fixture, 1);
-    assert_non_null(
-        strstr(bundle_status(fixture, 0)->replication_issue, "published after reghactl resume"));
     /* n2 may have offered generation 1 again, if it did not know the vote of n3 yet. */
     const uint64_t earlier_attempts = bundle_status(fixture, 1)->publish_attempt.number;
     /* An operator can still publish manually. */
@@ -558,8 +560,7 @@ static void failing_bundle_is_rolled_back(void **state)
     for (int pass = 0; pass < 2; pass++) /* The faulty files are copied again. */
         for (int i = 0; i < NODES; i++)
             capture(fixture, i, pass == 0 ? "version: 0.3" : "version: 0.2");
-    fixture->expected_issue = "the registry failed before";
-    await(fixture, "the files to be held back", reports_expected_issue);
+    await_issue(fixture, "the registry failed before");
     assert_int_equal(bundle_status(fixture, 0)->generation, 3);
     /* An operator can still publish them manually. */
     assert_int_equal(publish(fixture, 2, 0, &err), 0);
@@ -623,7 +624,7 @@ static void send_bundle_request(struct fixture *fixture, enum request_type type,
                                              .body = body,
                                              .body_bytes = (size_t)head_bytes +
                                                            bundle_data->length_bytes - cut_bytes,
-                                             .deadline = monotime_add(monotime_now(), 5 * NS_PER_S),
+                                             .deadline = monotime_add(monotime_now(), TIMEOUT_NS),
                                              .on_reply = handle_answer,
                                              .owner = fixture};
     fixture->result = INT32_MAX;
@@ -635,10 +636,8 @@ static void send_bundle_request(struct fixture *fixture, enum request_type type,
 static void corrupt_offer_is_rejected(void **state)
 {
     struct fixture *fixture = *state;
-    char other[DIGEST_TEXT_BYTES];
 
     publish_first_generation(fixture);
-    digest_compute("others", 6, other);
     const char *node_list_digest = fixture->nodes[0].bundles->node_list_digest;
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 0, node_list_digest, -EPROTO);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_OFFER, 3, node_list_digest, -EPROTO);
@@ -657,6 +656,11 @@ static void commit_with_other_node_list_is_rejected(void **state)
     char other[DIGEST_TEXT_BYTES];
 
     publish_first_generation(fixture);
+    /*
+     * send_bundle_request() announces generation 9, which n1 has not committed. A poll reply from
+     * n1 in the same loop iteration would replace the commit, and no later poll would restore it.
+     */
+    fixture->nodes[1].evaluates_after_each_request = true;
     digest_compute("others", 6, other);
     send_bundle_request(fixture, REQUEST_TYPE_BUNDLE_COMMIT, 0, other,
                         BUNDLE_CONSENSUS_VOTE_NODE_LIST_DIFFERS);
