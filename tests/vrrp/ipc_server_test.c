@@ -41,6 +41,7 @@ struct fixture {
     struct channel_client *reghad;     /* Mock of reghad. */
     struct desired_state_set sets[MAX_SETS];
     size_t set_count;
+    size_t keepalive_count;
     /* Types of the messages that reghad received, in order. */
     uint8_t received_types[MAX_RECEIVED];
     size_t received_count;
@@ -55,10 +56,15 @@ static void net_handle_desired_states(void *owner, struct channel_peer *peer,
                                       struct monotime now)
 {
     struct fixture *fixture = owner;
-    struct desired_state_set *desired_state_set = &fixture->sets[fixture->set_count++];
 
     (void)peer;
     (void)now;
+    /* A keepalive is an empty partial set. A timer sends it, so it can arrive at any step. */
+    if (desired_states->is_partial && desired_states->count == 0) {
+        fixture->keepalive_count++;
+        return;
+    }
+    struct desired_state_set *desired_state_set = &fixture->sets[fixture->set_count++];
     assert_true(fixture->set_count < MAX_SETS);
     desired_state_set->partial = desired_states->is_partial;
     desired_state_set->count = desired_states->count;
@@ -303,6 +309,36 @@ static void test_sends_nothing_before_first_desired_states(void **state)
     assert_false(fixture->sets[0].desired_states[0].should_own_addresses);
 }
 
+static void expire_keepalive_timer(struct fixture *fixture)
+{
+    struct loop_timer *timer = &fixture->net.keepalive_timer;
+    const struct monotime now = monotime_now();
+
+    fixture->net.last_keepalive_at = now; /* No keepalive is sent right after a stall. */
+    timer->handler(timer, now);
+    loop_timer_cancel(fixture->loop, timer);
+}
+
+static bool has_keepalive(const struct fixture *fixture)
+{
+    return fixture->keepalive_count > 0;
+}
+
+static void test_keepalives_begin_after_first_desired_states(void **state)
+{
+    struct fixture *fixture = *state;
+
+    open_net(fixture);
+    open_reghad(fixture);
+    run_until(fixture, both_ready);
+    expire_keepalive_timer(fixture);
+    send_desired_states(fixture, 1, 1, false);
+    run_until(fixture, has_desired_state_set); /* A keepalive would arrive before this set. */
+    assert_int_equal(fixture->keepalive_count, 0);
+    expire_keepalive_timer(fixture);
+    run_until(fixture, has_keepalive);
+}
+
 /* Desired states that arrive before regha-net connects are kept for it. */
 static void test_resends_desired_states_when_net_connects(void **state)
 {
@@ -474,6 +510,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_sends_nothing_before_first_desired_states, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_keepalives_begin_after_first_desired_states, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_resends_desired_states_when_net_connects, setup,
                                         teardown),
