@@ -10,7 +10,8 @@
 
 /*
  * If reghad handles a timeout late by more than a quarter of that timeout, reghad itself was
- * stalled. The timeout then does not count as a server failure.
+ * stalled. The timeout then does not count as a server failure. A stall that ends before the
+ * timeout is not detected, and can fail one attempt.
  */
 #define MAX_TIMER_LATENESS_DIVISOR 4
 

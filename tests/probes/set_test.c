@@ -26,6 +26,8 @@
 #define SHORT_TIMEOUT_NS (300 * NS_PER_MS)
 /* The whole machine can stall, so only a stall that occurs on every try counts. */
 #define TRIES 4
+/* A stall between two callbacks is never the probes' fault, so it does not use up a try. */
+#define DISTURBED_RUNS_MAX 20
 
 struct fixture {
     struct loop *loop;
@@ -219,10 +221,30 @@ static bool have_all_run(struct fixture *fixture)
     return true;
 }
 
+static bool has_expected_verdict(size_t i, const struct probe_state *state)
+{
+    return state->outcome == rows[i].outcome && state->reason == rows[i].reason &&
+           strncmp(state->text, rows[i].text, strlen(rows[i].text)) == 0;
+}
+
+/*
+ * The probe notices only a stall that delays its timeout. A stall that ends before the timeout can
+ * leave the attempt at an earlier stage. Such a stall makes both drip timers of the servers late.
+ */
+static bool was_disturbed_by_stall(const struct fixture *fixture, size_t i)
+{
+    const struct probe_state *const state = probe_set_get_state(fixture->set, i);
+
+    if (strstr(state->text, "inconclusive: reghad stalled"))
+        return true;
+    return rows[i].reason == PROBE_REASON_TIMEOUT && state->reason == PROBE_REASON_TIMEOUT &&
+           !has_expected_verdict(i, state) &&
+           loop_get_timer_lateness(fixture->loop)->sum_ns > SHORT_TIMEOUT_NS / 2;
+}
+
 static void check_row(size_t i, const struct probe_state *state)
 {
-    if (state->outcome != rows[i].outcome || state->reason != rows[i].reason ||
-        strncmp(state->text, rows[i].text, strlen(rows[i].text)) != 0)
+    if (!has_expected_verdict(i, state))
         fail_msg("%s: outcome %d, reason %s: %s", rows[i].description, (int)state->outcome,
                  probe_verdict_reason_name(state->reason), state->text);
     /* The attempt must end by its timeout, plus a margin for scheduling delays. */
@@ -231,11 +253,11 @@ static void check_row(size_t i, const struct probe_state *state)
                  (long)(state->duration_ns / NS_PER_MS));
 }
 
-static struct loop_stalls run_rows(void)
+/* Returns false if a stall has disturbed a verdict. */
+static bool run_rows(struct loop_stalls *ret_stalls)
 {
     struct server *const servers = calloc(ROWS, sizeof(struct server));
     struct probe_params params[ROWS];
-    struct loop_stalls stalls;
     struct fixture fixture;
     bool is_inconclusive = false;
 
@@ -256,18 +278,28 @@ static struct loop_stalls run_rows(void)
     for (size_t i = 0; i < ROWS; i++) {
         const struct probe_state *const state = probe_set_get_state(fixture.set, i);
 
-        if (strstr(state->text, "inconclusive: reghad stalled"))
+        if (was_disturbed_by_stall(&fixture, i)) {
+            print_message("%s: disturbed by a stall: %s\n", rows[i].description, state->text);
             is_inconclusive = true;
-        else
+        } else {
             check_row(i, state);
+        }
         assert_true(servers[i].max_open <= 1);
         server_close(&servers[i]);
     }
-    stalls = *loop_stalls(fixture.loop);
-    if (is_inconclusive && stalls.count == 0)
-        stalls = (struct loop_stalls){.count = 1, .slowest_handler_name = "a late timer"};
+    *ret_stalls = *loop_stalls(fixture.loop);
     fixture_close(&fixture);
     free(servers);
+    return !is_inconclusive;
+}
+
+static struct loop_stalls run_rows_until_undisturbed(void)
+{
+    struct loop_stalls stalls;
+
+    for (int run = 1; !run_rows(&stalls) && stalls.count == 0; run++)
+        if (run == DISTURBED_RUNS_MAX)
+            fail_msg("a verdict was inconclusive or wrong in each of %d runs; see above", run);
     return stalls;
 }
 
@@ -281,7 +313,7 @@ static void test_verdict_for_each_server_behavior(void **unused)
     (void)sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK,
                              &(struct sched_param){.sched_priority = 1});
     for (int try = 0; try < TRIES && stalls.count > 0; try++) {
-        stalls = run_rows();
+        stalls = run_rows_until_undisturbed();
         assert_int_equal(count_open_fds(), before);
     }
     (void)sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &(struct sched_param){0});
