@@ -275,6 +275,23 @@ static void test_disconnects_slow_client(void **state)
 }
 
 /*
+ * Retries, because the per-host limit is exceeded until the server notices the closed connections.
+ */
+static void expect_alive_soon(void)
+{
+    bool alive = false;
+
+    for (int i = 0; i < 500 && !alive; i++) {
+        char *response = send_request("GET /live" REQUEST_END);
+
+        alive = strstr(response, "200 OK") != NULL;
+        free(response);
+        (void)poll(NULL, 0, alive ? 0 : 20);
+    }
+    assert_true(alive);
+}
+
+/*
  * Opens more idle connections than one host is allowed: all are closed, and later requests are
  * served.
  */
@@ -291,24 +308,7 @@ static void test_closes_idle_connections(void **state)
         assert_string_equal(response, "");
         free(response);
     }
-    expect_alive();
-}
-
-/*
- * Retries, because the per-host limit is exceeded until the server notices the closed connections.
- */
-static void expect_alive_soon(void)
-{
-    bool alive = false;
-
-    for (int i = 0; i < 500 && !alive; i++) {
-        char *response = send_request("GET /live" REQUEST_END);
-
-        alive = strstr(response, "200 OK") != NULL;
-        free(response);
-        (void)poll(NULL, 0, alive ? 0 : 20);
-    }
-    assert_true(alive);
+    expect_alive_soon();
 }
 
 static void test_survives_early_disconnects(void **state)
