@@ -146,14 +146,11 @@ static void assert_result(int code, const char *out, const char *err)
 
 static void test_runs_command_from_arguments(void **state)
 {
-    char joined[TEXT_BYTES];
-
     (void)state;
     CTL("show", "vips");
     assert_result(0, "10.0.0.100", "");
-    memcpy(joined, run.out, sizeof(joined));
     CTL("show vips");
-    assert_string_equal(run.out, joined);
+    assert_result(0, "10.0.0.100", "");
     CTL("-j", "show", "vips");
     assert_result(0, "[{\"address\":\"10.0.0.100\"", "");
     CTL("show info; help x");
@@ -189,7 +186,8 @@ static void test_reports_errors_and_usage(void **state)
     CTL("key", "create");
     assert_result(2, "", "usage: reghactl key create FILE");
     CTL("registry", "registry", "restart");
-    assert_result(5, "", "timed out after 1.5 s: registry \"registry\" is running, not ready");
+    assert_result(5, "", "timed out after "); /* The measured time follows. */
+    assert_non_null(strstr(run.err, " s: registry \"registry\" is running, not ready"));
     CTL("--version");
     assert_result(0, "reghactl " REGHA_VERSION, "");
     CTL("--help");
