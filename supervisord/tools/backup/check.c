@@ -123,11 +123,12 @@ static void report_causes(const struct backup_archive *archive, size_t index,
     struct image_check check = {archive, archive->snapshots[index].name, {""}};
 
     if (archive->snapshots[index].is_unreadable)
-        backup_job_report(job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
-                          "its list is damaged; delete it from " BACKUP_ARCHIVE_SNAPSHOTS_DIR);
+        backup_job_report(
+            job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
+            "its image list is damaged; delete the list from " BACKUP_ARCHIVE_SNAPSHOTS_DIR);
     if (backup_archive_is_suspect(archive, index))
         backup_job_report(job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
-                          "its list was altered, or written without this backup's key");
+                          "its image list was altered, or was written without this backup's key");
     for (const struct backup_name *name = snapshot->names.first; name; name = name->next)
         if (backup_inventory_walk(snapshot, name->manifest, check_blob, &check) < 0)
             backup_job_report_name(job, BACKUP_OUTCOME_DAMAGED, name, check.cause.text);

@@ -93,7 +93,7 @@ static int report_unsafe_object(struct problem_check_context *context,
         GC_PROBLEM_FORMAT(problem.remedy,
                           "remove it, or replace a symbolic link with a copy of its target");
     } else {
-        GC_PROBLEM_FORMAT(problem.description, "%s is listed but contains no digest",
+        GC_PROBLEM_FORMAT(problem.description, "the link file %s contains no digest",
                           unsafe_object->key);
         GC_PROBLEM_FORMAT(problem.remedy, "push the image again, or delete %s from the storage",
                           problem.tag[0] != '\0' ? "the tag's directory" : "this key");

@@ -62,8 +62,8 @@ static int check_hook_access(const struct admin_file *file, const char *hook_use
     if ((needed_access & ~get_non_owner_access(&status, user)) == 0)
         return 0;
     return err_set(err, EPERM,
-                   "root will own %s, so hooks of user %s could not use it; give that user's "
-                   "group access, or move it to " ADMIN_LOCAL_DIR,
+                   "root will own %s, so hooks that run as %s would lose access; grant "
+                   "access to that user's group, or move the file to " ADMIN_LOCAL_DIR,
                    file->path, hook_user);
 }
 

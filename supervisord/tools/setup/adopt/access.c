@@ -176,7 +176,8 @@ static int check_token_server(const struct setup_source *source,
             return 0;
     return err_set(
         err, ENOTSUP,
-        "the token server has the registry's name, which moves to the cluster; give it a name of its own first");
+        "the token server has the registry's name, and that DNS name will point to the cluster; "
+        "first give the token server another DNS name");
 }
 
 static int offer_node_proxy(const struct setup_options *options, struct setup_adopt_access *access,

@@ -123,8 +123,9 @@ void setup_adopt_report_cutover(const struct setup_adopt_record *record)
 
 void setup_adopt_report_way_back(const struct setup_adopt_record *record)
 {
-    puts("The old storage is unchanged. To go back with the pushes that were made since, follow\n"
-         "\"Go back\" in regha-install(7).");
+    puts(
+        "The old storage is unchanged. To return to the old registry and keep all new pushes, follow\n"
+        "\"Go back\" in regha-install(7).");
     if (record->stop.action_count == 0)
         return;
     puts("In that procedure, these commands start the old registry:\n");
