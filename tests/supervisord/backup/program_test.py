@@ -610,6 +610,8 @@ class Guards(Case):
         self.list_path(self.first).rename(self.list_path("20200101T000000Z")).write_text("cut")
         self.replace_first_image()
         results = [admin("backup") for _ in range(3)]
+        if results[0]["snapshot"][:6] != results[2]["snapshot"][:6]:  # A new month keeps another snapshot.
+            results = [admin("backup") for _ in range(3)]
         self.assertEqual((results[2]["pruned"], results[2]["skipped"]), ([results[1]["snapshot"]], ["unused blobs"]))
         self.assertIn(pretended.data(self.images[0][1]), self.archive.keys())
 
