@@ -33,7 +33,9 @@ class WithGarbage(unittest.TestCase):
         return Reghad([PROGRAM, "serve", self.config])
 
     def collect(self, reghad=None, **job):
-        return (reghad or self.start()).run(**{"consistent": True, "single_copy": True, "grace": 1e-9, **job})
+        report = (reghad or self.start()).run(**{"consistent": True, "single_copy": True, "grace": 1e-9, **job})
+        self.store.finish_abandoned_requests()
+        return report
 
     def refuses(self, words, **job):
         self.assertIn(words, self.collect(**job).reason)
@@ -216,6 +218,7 @@ class WithClock(WithGarbage):
         with contextlib.suppress(ConnectionError):
             self.collect(dead, single_copy=False, on={"replicas": lambda: data(self.garbage) not in self.store.objects and dead.process.kill()})
         self.assertEqual((dead.process.wait(), data(self.garbage) in self.store.objects), (-9, False))
+        self.store.finish_abandoned_requests()
         reghad = self.start()
         report = self.collect(reghad, task="resume", single_copy=False, on={"replicas": lambda: "n3"})
         self.assertEqual((report.reason, reghad.orders[-1], data(self.garbage) in self.store.objects), ("", "end", True))
@@ -232,6 +235,7 @@ class WithClock(WithGarbage):
             self.collect(reghad, on={"replicas": lambda: key not in self.store.objects and fail()}, **job)
         if crashes:
             self.assertEqual(reghad.process.wait(), -9)
+            self.store.finish_abandoned_requests()
             self.collect(task="resume", single_copy=False, on={"replicas": lambda: "n3"})
         self.assertIn(("PUT", key), self.store.asked)
         return job

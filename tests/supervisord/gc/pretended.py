@@ -7,6 +7,7 @@ import http.server
 import json
 import os
 import pathlib
+import select
 import signal
 import socket
 import struct
@@ -81,6 +82,9 @@ class Store:
 
     def index(self, *images, tag=None):
         return self.manifest({"schemaVersion": 2, "mediaType": INDEX, "manifests": [*map(named, images)]}, tag)
+
+    def finish_abandoned_requests(self):
+        """A collector that fails or is killed leaves requests unanswered. Only a Bucket can wait for them."""
 
 
 class Folder(Store):
@@ -163,6 +167,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.objects, self.asked, self.lock = {}, [], threading.RLock()
+        self.connections, self.connections_lock = set(), threading.Lock()
         self.uploads = {}  # {(full key, upload ID): [start time, write time of each part of 1000 bytes]}
         self.fault, self.garble = lambda verb, key: None, lambda page: page
         self.yaml = (f"version: 0.1\nstorage:\n  s3:\n    region: us-east-1\n    regionendpoint: http://127.0.0.1:{self.server_port}\n    bucket: bucket\n"
@@ -171,6 +176,33 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
 
     def handle_error(self, *_):
         """The collector resets its connections."""
+
+    def get_request(self):
+        with self.connections_lock:
+            connection, address = super().get_request()
+            self.connections.add(connection)
+        return connection, address
+
+    def close_request(self, request):
+        with self.connections_lock:
+            self.connections.discard(request)
+            super().close_request(request)
+
+    def may_have_abandoned_request(self):
+        """Whether a connection is not accepted yet, or is still handled although its client has closed it."""
+        with self.connections_lock:
+            poller = select.poll()
+            poller.register(self.socket, select.POLLIN)
+            for connection in self.connections:
+                poller.register(connection, select.POLLRDHUP)
+            return bool(poller.poll(0))
+
+    def finish_abandoned_requests(self):
+        """Keeps a request of an exited collector from taking effect during the test's next step."""
+        deadline = time.monotonic() + 60
+        while self.may_have_abandoned_request():
+            assert time.monotonic() < deadline, "the bucket still handles a request of an exited collector"
+            time.sleep(0.005)
 
     def put(self, key, content):
         self.objects[key] = content, time.time() - self.age

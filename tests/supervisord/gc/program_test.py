@@ -40,6 +40,7 @@ class Either:
         before = self.store.keys()
         self.reghad = Reghad([PROGRAM, verb, self.folder / "config.yml"], environment)
         report = self.reghad.run(**job)
+        self.store.finish_abandoned_requests()
         self.gone = before - self.store.keys()
         self.assertEqual(self.reghad.process.returncode, status)
         self.assertNotIn(SECRET, report.reason)

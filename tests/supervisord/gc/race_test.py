@@ -47,10 +47,12 @@ class Races(unittest.TestCase):
 
     def collect(self, **job):
         self.reghad = Reghad([PROGRAM, "serve", self.config])
+        report = None
         with contextlib.suppress(ConnectionError):
-            return self.reghad.run(**{"settle": 0.01, **job})
+            report = self.reghad.run(**{"settle": 0.01, **job})
         self.reghad.process.wait()
-        return None
+        self.store.finish_abandoned_requests()
+        return report
 
     def expire(self, **job):
         return self.collect(rules=[Rule("a/b", keep_tags=["kept"])], confirm=True, **job)

@@ -42,6 +42,7 @@ class Fixture:
         (self.directory / "config.yml").write_text(self.store.yaml + self.more_yaml)
         self.reghad = Reghad([PROGRAM, "serve", self.directory / "config.yml"])
         report = self.reghad.run(**{"readonly": True, **job})
+        self.store.finish_abandoned_requests()
         self.assertIn(reason, report.reason)
         self.assertEqual(bool(reason), bool(report.reason), report.reason)
         return report

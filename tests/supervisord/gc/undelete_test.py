@@ -27,6 +27,7 @@ class Jobs:
         (self.directory / "config.yml").write_text("version: 0.1\n" + self.store.yaml.removeprefix("version: 0.1\n"))
         self.reghad = Reghad([PROGRAM, "serve", self.directory / "config.yml"])
         report = self.reghad.run(**{"keep_deleted": PERIOD, "consistent": True, "single_copy": True, **job})
+        self.store.finish_abandoned_requests()
         self.assertIn(reason, report.reason)
         self.assertEqual(bool(reason), bool(report.reason), report.reason)
         return report

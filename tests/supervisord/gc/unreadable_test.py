@@ -28,7 +28,9 @@ class Case(unittest.TestCase):
     def verify(self, **job):
         """Returns why the run failed, or the empty string."""
         self.reghad = Reghad([BIN / "regha-gc", "serve", self.config], self.environment)
-        return self.reghad.run(task="verify", consistent=True, **job).reason
+        report = self.reghad.run(task="verify", consistent=True, **job)
+        self.store.finish_abandoned_requests()
+        return report.reason
 
     def keeps_everything(self, **job):
         before = self.store.keys()

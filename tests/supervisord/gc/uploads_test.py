@@ -24,6 +24,7 @@ class Case(unittest.TestCase):
         config.write_text("version: 0.1\n" + self.store.yaml.removeprefix("version: 0.1\n") + more_yaml)
         self.reghad = Reghad([PROGRAM, "serve", config])
         self.assertEqual(self.reghad.run(consistent=True, **job).reason, expected_reason)
+        self.store.finish_abandoned_requests()
         return self.reghad.totals.uploads, self.reghad.totals.upload_bytes
 
 

@@ -217,7 +217,9 @@ class FaultyStore(unittest.TestCase):
 
     def repair(self, **job):
         self.reghad = Reghad([PROGRAM, "serve", self.config])
-        return self.reghad.run(**{"task": "verify", "deep": True, "repair": True, **job})
+        report = self.reghad.run(**{"task": "verify", "deep": True, "repair": True, **job})
+        self.store.finish_abandoned_requests()
+        return report
 
     def keeps_everything(self, **job):
         before = self.store.keys()
