@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/join-nodes and etc/install-and-join, with stand-ins for ssh, apt and reghactl: join_nodes_test.py TREE
+"""etc/join-nodes and etc/install-and-join, with stand-ins for the programs that they run: join_nodes_test.py TREE
 
 tests/boot/three_commands_test.py uses the real programs.
 """
@@ -13,7 +13,9 @@ import sys
 import tempfile
 import unittest
 
-SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/join-nodes").resolve()
+ETC = pathlib.Path(sys.argv.pop(1), "etc")
+# The only real programs in PATH; a minimal system has no tar.
+TOOLS = ("cat", "dirname", "mkdir", "mktemp", "realpath", "rm", "sh", "stat", "tail", "uname")
 TOKEN = "regha1-" + "Ab_-" * 9 + "Cd.2"
 JOIN_LINE = f"Run this on regha1-b:\n\n  sudo reghactl setup --join - <<<{TOKEN}"
 # The name of a host selects its behaviour.
@@ -25,7 +27,15 @@ STAND_INS = {
         HOST=$1 exec sh -c "$2" """,
     "id": 'if [ "$1" = -u ]; then echo 0; else exec /usr/bin/id "$@"; fi',
     "systemctl": '[ "$HOST $3" = "member reghad.service" ] || [ "$HOST $3" = "busy docker-registry.service" ]',
-    "dpkg-query": 'echo "$3_2_all"',
+    "dpkg-query": 'echo "$3_2_all.deb"',
+    "dpkg": '[ "$HOST" != no-polkit ]',
+    "rpm": """
+        case $1 in
+        -q) cat "$STAGE/rpm-database" ;;
+        -qp) cat "$3" ;;
+        --quiet) [ "$HOST" != debian ] ;;
+        esac """,
+    "reghad": 'cat "$STAGE/settings"',
     "dpkg-deb": 'cat "$3"',
     "apt-get": '[ "$HOST" != no-mirror ] || { echo "E: Failed to fetch" && exit 100; }',
     "reghactl": """
@@ -43,16 +53,29 @@ class JoinNodes(unittest.TestCase):
             (self.stage / name).write_text(f'#!/bin/sh\necho "$HOST: {name} $*" >>"$STAGE/calls"\n{body}\n')
             (self.stage / name).chmod(0o755)
         for package in ("regha_1_all", "regha_2_all", "regha-dbgsym_2_all", "garage_2_all"):
-            (self.stage / f"{package}.deb").write_text(package)
+            (self.stage / f"{package}.deb").write_text(f"{package}.deb")
+        for name in TOOLS:
+            (self.stage / name).symlink_to(shutil.which(name))
+        self.script = shutil.copy(ETC / "join-nodes", self.stage)
+        # The script must not find this machine's nginx.
+        (self.stage / "install-and-join").write_text(re.sub("\nPATH=.*", "", (ETC / "install-and-join").read_text()))
+        self.use_registry("/usr/bin/docker-registry")
+
+    def use_registry(self, program):
+        (self.stage / "settings").write_text(f'command = ( "{program}", "serve" );')
+
+    def use_self_contained_package(self):
+        (self.stage / "runtime").mkdir()
+        self.use_registry("/usr/lib/regha/registry")
 
     def join(self, *hosts, status, line=JOIN_LINE):
         """Returns the output, and sets `calls` to the command lines of the stand-ins."""
         (self.stage / "calls").write_text("")
         done = subprocess.run(
-            [SCRIPT, *hosts],
+            [self.script, *hosts],
             input=line,
             cwd=self.stage,
-            env={"PATH": f"{self.stage}:/usr/bin:/bin", "STAGE": self.stage},
+            env={"PATH": self.stage, "STAGE": self.stage},
             start_new_session=True,
             capture_output=True,
             text=True,
@@ -77,22 +100,57 @@ class JoinNodes(unittest.TestCase):
         self.assertEqual(self.joined(), {"n2", "me@fd00::3"})
         self.assertEqual(self.installed("n2"), ["./garage_2_all.deb ./regha_2_all.deb docker-registry"])
 
+    def test_cluster_with_distribution_3_gets_no_docker_registry(self):
+        self.use_registry("/usr/lib/regha/registry")
+        (self.stage / "regha-distribution (1).deb").write_text("regha-distribution_2_all.deb")
+        self.join("n2", status=0)
+        self.assertEqual(self.installed("n2"), ["./garage_2_all.deb ./regha-distribution (1).deb ./regha_2_all.deb"])
+
+    def test_self_contained_deb_needs_a_mirror_only_for_a_missing_dependency(self):
+        self.use_self_contained_package()
+        self.assertIn("copying regha_2_all.deb\n", self.join("no-mirror", "no-polkit", status=0))
+        self.assertRegex(self.calls, "no-mirror: dpkg .*--install ./regha_2_all.deb")
+        self.assertNotIn("no-mirror: apt-get", self.calls)
+        self.assertEqual(self.installed("no-polkit"), ["./regha_2_all.deb"])
+
+    def test_rpm_checks_dependencies_only_on_a_system_that_it_manages(self):
+        self.use_self_contained_package()
+        for name in ("apt-get", "dpkg", "dpkg-deb", "dpkg-query"):
+            (self.stage / name).unlink()
+        for name in ("regha-1-1.noarch.rpm", "regha-2-1.noarch.rpm"):
+            (self.stage / name).write_text(name)
+        (self.stage / "rpm-database").write_text("regha-2-1.noarch.rpm")
+        self.join("rhel", "debian", status=0)
+        self.assertIn("rhel: rpm --replacepkgs --upgrade ./regha-2-1.noarch.rpm", self.calls)
+        self.assertIn("debian: rpm --nodeps --replacepkgs --upgrade ./regha-2-1.noarch.rpm", self.calls)
+
+    def test_host_of_the_other_package_format_is_refused(self):
+        self.use_self_contained_package()
+        (self.stage / "dpkg").unlink()
+        self.assertIn("has no dpkg; install regha's .rpm file", self.join("n2", status=1))
+
+    def test_missing_nginx_is_named_without_a_mirror(self):
+        self.use_self_contained_package()
+        self.assertIn("the cluster needs nginx", self.join("--nginx", "no-mirror", "n3", status=1))
+        self.assertEqual((self.joined(), self.installed("n3")), ({"n3"}, ["nginx"]))
+        (self.stage / "nginx").touch(0o755)
+        self.join("--nginx", "no-mirror", status=0)
+
     def test_failed_hosts_are_named_and_the_others_join(self):
         output = self.join("off", "no-mirror", "n4", status=1)
         self.assertEqual(self.joined(), {"n4"})
         self.assertIn("E: Failed to fetch", output)
-        self.assertIn(f"{SCRIPT} off no-mirror\n", output)
+        self.assertIn(f"{self.script} off no-mirror\n", output)
         self.assertIn("is wrong, run `reghactl setup` again", output)
 
     def test_interruption_skips_the_remaining_hosts(self):
-        self.assertIn(f"{SCRIPT} interrupted n3\n", self.join("interrupted", "n3", status=1))
+        self.assertIn(f"{self.script} interrupted n3\n", self.join("interrupted", "n3", status=1))
         self.assertNotIn(" n3 ", self.calls)
 
     def test_running_node_keeps_its_packages(self):
         self.join("member", status=0)
         self.assertEqual(self.installed("member"), [])
 
-    @unittest.skipIf(shutil.which("reghactl"), "regha is installed on this machine")
     def test_host_with_its_own_registry_needs_a_confirmation(self):
         (self.stage / "reghactl").unlink()
         self.assertIn("already runs docker-registry", self.join("busy", status=1))
