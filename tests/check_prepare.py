@@ -6,8 +6,8 @@ import sys
 from check_run import ROOT, Aside, run
 
 # The statements of a list run one after the other.
-GO_BUILDS = (("tests/lab/kit", "import minio; minio.find()"),
-             ("tests/lab/kit", "import golang, registry; golang.build('registry', registry.DISTRIBUTION)"))
+MAIN_GO_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
+GO_BUILDS = (*MAIN_GO_BUILDS, ("tests/lab/kit", "import minio; minio.find()"))
 MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
@@ -33,7 +33,6 @@ def use_compiler_cache():
 def start(is_full):
     statement = f"import garage; garage.prepare({'crate' if is_full else 'unoptimized'!r})"
     garage = Aside("Garage", lambda summary: run_all(summary, [("tests/lab/kit", statement)]))
-    if not is_full:
-        return [garage, Aside("downloads", lambda summary: run_all(summary, MAIN_DOWNLOADS))]
-    return [garage, Aside("Go builds", lambda summary: run_all(summary, GO_BUILDS)),
-            Aside("downloads", lambda summary: run_all(summary, DOWNLOADS))]
+    go_builds, downloads = (GO_BUILDS, DOWNLOADS) if is_full else (MAIN_GO_BUILDS, MAIN_DOWNLOADS)
+    return [garage, Aside("Go builds", lambda summary: run_all(summary, go_builds)),
+            Aside("downloads", lambda summary: run_all(summary, downloads))]

@@ -35,7 +35,7 @@ HEAVY_S = {
     "lab/gc/online": 45,
     "lab/transfers/roles": 45,
     "lab/config/shared_config": 45,
-    "distribution 3: lab/failover/failover": 30,
+    "distribution 2: lab/failover/failover": 30,
 }
 CHECKS_FAILOVER = {name for name in HEAVY_S if "/failover/" in name}
 LIGHT_S = {

@@ -177,8 +177,8 @@ def lab():
 
 
 def distribution_lab():
-    """One of each kind of fault with Distribution 3 in the place of Debian's docker-registry 2.8."""
-    return [check_pytest.job(f"tests/lab/{path}", 300, "-k", test, label="distribution 3: ", REGHA_LAB_REGISTRY="3")
+    """One of each kind of fault with Debian's docker-registry 2.8 in the place of Distribution 3."""
+    return [check_pytest.job(f"tests/lab/{path}", 300, "-k", test, label="distribution 2: ", REGHA_LAB_REGISTRY="2")
             for path, test in (("failover/failover_test.py", "test_power_off"), ("failover/kill_test.py", "test_registry"),
                                ("gc/gc_test.py", "test_retention"))]
 

@@ -33,6 +33,7 @@ import real
 from intercept import intercepted
 from pretended import TREE, Folder, Reghad, Rule
 from property_hostile import HOLD_MAX_S, KEYS, Image, Pusher, Refused, Requests, missing
+from registry import program, selected_version
 
 DEFAULT_SETTLE_S = 30
 
@@ -159,7 +160,7 @@ def race(options, store, folder):
             push = pool.submit(Pusher(registry, Requests()).push, image, way)
             outages[key_name, way] = pool.submit(longest_outage, registry, push, is_done)
             concurrent.futures.wait([push], HOLD_MAX_S)
-    with real.Registry(2, store.yaml, folder) as registry, concurrent.futures.ThreadPoolExecutor(2 * len(triggers)) as pool:
+    with real.Registry(selected_version(), store.yaml, folder) as registry, concurrent.futures.ThreadPoolExecutor(2 * len(triggers)) as pool:
         try:
             with intercepted(options.bin, store, before_operation, with_listings=False) as start:
                 report = start().run(settle=DEFAULT_SETTLE_S, **RETENTION)
@@ -191,7 +192,7 @@ def inspect(options, store, config, images, seconds_per_image):
 
 def measure_registry(config):
     figures = config.with_name("figures")
-    subprocess.run(timed(["/usr/bin/docker-registry", "garbage-collect", "--dry-run", config], figures), env={}, capture_output=True, check=True)
+    subprocess.run(timed([program(), "garbage-collect", "--dry-run", config], figures), env={}, capture_output=True, check=True)
     print("  registry garbage-collect --dry-run: {} s, {} KiB".format(*figures.read_text().split()), flush=True)
 
 
@@ -206,6 +207,7 @@ def main():
     parser.add_argument("kind", choices=("folder", "minio"))
     parser.add_argument("images", type=int, nargs="+")
     options = parser.parse_args()
+    program()  # real.Registry does not build it.
     is_ok, seconds_per_image = True, {}
     with contextlib.ExitStack() as undo:
         folder = pathlib.Path(undo.enter_context(tempfile.TemporaryDirectory(dir="/dev/shm")))

@@ -22,6 +22,7 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+import distribution
 from faults import process_ids
 from lab_kit import garage
 from nspawn_machine import MachineError, root_with, wait_for
@@ -105,8 +106,9 @@ def replace_regha(cluster):
     for number, node in enumerate(cluster.members):
         node.write("/etc/keepalived/keepalived.conf", KEEPALIVED_CONF.format(priority=250 - 10 * number, vip=VIP))
         node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG + servers)
+        distribution.use_in_debian_unit(node)
         node.shell("""systemctl disable reghad regha-drain; systemctl mask reghad regha-monitor regha-sync
-            systemctl unmask docker-registry; systemctl enable docker-registry keepalived haproxy""")
+            systemctl enable docker-registry keepalived haproxy""")
     cluster.on_all(lambda node: node.cut_power())
     for node in cluster.members:
         config = re.sub(r"^auth:\n(?: .*\n)*", "", node.read(CONFIG_YML), flags=re.M)

@@ -10,7 +10,7 @@ login and the store, and turns off redirects to the store, which clients cannot 
 
 Without --cluster the store is one server in $TMPDIR, and regha does not run. With --cluster, setup's side is three
 nodes with a login behind their VIP, and the other side is one more registry on the first node.
-REGHA_LAB_REGISTRY=3 selects Distribution 3, but not with --cluster.
+REGHA_LAB_REGISTRY=2 selects Distribution 2.8.
 """
 
 import argparse
@@ -178,7 +178,7 @@ def strip_to_defaults(config):
 
 def start_registry(machine, config, port, environment, log):
     machine.run("tee", f"/run/bench-{port}.yml", text_in=config)
-    path = registry.Registry().path
+    path = registry.program()
     before = set(machine.pids(os.path.basename(path)))
     machine.spawn(
         path,
@@ -252,7 +252,8 @@ def start_cluster(options, directory, undo):
     cluster = undo.enter_context(make())
     cluster.start_and_wait()
     first, login = cluster.nodes[0], ("-u", f"{default_cluster.USER}:{cluster.password}")
-    sides = {SETUP: Side(f"{VIP}:5000", [pid for node in cluster.nodes for pid in node.pids("docker-registry")], login)}
+    pids = [pid for node in cluster.nodes for pid in node.pids(cluster.registry.process)]
+    sides = {SETUP: Side(f"{VIP}:5000", pids, login)}
     config = strip_to_defaults(first.run("cat", registry.PATH).stdout)
     sides[DEFAULTS] = Side(
         f"{first.address}:5001", start_registry(first, config, 5001, {}, directory / "5001.log"), login

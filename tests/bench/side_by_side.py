@@ -34,7 +34,7 @@ class Regha:
         return node.stop()
 
     def kill_registry(self, node):
-        return node.kill("docker-registry")[0]
+        return node.kill(node.registry.process)[0]
 
 
 def one_fault(cluster, rival, kind):

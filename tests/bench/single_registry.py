@@ -2,8 +2,8 @@
 """Compares the recommended cluster with a single Distribution on a directory. Needs root.
 
 The single registry runs on a fourth machine with the same kind of disk, with Debian's cache and the cluster's
-certificate and tokens. The two take turns, and each figure is the median of the rounds. REGHA_LAB_REGISTRY=3 selects
-Distribution 3 for both.
+certificate and tokens. The two take turns, and each figure is the median of the rounds. REGHA_LAB_REGISTRY=2 selects
+Distribution 2.8 for both.
 
 By default it compares memory, rollouts and CPU times, which leave out the login. With --flush-ms, it compares the
 times that a client sees.
@@ -24,6 +24,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+import distribution
 from nspawn_machine import run, wait_for
 from recommended import DIRECTORY, RecommendedCluster
 from registry_client import Command, digest, make_image
@@ -174,7 +175,8 @@ def start_single_registry(cluster):
     config = node.path(f"{CONFIG_DIRECTORY}/config.yml")
     config.write_text(re.sub(r"^storage:\n(?: .*\n)*", SINGLE_STORAGE, config.read_text(), flags=re.M))
     node.shell(f"chown -R docker-registry {CONFIG_DIRECTORY} {DIRECTORY}")
-    node.shell("systemctl unmask docker-registry; systemctl start docker-registry")
+    distribution.use_in_debian_unit(node)
+    node.shell("systemctl start docker-registry")
     wait_for("the single registry", lambda: node.try_shell("exec 3<>/dev/tcp/127.0.0.1/5000")[0] == 0, 60, 0.2)
     tls = ssl.create_default_context(cadata=member.read("/etc/regha/ca.crt"))
     tls.check_hostname = False  # The certificate names the VIP.

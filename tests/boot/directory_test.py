@@ -9,6 +9,7 @@ import tempfile
 
 import pytest
 
+import distribution
 from nspawn_machine import Lan, Machine, run, wait_for
 from run import BUILD, expect, run_case, say
 
@@ -103,6 +104,7 @@ def boot(undo, lan, address, export):
     machine.options.append(f"--bind={export}:/export")
     machine.open()
     machine.boot()
+    distribution.install(machine)
     machine.install(BUILD)
     machine.run("sh", "-c", f"/usr/lib/regha/after-install && mkdir {shlex.quote(MOUNT_POINT)}")
     mount(machine)

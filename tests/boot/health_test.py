@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+import distribution
 import faults
 from nspawn_machine import wait_for
 from recommended import FIRST_NODES, RecommendedCluster, find_join_line
@@ -60,6 +61,6 @@ def test_lost_node(cluster):
 def test_two_failed_registries(cluster):
     n1, *others = cluster.members
     for node in others:
-        node.shell("mount --bind /bin/false /usr/bin/docker-registry; systemctl kill -s KILL 'regha-registry@*'")
+        node.shell(f"mount --bind /bin/false {distribution.SELECTED.path}; systemctl kill -s KILL 'regha-registry@*'")
     text = wait_for_outline(n1, ["registry-not-running"], {"router-ineligible"})
     assert "n2, n3 report: " in text and "journalctl -t regha-registry-registry" in text

@@ -8,7 +8,7 @@ import pytest
 import run
 from nspawn_machine import wait_for
 
-CONFIG = run.CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
+CONFIG = run.SELECTED_CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
 
 
 @pytest.mark.long

@@ -10,7 +10,6 @@ import changing_tree
 import client_programs
 import engines
 import garage
-import golang
 import guide
 import kubelet
 import real_clients
@@ -26,7 +25,6 @@ __all__ = [
     "client_programs",
     "engines",
     "garage",
-    "golang",
     "guide",
     "kubelet",
     "real_clients",

@@ -8,6 +8,7 @@ import json
 import subprocess
 import zipfile
 
+import distribution
 from first_pull import minio
 from nspawn_machine import Lan, in_root, make_root, run, wait_for
 from recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
@@ -41,6 +42,7 @@ class MinioNode(BootedNode):
         self.write("/etc/systemd/system/minio.service", MINIO_UNIT)
         in_root(self.root, "systemctl", "enable", "minio")
         self.boot()
+        distribution.install(self)
         self.install_regha(regha)
 
     def wipe(self):

@@ -36,6 +36,7 @@ ETC_FILES = ["passwd", "group", "protocols", "services"]
 UNUSED_LIBRARY = tuple(name for name in emulator.NOT_NEEDED if name not in ("email", "lib-dynload"))
 INIT = """#!/bin/busybox sh
 export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 HOME=/root PYTHONPATH=/regha/tests/lab/kit:/regha/tests/lab
+export REGHA_LAB_REGISTRY=2 # The initramfs has only the programs of TOOLS.
 /bin/busybox --install -s /usr/bin
 chmod 755 /
 mount -t proc proc /proc

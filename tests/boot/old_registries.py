@@ -11,10 +11,9 @@ import shutil
 import subprocess
 import urllib.parse
 
-from lab_kit import garage, golang, registry
+from lab_kit import garage, registry
 from nspawn_machine import run
 from recommended import CLIENT_ADDRESS, NAME
-from run import expect
 
 USERS = {"alice": "old$ecret", "bob": "another secret"}
 CERTIFICATE, KEY = "/srv/certs/site.crt", "/srv/certs/site.key"
@@ -68,10 +67,7 @@ def import_image(node, version, import_command="podman import --quiet"):
     node.write("/etc/containers/containers.conf", CONTAINERS_CONF)
     node.write("/root/image/entrypoint.sh", ENTRYPOINT, 0o755)
     node.write(f"/root/image{config}", IMAGE_CONFIG)
-    program = node.path("/usr/bin/docker-registry")
-    if version == 3:
-        program = golang.cached("registry") or golang.build("registry", registry.DISTRIBUTION)
-        expect(program, "Distribution 3 could not be built")
+    program = registry.program(3) if version == 3 else node.path("/usr/bin/docker-registry")
     node.path("/root/image/bin").mkdir()
     shutil.copy(program, node.path("/root/image/bin/registry"))
     node.shell(f"""mkdir -p image/var/lib/registry; cp /bin/busybox image/bin

@@ -15,8 +15,9 @@ import shutil
 import ssl
 import zlib
 
+import distribution
 from disk import Disk
-from lab_kit import garage, golang, registry
+from lab_kit import garage
 from nspawn_machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
 from registry_client import REQUEST_ERRORS, RegistryClient, make_image
 from run import BUILD, ROOT, expect, say
@@ -97,19 +98,17 @@ class Node(BootedNode):
     """Has Garage on a disk of its own. The disk and the power can fail."""
 
     def prepare(self, regha, disk_mib, can_delay_flushes):
-        """Boots the machine, and installs Garage and `regha`, which is a package or a build directory."""
+        """Boots the machine, and installs Garage, the registry and `regha`, which is a package or a build directory."""
         self.open()
         self.disk = Disk(self.folder, disk_mib, can_delay_flushes)
         self.undo.callback(self.disk.unmount)
         self.options.append(f"--bind={self.disk.path}:{DIRECTORY}")
-        if os.environ.get("REGHA_LAB_REGISTRY") == "3":
-            program = str(golang.build("registry", registry.DISTRIBUTION))
-            self.options.append(f"--bind-ro={program}:/usr/bin/docker-registry")
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
         self.write("/etc/apt/apt.conf.d/90yes", 'APT::Get::Assume-Yes "true";\n')
         self._connect()
         self.boot()
         self.install_package(garage_package())
+        distribution.install(self)
         self.install_regha(regha)
 
     def http_get(self, path, timeout_s=5):

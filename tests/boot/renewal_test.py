@@ -12,7 +12,7 @@ from nspawn_machine import Machine, wait_for
 from run import expect
 from traffic import authorization, in_namespace
 
-CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.CONFIG[run.CONFIG.index("virtual_routers"):]
+CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.SELECTED_CONFIG[run.SELECTED_CONFIG.index("virtual_routers"):]
 
 
 def reghactl(machine, *words):

@@ -19,7 +19,7 @@ def server_mib(node):
     for pid in process_ids(node):
         with contextlib.suppress(OSError):
             status = pathlib.Path(f"/proc/{pid}/status").read_text()
-            if match := re.match(r"Name:\s(?:garage|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
+            if match := re.match(r"Name:\s(?:garage|registry|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
                 sizes[pid] = int(match[1]) / 1024
     return sizes
 

@@ -14,6 +14,7 @@ import subprocess
 import sys
 import time
 
+import distribution
 from nspawn_machine import Machine, MachineError, run, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -33,6 +34,7 @@ CONFIG = f"""nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }},
 virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); advert_interval = "500ms"; }} );
 registries = ( {{ config = "/etc/regha/registry.yml"; }} );
 """
+SELECTED_CONFIG = CONFIG.replace("config = ", distribution.SELECTED.command_key + "config = ")  # CONFIG runs 2.8
 REGISTRY = """version: 0.1
 log: { accesslog: { disabled: true } }
 storage: { filesystem: { rootdirectory: /var/lib/docker-registry } }
@@ -72,7 +74,7 @@ def answers(machine):
 
 def registry_pid(machine):
     """Of the one that serves, whichever backend started it; None: there is none."""
-    status, out = machine.output("pgrep", "-x", "docker-registry")
+    status, out = machine.output("pgrep", "-x", "registry|docker-registry")
     return int(out) if status == 0 and out.strip().isdigit() else None
 
 
@@ -116,6 +118,7 @@ class AddressWatch:
 def it_is_installed(machine):
     """The files of the build, and what the package does with them: that one is package.py's. reghactl setup
     is not asked, for the configuration is there."""
+    distribution.install(machine)
     machine.install(BUILD)
     for command in ("/usr/lib/regha/after-install", "reghactl key create /etc/regha/cluster.key", "reghad -t",
                     "systemctl disable --now docker-registry"):
@@ -400,7 +403,7 @@ def a_wrong_configuration_is_refused_once(machine):
     """Refused at the reload; after a crash reghad stays down, what runs runs on."""
     before, registry = pids(machine), registry_pid(machine)
     watch = AddressWatch(machine)
-    machine.write("/etc/regha/regha.conf", CONFIG.replace("vrid = 51", "vrid = 0"))
+    machine.write("/etc/regha/regha.conf", SELECTED_CONFIG.replace("vrid = 51", "vrid = 0"))
     try:
         machine.status("systemctl", "reload", "reghad")
         time.sleep(0.5)
@@ -418,7 +421,7 @@ def a_wrong_configuration_is_refused_once(machine):
         told = [entry["MESSAGE"] for entry in machine.journal("-u", "reghad.service")]
         expect(any("vrid" in text for text in told), f"the journal does not name it: {told[-5:]}")
     finally:
-        machine.write("/etc/regha/regha.conf", CONFIG)
+        machine.write("/etc/regha/regha.conf", SELECTED_CONFIG)
         machine.run("systemctl", "restart", "reghad")
     wait_serving(machine)
     expect(pids(machine)["regha-vrrp"] == before["regha-vrrp"], "the repair restarted regha-vrrp")
@@ -438,7 +441,7 @@ def a_stop_without_reghad_stops_the_rest(machine):
         expect(not left_processes(machine), f"left: {left_processes(machine)}")
         expect(not has_address(machine), "the address is still there")
     finally:
-        machine.write("/etc/regha/regha.conf", CONFIG)
+        machine.write("/etc/regha/regha.conf", SELECTED_CONFIG)
         machine.run("systemctl", "start", "reghad")
     wait_serving(machine)
     expect(machine.show("regha-orphan", "ActiveState") == "inactive", "the stand-in stays")
@@ -556,7 +559,7 @@ CASES = (it_is_installed, units_are_well_formed, sandboxes_are_tight, all_start,
 # -- running them --------------------------------------------------------------------------------
 
 @contextlib.contextmanager
-def booted(config=CONFIG, registry=REGISTRY):
+def booted(config=SELECTED_CONFIG, registry=REGISTRY):
     with contextlib.closing(Machine(lambda text: say("   " + text))) as machine:
         machine.open()
         machine.write("/etc/regha/regha.conf", config)

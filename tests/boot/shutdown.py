@@ -7,8 +7,9 @@ import os
 import signal
 
 from asker import Asker
+import distribution
 from nspawn_machine import Lan, Machine, run, wait_for
-from run import BUILD, CONFIG, REGISTRY, VIP, expect, has_address, say
+from run import BUILD, REGISTRY, SELECTED_CONFIG, VIP, expect, has_address, say
 
 ADDRESSES, CLIENT = (Machine.ADDRESS, "10.77.0.12"), "10.77.0.200"
 # Only the unit's name matters for the order.
@@ -19,12 +20,13 @@ NEEDED_UNITS = ("minio.service", "network.target", "reghad.service", "regha-vrrp
 
 def start(machine):
     machine.open()
-    machine.write("/etc/regha/regha.conf", CONFIG)
+    machine.write("/etc/regha/regha.conf", SELECTED_CONFIG)
     machine.write("/etc/regha/registry.yml", REGISTRY.replace('":5000"', '":5000", draintimeout: 5s'))
     machine.write("/etc/regha/cluster.key", "6b" * 32 + "\n", 0o600)
     machine.write("/etc/systemd/system/minio.service", STORAGE_UNIT)
     (machine.root / "var/log/journal").mkdir(exist_ok=True)
     machine.boot()
+    distribution.install(machine)
     machine.install(BUILD)
     for command in ("/usr/lib/regha/after-install", "systemctl disable --now docker-registry",
                     "systemctl start minio", "systemctl enable --now reghad regha-drain"):

@@ -25,7 +25,7 @@ def serve(stage, port, store=HERE, storage=(), http=(), **more):
     path.write_text(json.dumps({"version": "0.1", "log": {"level": "warn", "accesslog": {"disabled": True}},
                                 "storage": {"s3": s3, "maintenance": {"uploadpurging": {"enabled": False}}, **dict(storage)},
                                 "http": {"addr": f":{port}", "secret": "s", **dict(http)}, **more}))
-    stage.spawn(str(port), registry.Registry().path, "serve", str(path), OTEL_TRACES_EXPORTER="none")
+    stage.spawn(str(port), registry.program(), "serve", str(path), OTEL_TRACES_EXPORTER="none")
 
 
 def fill(stage, program):
@@ -116,6 +116,7 @@ def main():
         print("skipped: needs root and MinIO")
         return 1 if os.environ.get("CI") == "true" else SKIPPED
     if "--inside" not in sys.argv:
+        registry.program()  # Its build needs the network.
         os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     subprocess.run(["/usr/sbin/ip", "-batch", "-"], input=f"link set lo up\naddress add {HERE}/32 dev lo\n", text=True, check=True)

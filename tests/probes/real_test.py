@@ -93,8 +93,8 @@ class Stage:
         path = self.folder / f"{name}.yml"
         path.write_text(f"version: 0.1\nlog: {{level: error}}\nstorage:\n{storage}\nhttp:\n  addr: 127.0.0.1:{port}\n"
                         f"{extra}")
-        import registry  # the lab's: Debian's, or Distribution 3 where REGHA_LAB_REGISTRY=3
-        return self.spawn(name, registry.Registry().path, "serve", str(path), OTEL_TRACES_EXPORTER="none")
+        import registry
+        return self.spawn(name, registry.program(), "serve", str(path), OTEL_TRACES_EXPORTER="none")
 
     def clean(self):
         for child in self.children:
@@ -375,11 +375,13 @@ def main():
         print("skipped: needs root for namespaces of its own")
         return SKIPPED
     import minio
+    import registry
     found = minio.find()  # out here: where there is none yet, its source comes from the network
     if found is None:
         print("skipped: no MinIO to be had")
         return 1 if os.environ.get("CI") == "true" else SKIPPED
     if "--inside" not in sys.argv:
+        registry.program()  # Its build needs the network.
         os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     try:

@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 
+import registry
 from bundles import CONFIGURATION, SECONDS, STORE, bundle, is_current, runs, stored
 from cluster import REGISTRY
 from machine import wait_for
@@ -19,7 +20,7 @@ def test_changed_on_one(cluster):
     path.write_text(text + "# edited here only\n")
     require("configuration" in primary.ctl("bundle", "diff").stdout, "bundle diff does not name what was edited just now")
     require(bundle(primary)["differs"], "the difference is not shown")
-    program = hashlib.sha256(pathlib.Path(cluster.registry.path).read_bytes()).hexdigest()
+    program = hashlib.sha256(pathlib.Path(registry.program()).read_bytes()).hexdigest()
     wait_for("the registry's program to be known", lambda: bundle(primary)["binary"] == program, SECONDS)
     require(bundle(primary)["other_binaries"] == 0, "another node has another program")
     require((primary.registry_pid(), bundle(primary)["generation"]) == (pid, before["generation"]),

@@ -64,7 +64,7 @@ def test_one_probe(cluster):
     counted = counters(primary)
     begun = time.time()
     for at in range(RELOADS):
-        text = regha_configuration(probes=PROBE % f"{900 + at}ms")
+        text = regha_configuration(probes=PROBE % f"{900 + at}ms", registry_extra=cluster.registry.keys)
         cluster.write("/etc/regha/regha.conf", text)
         for node in cluster.nodes:
             node.ctl("reload")

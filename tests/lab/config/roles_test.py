@@ -11,7 +11,6 @@ import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
 import pytest
 
@@ -90,9 +89,8 @@ class LoginCluster(SharedCluster):
 class OneNode(LoginCluster):
     """Starts with roles and all users."""
 
-    def __init__(self, version):
-        with mock.patch.dict(os.environ, REGHA_LAB_REGISTRY=version):
-            super().__init__(nodes=("n1",))
+    def __init__(self, version=None):
+        super().__init__(nodes=("n1",), registry_version=version)
 
     def prepare(self, node):
         edit(node, registry.PATH, "", "  headers:\n    Access-Control-Allow-Origin: ['https://ui.test']\n")
@@ -120,12 +118,12 @@ def try_all(cluster, client):
     )
 
 
-@pytest.mark.cluster(make=lambda: OneNode("2"))
+@pytest.mark.cluster(make=lambda: OneNode(2))
 def test_roles_on_distribution_2(cluster):
     check_roles(cluster, "docker-registry")
 
 
-@pytest.mark.cluster(make=lambda: OneNode("3"))
+@pytest.mark.cluster(make=lambda: OneNode(3))
 def test_roles_on_distribution_3(cluster):
     check_roles(cluster, "registry")
 
@@ -468,7 +466,7 @@ def test_node_with_a_hung_issuer_gives_up_the_vip(cluster):
 
 @pytest.mark.long
 @pytest.mark.default_repeat(600)
-@pytest.mark.cluster(make=lambda: OneNode(os.environ.get("REGHA_LAB_REGISTRY", "2")))
+@pytest.mark.cluster(make=OneNode)
 def test_long_push_outlives_its_token(cluster, repeat):
     assert push_slowly(cluster, max(repeat, 65)) == 401
     return f"a push of {max(repeat, 65)} s succeeded, and its first token is refused"

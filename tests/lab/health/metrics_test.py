@@ -34,7 +34,7 @@ def somebody_removes_the_address(cluster, primary):
 
 
 def the_registry_dies(cluster, primary):
-    primary.kill("docker-registry")
+    primary.kill(cluster.registry.process)
     return primary
 
 

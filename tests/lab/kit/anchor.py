@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The first process of one machine of the lab: makes its namespaces, reaps orphans, dies with the lab.
 
-Usage: anchor.py LAB_PID HOSTNAME MOUNTS, where MOUNTS is a JSON list of ["bind", source, target] and
-["tmpfs", target, options]. Prints the pid of the machine's first process once everything is mounted.
+Usage: anchor.py LAB_PID HOSTNAME MOUNTS, where MOUNTS is a JSON list of ["bind", source, target], ["tmpfs", target, options]
+and ["overlay", source, target], which adds the source's files to the target and makes it read-only.
+Prints the pid of the machine's first process once everything is mounted.
 Killing that process kills, by the kernel, everything that runs on the machine.
 """
 import json
@@ -22,6 +23,8 @@ def set_up(hostname, mounts):
     for kind, *words in mounts:
         if kind == "bind":
             kernel.bind(*words)
+        elif kind == "overlay":
+            kernel.mount("overlay", words[1], "overlay", options=f"lowerdir={':'.join(words)}")
         else:
             kernel.mount("tmpfs", words[0], "tmpfs", options=words[1])
 

@@ -36,15 +36,16 @@ class Cluster(Lab):
     make_minio = Minio
     router_name = "registry"
 
-    def __init__(self, storage=True, configuration=None, **options):
+    def __init__(self, storage=True, configuration=None, registry_version=None, **options):
+        """A cluster with its own `build` is that of an earlier release, whose registry is 2.8."""
         super().__init__(**options)
         self.storage = storage
-        self.registry = registry.Registry()
+        self.registry = registry.Registry(registry_version or (2 if options.get("build") else None))
         self.configuration = configuration or {}
 
     def _set_up(self):
         super()._set_up()
-        self.nodes = [self.add(Node(self, name)) for name in self.names]
+        self.nodes = [self.add(Node(self, name, self.registry)) for name in self.names]
         self.minio = self.make_minio(self) if self.storage else None
         self.configure(**self.configuration)
         for node in self.nodes:

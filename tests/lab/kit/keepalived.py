@@ -47,10 +47,10 @@ NOTIFY = """\
 case $1 in
 start)
     setsid setpriv --reuid docker-registry --regid docker-registry --clear-groups \\
-        docker-registry serve /etc/docker/registry/config.yml >>/run/registry.log 2>&1 </dev/null &
+        env OTEL_TRACES_EXPORTER=none {registry.path} serve /etc/docker/registry/config.yml >>/run/registry.log 2>&1 </dev/null &
     ;;
 stop)
-    pkill -TERM -x docker-registry ;;
+    pkill -TERM -x {registry.process} ;;
 esac
 exit 0
 """
@@ -68,7 +68,7 @@ def configure(cluster, interval="0.1"):
         text = CONFIGURATION.format(name=node.name, priority=priority, vip=VIP)
         cluster.write("/etc/keepalived/keepalived.conf", text.replace("advert_int 0.1", f"advert_int {interval}"),
                       nodes=[node])
-    cluster.write("/etc/keepalived/registry", NOTIFY, 0o755)
+    cluster.write("/etc/keepalived/registry", NOTIFY.format(registry=cluster.registry), 0o755)
     cluster.write("/etc/keepalived/check", CHECK.format(vip=VIP), 0o755)
 
 

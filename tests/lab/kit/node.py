@@ -11,6 +11,7 @@ import socket
 import kernel
 from lab import ADDRESSES, VIP
 from machine import PATIENCE_S, LabError, Machine, is_fork, wait_for
+from registry import Registry
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher")
 NOT_RUNNING = 3  # the exit status of reghactl
@@ -23,15 +24,16 @@ class Answer:
 
 
 class Node(Machine):
-    def __init__(self, lab, name):
+    def __init__(self, lab, name, registry=None):
         self._lab = lab
+        self.registry = registry or Registry()
         self.address = ADDRESSES[name]
         self.disk = lab.ram / f"disk-{name}"
         self.disk.mkdir(exist_ok=True)
         kernel.mount("tmpfs", str(self.disk), "tmpfs", options="mode=755,size=3g")
         self.etc = lab.give_etc(name)
         mounts = [["bind", str(self.etc), "/etc"], ["bind", str(self.disk), "/srv"],
-                  ["bind", str(lab.shared), "/media"]]
+                  ["bind", str(lab.shared), "/media"], *self.registry.mounts()]
         if (lab.build / "bin").is_dir():
             # First, because the other mounts hide a checkout below /srv or /media.
             mounts.insert(0, ["bind", str(lab.build / "bin"), "/usr/local/sbin"])
@@ -112,7 +114,7 @@ class Node(Machine):
         return instant, pid
 
     def registry_pid(self):
-        return self.pid_of(self._lab.registry.process)
+        return self.pid_of(self.registry.process)
 
     def holds_vip(self, address=VIP):
         return self.is_on and self.has_address(address)

@@ -9,7 +9,6 @@ import subprocess
 import garage
 import guide
 import minio
-import registry
 from lab import VIP, Lab
 from machine import PATH, LabError, wait_for
 from node import Node
@@ -135,8 +134,7 @@ class DiskNode(Node):
         system.close()
         run("umount", system.path)
         binds = {"/etc": system.path / "etc", "/var/lib": system.path / "lib", "/srv": system.path / "srv",
-                 lab.store_path: store.path, "/usr/local/bin": lab.programs,
-                 "/usr/bin/docker-registry": registry.Registry().path}
+                 lab.store_path: store.path, "/usr/local/bin": lab.programs}
         *others, own_tmp = self._base_mounts  # The node's own /tmp hides the sources.
         self._mounts = [*others, *(["bind", str(source), target] for target, source in binds.items()), own_tmp]
 

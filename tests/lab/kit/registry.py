@@ -1,34 +1,100 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The registries of the lab, and their configuration on the object store, as an operator would write it."""
+import fcntl
+import hashlib
 import os
-import unittest
+import pathlib
+import shutil
+import subprocess
+import tempfile
 
 import golang
 import minio
+from lab import ROOT, say
+from machine import LabError
 
 PATH = "/etc/docker/registry/config.yml"
-DISTRIBUTION = "github.com/distribution/distribution/v3/cmd/registry@v3.1.2"
+PROGRAMS = {2: "/usr/bin/docker-registry", 3: "/usr/lib/regha/registry"}  # on a node, by major version
+PACKAGE_SCRIPT = ROOT / "etc/distribution-package"
+
+
+def cache_directory():
+    """Has the script's output, and the unpacked package in root/. Another pin or packaging gets another directory."""
+    scripts = PACKAGE_SCRIPT.read_bytes() + (ROOT / "etc/registry-user").read_bytes()
+    return golang.FOLDER / f"distribution-{hashlib.sha256(scripts).hexdigest()[:12]}"
+
+
+def make_package(directory):
+    go = golang.find()
+    if not go:
+        raise LabError("Distribution 3 needs Go, which is not in PATH and could not be downloaded")
+    say("packaging Distribution 3: some minutes, once")
+    environment = {**os.environ, "PATH": f"{os.path.dirname(go)}:{os.environ['PATH']}"}
+    done = subprocess.run([PACKAGE_SCRIPT], cwd=directory, env=environment, capture_output=True, text=True)
+    if done.returncode != 0:
+        raise LabError(f"etc/distribution-package failed: {done.stderr.strip()[-400:]}")
+    subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=directory, check=True)
+
+
+def fill_cache():
+    if os.geteuid() != 0:
+        raise LabError(f"Distribution 3 is not in {golang.FOLDER}, and only root can put it there")
+    golang.FOLDER.mkdir(parents=True, exist_ok=True)
+    with open(golang.FOLDER / "distribution.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not cache_directory().exists():
+            output = pathlib.Path(work, "output")
+            output.mkdir()
+            make_package(output)
+            output.rename(cache_directory())
+
+
+def package():
+    """The .deb file of Distribution 3 that users get, which is built once. Its source archive is beside it."""
+    if not cache_directory().exists():
+        fill_cache()
+    return next(cache_directory().glob("*.deb"))
+
+
+def selected_version():
+    text = os.environ.get("REGHA_LAB_REGISTRY") or "3"
+    if text not in map(str, PROGRAMS):
+        raise LabError(f"REGHA_LAB_REGISTRY={text} is neither 2 nor 3")
+    return int(text)
+
+
+def find_without_building(version):
+    """The path of a version's program on this host, or None."""
+    return shutil.which(PROGRAMS[2] if version == 2 else f"{cache_directory()}/root{PROGRAMS[3]}")
+
+
+def program(version=None):
+    """The path of a version's program on this host; by default, of the selected one."""
+    if (version or selected_version()) == 2:
+        return PROGRAMS[2]
+    return f"{package().parent}/root{PROGRAMS[3]}"
 
 
 class Registry:
-    """Debian's docker-registry, or with REGHA_LAB_REGISTRY=3 Distribution 3 on the same configuration file."""
+    """The registry of a node: Distribution 3, or Debian's 2.8 if `version` or REGHA_LAB_REGISTRY is 2."""
 
     default_mode = None
 
-    def __init__(self):
-        self.is_debian = os.environ.get("REGHA_LAB_REGISTRY") != "3"
-        self.path = "/usr/bin/docker-registry" if self.is_debian else golang.cached("registry") or golang.build(
-            "registry", DISTRIBUTION)
-        if not self.path:
-            raise unittest.SkipTest("Distribution 3 could not be built")
-        self.process = self.path.rpartition("/")[2]
+    def __init__(self, version=None):
+        self.version = version or selected_version()
+        self.path = PROGRAMS[self.version]
+        self.process = os.path.basename(self.path)
+        self.command_key = f'command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); ' if self.version == 3 else ""
 
     @property
     def keys(self):
         """What regha.conf says of it beyond its configuration file; REGHA_LAB_MODE=active-active runs it everywhere."""
         name = os.environ.get("REGHA_LAB_MODE", self.default_mode)
-        mode = f'mode = "{name}"; ' if name else ""
-        return mode if self.is_debian else f'{mode}command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); '
+        return (f'mode = "{name}"; ' if name else "") + self.command_key
+
+    def mounts(self):
+        """Those that give a Machine the program at `path`, where the host has no mount point."""
+        return [["overlay", f"{package().parent}/root/usr/lib", "/usr/lib"]] if self.version == 3 else []
 
 
 def configuration(endpoint="http://127.0.0.1:9000"):

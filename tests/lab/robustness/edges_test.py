@@ -9,10 +9,10 @@ import pytest
 import changing_tree
 from machine import PYTHON, wait_for
 from pair import SECONDS, ip, shown, wait_router, wait_said
-from registry import PATH
+from registry import PATH, Registry
 from scenario import require
 
-REGISTRY = f'registries = ( {{ config = "{PATH}"; }} );'
+REGISTRY = f'registries = ( {{ config = "{PATH}"; {Registry().command_key}}} );'
 PASSWORDS = "/etc/docker/registry/htpasswd"
 CROWD = """\
 import signal, socket

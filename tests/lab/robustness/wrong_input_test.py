@@ -16,7 +16,7 @@ import time
 import pytest
 
 import packets
-from cluster import Cluster, regha_configuration
+from cluster import Cluster
 from lab import VIP
 from machine import Machine, wait_for
 from node import DAEMONS
@@ -302,7 +302,7 @@ def test_dead_resolver(cluster):
              'interval = "500ms"; timeout = "400ms"; }')
     with calm(cluster):
         good = (node.etc / "regha/regha.conf").read_text()
-        cluster.write(CONFIG, regha_configuration(probes=probe, **cluster.configuration), nodes=[node])
+        cluster.write(CONFIG, f"{good}probes = ( {probe} );\n", nodes=[node])
         node.ctl("reload")
         wait_for("the probe to be down", lambda: any(row["name"] == "elsewhere" for row in down(node)), 20, every=0.2)
         text = next(row["last_result"] for row in probes(node) if row["name"] == "elsewhere")
@@ -355,22 +355,22 @@ def test_registry_that_exits(cluster):
 
 def test_registry_that_is_missing(cluster):
     """An empty file that cannot be executed stands for a missing binary."""
-    return lame_registry(cluster, "/dev/null", "cannot be executed", "no-binary", "cannot execute /usr/bin/docker-registry")
+    return lame_registry(cluster, "/dev/null", "cannot be executed", "no-binary", f"cannot execute {cluster.registry.path}")
 
 
 def lame_registry(cluster, instead, words, cause, expected):
     """Where the registry cannot run the node gives the address away, and says why; another one serves."""
     primary = cluster.wait_primary()
     with calm(cluster, same_holder=False):
-        primary.run("mount", "--bind", instead, "/usr/bin/docker-registry")
+        primary.run("mount", "--bind", instead, cluster.registry.path)
         before = primary.metric("regha_registry_exits_total", cause=cause)
-        primary.kill("docker-registry")
+        primary.kill(cluster.registry.process)
         wait_for(f"the cause {cause} to be counted",
                  lambda: primary.metric("regha_registry_exits_total", cause=cause) > before, 15, every=0.1)
         successor = cluster.wait_primary(30, other_than=primary)
         cluster.wait_serving(10)
         shown = rows(primary)[0]["last_end"]
-        primary.run("umount", "--lazy", "/usr/bin/docker-registry")  # the launcher may be trying it right now
+        primary.run("umount", "--lazy", cluster.registry.path)  # the launcher may be trying it right now
         require(expected in shown, f'show registries says "{shown}", not "{expected}"')
     return f"a registry that {words}: {primary.name} gave the address to {successor.name}; shown: {shown}"
 

@@ -10,7 +10,6 @@ import urllib.parse
 
 import pytest
 
-import golang
 import minio
 import registry
 from cluster import CLUSTER_KEY, REGISTRY, Cluster
@@ -84,7 +83,7 @@ class Single(Cluster):
                                *(["-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"] if service == "s3" else []),
                                f"http://{CLIENT}:9000/{path}", check=False).stdout
 
-    def verify(self, yaml, rule, environment="", command=None):
+    def verify(self, yaml, rule, environment=""):
         """With this configuration the registry accepts an upload, both bucket probes are up, and gc deletes a blob."""
         node, self.gateway.rule = self.nodes[0], rule
         self.write(registry.PATH, yaml, 0o640, "docker-registry")
@@ -94,7 +93,7 @@ class Single(Cluster):
                    f'nodes = ( {{ name = "n1"; address = "{ADDRESSES["n1"]}"; }} );\n'
                    f'virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); advert_interval = "200ms"; }} );\n'
                    f'registries = ( {{ config = "{registry.PATH}"; environment_file = "/etc/regha/s3.env"; '
-                   f'{command or self.registry.keys} gc = {{ grace = "1s"; closed = "20s"; settle = "1s"; }}; }} );\n')
+                   f'{self.registry.keys} gc = {{ grace = "1s"; closed = "20s"; settle = "1s"; }}; }} );\n')
         for key, content in ((GARBAGE, "garbage"), (LINK, "sha256:" + "0" * 64)):
             require(self.admin("PUT", f"{minio.BUCKET}/{key}", "-d", content) == "200", f"{key} was not written")
         node.run("sh", "-c", "rm -rf /var/lib/regha* /run/regha*")  # otherwise the previous part's bundle would run
@@ -157,15 +156,14 @@ def test_session_token(cluster):
 
 
 def test_virtual_host(cluster):
-    path, host = golang.cached("registry"), f"{minio.BUCKET}.{DOMAIN}"
-    if not path:
+    host = f"{minio.BUCKET}.{DOMAIN}"
+    if cluster.registry.version == 2:
         pytest.skip("only Distribution 3 uses virtual-host style with an endpoint")
     hosts = (cluster.nodes[0].etc / "hosts").read_text()
     cluster.write("/etc/hosts", f"{hosts}\n{CLIENT} {DOMAIN} {host}\n")
     try:
         cluster.verify(registry.configuration(f"http://{DOMAIN}:9001").replace("forcepathstyle: true", "forcepathstyle: false"),
-                       lambda request: request.headers["Host"] == f"{host}:9001",
-                       command=f'command = ( "{path}", "serve", "{{bundle}}/registry.yml" );')
+                       lambda request: request.headers["Host"] == f"{host}:9001")
     finally:
         cluster.write("/etc/hosts", hosts)
 

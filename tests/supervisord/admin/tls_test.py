@@ -16,10 +16,10 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tests/lab/kit"))
 import certificates
-import golang
 import images
 import lab
 from machine import Machine, wait_for
+from registry import find_without_building
 
 VIP = "192.0.2.100"
 DIRECTORY = "/etc/docker/registry"
@@ -102,7 +102,7 @@ class Stage:
 
 
 def registries():
-    return ["/usr/bin/docker-registry", *filter(None, [golang.cached("registry")])]
+    return ["/usr/bin/docker-registry", *filter(None, [find_without_building(3)])]
 
 
 def clients_work_after_pasting_the_instructions(stage):

@@ -22,6 +22,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
 import ceph
 import garage
 import golang
+import registry
 from machine import wait_for
 from minio import ENVIRONMENT, PASSWORD, USER
 from pretended import IMAGE, INDEX, TREE, Folder, Store
@@ -39,7 +40,7 @@ def find_minio():
 
 def find_registry(version):
     """The path of Distribution 2 or 3, or None. Never starts a Go build."""
-    return shutil.which("docker-registry") if version == 2 else golang.cached("registry")
+    return registry.find_without_building(version)
 
 
 def digest_of(content, algorithm="sha256"):

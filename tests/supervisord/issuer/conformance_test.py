@@ -12,12 +12,12 @@ from loopback import CA, PASSWORD, REGISTRY_PORT, VIP, Case, main, real
 
 import garage
 import golang
-from registry import DISTRIBUTION
+from registry import program
 
 SOURCE = "github.com/opencontainers/distribution-spec/conformance@v0.0.0-20260831232431-97274622c111"
 # These need the network, which main() leaves.
 SUITE = golang.cached("conformance") or golang.build("conformance", SOURCE)
-HAS_PROGRAMS = SUITE and garage.find() and (golang.cached("registry") or golang.build("registry", DISTRIBUTION))
+HAS_PROGRAMS = SUITE and garage.find() and program(3)
 
 
 class OnGarage(Case):

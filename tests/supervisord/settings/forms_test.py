@@ -130,18 +130,11 @@ def read_table():
         yield (words[:3], words[3]) if is_judged else (None, line)
 
 
-def find_programs():
-    os.environ.pop("REGHA_LAB_REGISTRY", None)
-    second = registry.Registry().path
-    os.environ["REGHA_LAB_REGISTRY"] = "3"
-    return [second, registry.Registry().path]
-
-
 def main():
     if sys.argv[1] == "--work":
         return work(*sys.argv[2:])
     try:
-        programs = find_programs()
+        programs = [registry.program(2), registry.program(3)]
     except LabError as error:
         print(error)
         return 77

@@ -280,9 +280,8 @@ def main():
         return 77
     programs = {}
     for version in sys.argv[2:] or ("2", "3"):
-        os.environ["REGHA_LAB_REGISTRY"] = version
         try:
-            programs[version] = registry.Registry().path
+            programs[version] = registry.program(int(version))
         except LabError as error:
             print(error)
             return 77
