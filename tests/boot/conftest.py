@@ -30,7 +30,7 @@ def package(work):
 @pytest.fixture(scope="session")
 def former(work):
     """The previous release. REGHA_FORMER names its package, its build directory or its commit."""
-    name = os.environ.get("REGHA_FORMER", "5e29ecbc")
+    name = os.environ.get("REGHA_FORMER", "98571cfe")
     return pathlib.Path(name).resolve() if os.path.exists(name) else make_package(work, name)
 
 
