@@ -4,14 +4,17 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/net/ca_store.h"
+#include "base/net/ca_store_curl.h"
+
 /*
- * Without a ca_file, trusts libcurl's built-in CAs. A CA directory, as on Debian, is preferred:
+ * Without a ca_file, trusts the host's CAs. A CA directory, as on Debian, is preferred:
  * libcurl finds a CA there by the hash of its name and need not parse a bundle of over a hundred
- * certificates. The RHEL family has only a bundle.
+ * certificates. Older releases of the RHEL family have only a bundle.
  */
 static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
 {
-    const char *const ca_dir = curl_version_info(CURLVERSION_NOW)->capath;
+    const char *const ca_dir = ca_store_find().directory;
     const bool has_ca_file =
         params->ca_file[0] != '\0' &&
         !(params->also_trust_system_cas && probe_http_tls_is_ca_file_redundant(params->ca_file));
@@ -27,10 +30,9 @@ static bool set_trusted_cas(CURL *easy, const struct probe_params *params)
 
 bool probe_http_tls_is_ca_file_redundant(const char *ca_file)
 {
-    const curl_version_info_data *const curl_defaults = curl_version_info(CURLVERSION_NOW);
+    const struct ca_store store = ca_store_find();
 
-    return curl_defaults->capath && curl_defaults->cainfo &&
-           strcmp(ca_file, curl_defaults->cainfo) == 0;
+    return store.directory && store.bundle && strcmp(ca_file, store.bundle) == 0;
 }
 
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
@@ -43,23 +45,13 @@ int probe_http_tls_setup(CURL *easy, const struct probe_params *params)
          */
         curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     }
-    return set_trusted_cas(easy, params) ? probe_http_tls_use_client_cert(easy, params, true)
-                                         : -ENOMEM;
+    const int r = probe_http_tls_reset_trusted_cas(easy, params);
+    return r < 0 ? r : probe_http_tls_use_client_cert(easy, params, true);
 }
 
 int probe_http_tls_reset_trusted_cas(CURL *easy, const struct probe_params *params)
 {
-    const curl_version_info_data *const curl_defaults = curl_version_info(CURLVERSION_NOW);
-
-    return curl_easy_setopt(easy, CURLOPT_CAINFO, curl_defaults->cainfo) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_CAPATH, curl_defaults->capath) == CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, curl_defaults->cainfo) ==
-                       CURLE_OK &&
-                   curl_easy_setopt(easy, CURLOPT_PROXY_CAPATH, curl_defaults->capath) ==
-                       CURLE_OK &&
-                   set_trusted_cas(easy, params)
-               ? 0
-               : -ENOMEM;
+    return ca_store_curl_apply(easy) == 0 && set_trusted_cas(easy, params) ? 0 : -ENOMEM;
 }
 
 /* libcurl reads the files for each new connection, so renewed certificates are picked up. */

@@ -13,7 +13,7 @@
 int probe_http_tls_setup(CURL *easy, const struct probe_params *params);
 
 /*
- * Returns true if `ca_file` is the system's CA bundle and libcurl also has a directory with the
+ * Returns true if `ca_file` is the system's CA bundle and the host also has a directory with the
  * same CAs. The directory is preferable, because parsing the bundle for each connection would stall
  * the event loop.
  */

@@ -11,6 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/cleanup.h"
+#include "base/net/ca_store.h"
 #include "base/strbuf.h"
 
 #define RSA_BITS_MIN           2048
@@ -259,15 +260,17 @@ static void check_unknown_issuer(const X509 *leaf, int count, struct certificate
         REPORT(report, CERTIFICATE_DOUBTFUL, CERTIFICATE_INCOMPLETE_CHAIN_REASON);
 }
 
-static void verify_chain(STACK_OF(X509) * chain, time_t now, struct certificate_report *report)
+static void verify_chain_against(STACK_OF(X509) * chain, struct ca_store trusted, time_t now,
+                                 struct certificate_report *report)
 {
     X509 *leaf = sk_X509_value(chain, 0);
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
 
-    /* The directory is searched by hash, whereas parsing the system's bundle would stall reghad. */
-    if (store && context && X509_STORE_load_locations(store, NULL, X509_get_default_cert_dir()) &&
-        X509_STORE_CTX_init(context, store, leaf, chain)) {
+    /* A failure leaves the root unknown, which is tolerated. */
+    if (store)
+        (void)X509_STORE_load_locations(store, trusted.bundle, trusted.directory);
+    if (store && context && X509_STORE_CTX_init(context, store, leaf, chain)) {
         X509_STORE_CTX_set_time(context, 0, now);
         /* Without this flag, the dates of the last certificate are checked only if it is a root. */
         X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
@@ -280,6 +283,22 @@ static void verify_chain(STACK_OF(X509) * chain, time_t now, struct certificate_
     }
     X509_STORE_CTX_free(context);
     X509_STORE_free(store);
+}
+
+/*
+ * A directory is searched by hash, whereas parsing a bundle stalls reghad. So a host that has only
+ * a bundle loads it only to confirm a fault.
+ */
+static void verify_chain(STACK_OF(X509) * chain, time_t now, struct certificate_report *report)
+{
+    const struct ca_store host = ca_store_find();
+    const struct certificate_report initial = *report;
+
+    verify_chain_against(chain, (struct ca_store){.directory = host.directory}, now, report);
+    if (host.directory || report->verdict == initial.verdict)
+        return;
+    *report = initial;
+    verify_chain_against(chain, host, now, report);
 }
 
 static void verify_leaf(X509 *leaf, const struct certificate_host *host,

@@ -13,6 +13,7 @@
 
 #include "base/cleanup.h"
 #include "base/digest.h"
+#include "base/net/ca_store.h"
 #include "base/net/curl_options.h"
 #include "base/net/proxy.h"
 #include "base/net/url.h"
@@ -601,7 +602,7 @@ static bool set_proxy(CURL *easy, const char *proxy)
  */
 static void set_ca_directory(CURL *easy, const struct s3_config *config)
 {
-    const char *const system_ca_dir = curl_version_info(CURLVERSION_NOW)->capath;
+    const char *const system_ca_dir = ca_store_find().directory;
     char directories[2 * S3_PATH_BYTES];
     struct strbuf buf = strbuf_from_buffer(directories, sizeof(directories));
 

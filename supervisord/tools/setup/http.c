@@ -11,6 +11,7 @@
 #include "base/digest.h"
 #include "base/macro.h"
 #include "base/monotime.h"
+#include "base/net/ca_store_curl.h"
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
 #include "base/net/s3_response.h"
@@ -194,8 +195,10 @@ static int send_request_once(const struct request *request, struct setup_http_re
     struct curl_slist *headers = NULL;
 
     *ret_reply = (struct setup_http_response){.status = 0};
-    if (!curl)
+    if (!curl || ca_store_curl_apply(curl) < 0) {
+        curl_easy_cleanup(curl);
         return err_set(err, ENOMEM, "out of memory");
+    }
     int r = request->s3_request ? prepare_signed_request(curl, request, &headers, err)
                                 : prepare_unsigned_request(curl, request, &headers, err);
     if (r == 0)

@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/net/ca_store_curl.h"
 #include "base/strbuf.h"
 
 #define REQUEST_TIMEOUT_NS   (30 * NS_PER_S)
@@ -229,6 +230,8 @@ int store_http_prepare(struct store_http_client *http, const struct store_http_r
     if (!http->response.body || (!http->curl && !(http->curl = curl_easy_init())))
         return err_set(http->store->err, ENOMEM, "out of memory");
     curl_easy_reset(http->curl);
+    if (ca_store_curl_apply(http->curl) < 0)
+        return err_set(http->store->err, ENOMEM, "out of memory");
     const int64_t transfer_ns = (int64_t)(request->data_bytes / DATA_BYTES_PER_S_MIN) * NS_PER_S;
     set_transport_options(http, request->extra_timeout_ns + transfer_ns);
     if (request->data_bytes > 0)
