@@ -10,18 +10,26 @@ permissions:
   contents: read
 jobs:
   release:
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, artifact: release-debian-12}
+          - {runner: ubuntu-24.04-arm, artifact: release-debian-12-arm64}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     container:
       image: debian:12
     steps:
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends git ca-certificates
+      # The self-contained packages get the libraries of this container.
+      - run: apt-get update -q && apt-get upgrade -qy
+      - run: apt-get install -qy --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The version depends on the history.
       - run: etc/build-release
       - uses: actions/upload-artifact@v4
         with:
-          name: release-debian-12
+          name: ${{ matrix.artifact }}
           path: build-release
           if-no-files-found: error

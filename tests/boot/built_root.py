@@ -21,9 +21,8 @@ def run_in_clone(root, command):
     environment = {
         name: value for name, value in os.environ.items() if name.endswith("_proxy") or name == "DEB_BUILD_OPTIONS"
     }
-    environment.update(
-        PATH="/usr/sbin:/usr/bin:/sbin:/bin", CURL_CA_BUNDLE=HOST_CA_BUNDLE, CARGO_HTTP_CAINFO=HOST_CA_BUNDLE
-    )
+    environment["PATH"] = "/usr/sbin:/usr/bin:/sbin:/bin"
+    environment |= dict.fromkeys(("CURL_CA_BUNDLE", "CARGO_HTTP_CAINFO", "SSL_CERT_FILE"), HOST_CA_BUNDLE)
     shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / HOST_CA_BUNDLE[1:])
     rule = root / "etc/sudoers.d/build"
     rule.write_text(f'Defaults !fqdn, env_keep += "http_proxy https_proxy"\n{USER} ALL=NOPASSWD: ALL\n')

@@ -152,8 +152,6 @@ def prepare(machine, package, program):
 
 
 class Cluster:
-    has_storage = True  # the machines already run MinIO
-
     def __init__(self, release, package, folder):
         self.release, self.package, self.folder = release, package, folder
         self.load = os.getloadavg()[0]
@@ -234,7 +232,6 @@ def three_fresh_machines(cluster):
 def from_readme_to_the_first_pull(cluster):
     spans, hands = {}, cluster.hands
     _, install, setup, *docker = readme("The first pull")
-    install = install.replace(" ./garage_*.deb", "") if cluster.has_storage else install
     begun = time.monotonic()
 
     def lap(name):
@@ -243,7 +240,7 @@ def from_readme_to_the_first_pull(cluster):
     cluster.all(lambda terminal: terminal.run(hands.type(install)), cluster.terminals)
     lap("installed")
     told = cluster.terminals[0].run(hands.type(setup))
-    outcome = f"The registry answers at https://{REGISTRY}" if cluster.has_storage else "when all nodes have joined"
+    outcome = f"The registry answers at https://{REGISTRY}"
     expect(outcome in told and "could not" not in told, told[-3000:])
     lap("set up")
     join = re.search(r"^  (sudo reghactl setup --join .*)$", told, re.M)[1]
@@ -274,7 +271,8 @@ def all_take_part(cluster):
         for unit in TAKES_PART:
             wait_for(f"{unit} on {node.address}", lambda: node.show(unit, "SubState") == "running")
         state = node.show("docker-registry", "ActiveState", "UnitFileState")
-        expect(state == {"ActiveState": "inactive", "UnitFileState": "disabled"}, f"docker-registry on {node.address}: {state}")
+        expect(state["ActiveState"] == "inactive" and state["UnitFileState"] in ("disabled", ""),
+               f"docker-registry on {node.address}: {state}")
         state = node.show("regha-drain", "ActiveState", "UnitFileState")
         expect(state == {"ActiveState": "active", "UnitFileState": "enabled"}, f"regha-drain on {node.address}: {state}")
         # Garage 2.5 first checks its blocks after two minutes.

@@ -1,103 +1,254 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's first pull on three fresh machines without storage, with the steps of first_pull.py."""
+"""README's first pull with the self-contained package, on three minimal machines without a mirror.
+
+Only the first machine gets the file. Setup installs and joins the others over ssh.
+"""
+
+import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
+import time
 import unittest.mock
 
 import pytest
 
 import first_pull
-from first_pull import ADDRESSES, USER
-from lab_kit import garage
-from nspawn_machine import Lan, Machine, codename, fresh_root, wait_for
-from recommended import DIRECTORY, garage_package
-from run import expect, say
+from first_pull import ADDRESSES, REGISTRY, USER
+from lab_kit import garage, guide
+from nspawn_machine import BASE, Lan, Machine, cached, fresh_root, in_root, run, wait_for, without_services
+from package import make_self_contained
+from recommended import DIRECTORY
+from run import say
 
-ANSWERS = {"Addresses of all nodes": " ".join(ADDRESSES), "Directory for the images": ""}
+pytestmark = pytest.mark.steps
 
-
-def prepare(machine, packages):
-    machine.open()
-    (machine.root / "etc/resolv.conf").unlink(missing_ok=True)
-    machine.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {machine.name}\n")
-    first_pull.add_user(machine.root)
-    for package in packages:
-        shutil.copy(package, machine.root / "home" / USER / pathlib.Path(package).name)
-    machine.boot()
-
-
-class Cluster(first_pull.Cluster):
-    has_storage = False
-
-    def open(self):
-        packages = self.package, garage_package()
-        root = fresh_root(lambda text: say("   " + text), self.release)
-        first_pull.fetch_dependencies(root, self.package)
-        self.lan = Lan(self.undo, first_pull.CLIENT)
-        for address in ADDRESSES:
-            self.nodes.append(Machine(say, root, self.lan, address))
-            self.undo.callback(self.nodes[-1].close)
-        self.undo.callback(self.pool.shutdown)
-        self.all(lambda node: prepare(node, packages))
-        self.terminals = [first_pull.Terminal(node, self.hands) for node in self.nodes]
-        for terminal in self.terminals:
-            self.undo.callback(terminal.close)
-        self.client = first_pull.Client(self.lan.name, self.folder / "client")
+ANSWERS = {
+    "Addresses of all nodes": " ".join(ADDRESSES),
+    "Directory for the images": "",
+    "with your ssh? [Y/n]": "",
+    "Add them? [Y/n]": "",  # the rules for firewalld
+}
+DEBIAN_CA_STORE = "etc/ssl/certs/ca-certificates.crt"
+# With this file, OpenSSL loads a module of the host and refuses all algorithms.
+FOREIGN_OPENSSL_CONFIG = """openssl_conf = init
+[init]
+providers = providers
+alg_section = algorithms
+[providers]
+legacy = active
+[active]
+activate = 1
+[algorithms]
+default_properties = fips=yes
+"""
+# Only the module myhostname knows localhost.localdomain.
+PROBES = f"""probes = (
+    {{ name = "ca-store"; type = "http"; url = "https://{REGISTRY}"; timeout = "2s"; interval = "2s"; }},
+    {{ name = "hosts-file"; type = "tcp"; url = "tcp://listed.test:9651"; }},
+    {{ name = "host-module"; type = "tcp"; url = "tcp://localhost.localdomain:9651"; }} );
+"""
 
 
-def garage_can_spare_a_node(cluster):
-    cluster.nodes[0].run("reghactl", "wait", "2m", "redundant", seconds=180)
-    output = cluster.nodes[2].run("reghactl", "maint", seconds=180)
-    expect("Garage keeps its quorum without this node" in output, output)
+def offline_root(release, packages):
+    def fill(root):
+        run("cp", "-a", fresh_root(say, release), root, seconds=600)
+        with without_services(root):
+            in_root(root, "apt-get", "update", "-q")
+            in_root(root, "apt-get", "install", "-qy", "--no-install-recommends", *packages)
+        in_root(root, "sh", "-ec", "apt-get clean; rm -r /var/lib/apt/lists/* /etc/apt/sources.list /etc/resolv.conf")
+        (root / "etc/machine-id").write_text("")
+
+    return cached(f"offline-{release}-{packages[0]}", [BASE, packages], say, fill)
 
 
-def disks_are_watched(cluster):
-    for node in cluster.nodes:
-        registry, = json.loads(node.run("reghactl", "-j", "show", "registries"))
-        expect(registry["space"] in ("ok", "low"), registry)
-        wait_for("each node's space", lambda node=node: all(
-            row["used_bytes"] and row["free_bytes"] for row in json.loads(node.run("reghactl", "-j", "show", "cluster"))))
+def mapped_libraries(node):
+    """The paths of the libraries of each running program, by the program's path."""
+    libraries = {}
+    for process in pathlib.Path(f"/proc/{node.leader}/root/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            paths = re.findall(r"/\S+\.so(?:\.[\d.]+)?$", (process / "maps").read_text(), re.M)
+            libraries.setdefault(os.readlink(process / "exe"), set()).update(paths)
+    return libraries
 
 
-def a_purge_keeps_the_images(cluster):
-    def blocks():
-        return {path for path in (node.root / DIRECTORY[1:]).glob("data/*/*/*") if ".tmp" not in path.name}
-
-    node = cluster.nodes[2]
-    (cluster.folder / "client/large").write_bytes(os.urandom(100_000))  # Garage keeps small objects in its metadata.
-    image = f"{first_pull.REGISTRY}/large"
-    cluster.client.run(f"tar -C /mnt -cf /mnt/large.tar large && docker import /mnt/large.tar {image} && docker push {image}")
-    before = wait_for("the blocks", blocks)
-    node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get purge -q -y regha", seconds=300)
-    expect(node.show("garage", "SubState") == "running", "the purge has stopped Garage")
-    node.run("sh", "-c", "DEBIAN_FRONTEND=noninteractive apt-get purge -q -y garage", seconds=300)
-    expect(before <= blocks() and (node.root / DIRECTORY[1:] / "meta/db.lmdb/data.mdb").exists(), "the purge has deleted data")
+def probe_history(node, name):
+    rows = json.loads(node.run("reghactl", "-j", "show", "probes"))
+    return "".join(row["history"] or "" for row in rows if row["name"] == name)
 
 
-CASES = (first_pull.three_fresh_machines, first_pull.from_readme_to_the_first_pull, first_pull.all_take_part,
-         first_pull.again_it_changes_nothing, disks_are_watched, a_purge_keeps_the_images)
+class OfflineCluster:
+    """The steps. A subclass describes the machines."""
+
+    host_packages = ("polkitd",)
+    package_format = "deb"
+    ca_store = DEBIAN_CA_STORE
+    has_loadable_modules = True
+    purge_command = "apt-get purge -qy regha"
+
+    def install_command(self):
+        return first_pull.readme("The first pull")[1]
+
+    def prepare(self, node):
+        node.open()
+        node.write("/etc/hosts", f"127.0.0.1 localhost listed.test\n127.0.1.1 {node.name}\n")
+        first_pull.add_user(node.root)
+
+    @pytest.fixture(scope="class")
+    def cluster(self, package, work):
+        if not garage.find():
+            pytest.skip(garage.MISSING)
+        file = getattr(make_self_contained(package, work), self.package_format)
+        root = offline_root(self.release, (*self.host_packages, "libnss-myhostname"))
+        with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(self.release, file) as cluster:
+            lan = Lan(cluster.undo, first_pull.CLIENT)
+            for address in ADDRESSES:
+                cluster.nodes.append(Machine(say, root, lan, address))
+                cluster.undo.callback(cluster.nodes[-1].close)
+            cluster.undo.callback(cluster.pool.shutdown)
+            cluster.all(self.prepare)
+            cluster.all(Machine.boot)
+            shutil.copy(file, cluster.nodes[0].root / "home" / USER)
+            cluster.terminals = [first_pull.Terminal(cluster.nodes[0], cluster.hands)]
+            cluster.undo.callback(cluster.terminals[0].close)
+            cluster.client = first_pull.Client(lan.name, cluster.folder / "client")
+            yield cluster
+
+    def test_installation_and_one_setup_lead_to_the_first_pull(self, cluster):
+        _, _, setup, *client_commands = first_pull.readme("The first pull")
+        hands, started = cluster.hands, time.monotonic()
+        cluster.terminals[0].run(hands.type(self.install_command()))
+        output = cluster.terminals[0].run(hands.type(setup))
+        say(output)
+        assert re.findall(r"(\S+): joined", output) == ADDRESSES[1:]
+        cluster.client.paste(output, hands)
+        for command in client_commands:
+            cluster.client.run(hands.type(command))
+        cluster.span = hands.seconds() + time.monotonic() - started
+        assert cluster.client.anonymous_push("https") == "401"
+        return f"{cluster.span:.0f} s, of which {hands.seconds():.0f} s are simulated typing and pasting"
+
+    def test_all_nodes_serve(self, cluster):
+        first_pull.all_take_part(cluster)
+
+    def test_second_setup_changes_nothing(self, cluster):
+        first_pull.again_it_changes_nothing(cluster)
+
+    def test_garage_command_lists_the_servers(self, cluster):
+        status = cluster.terminals[0].run("sudo garage status")
+        assert all(address in status for address in ADDRESSES), status
+
+    def test_disks_are_watched(self, cluster):
+        def show(node, subject):
+            return json.loads(node.run("reghactl", "-j", "show", subject))
+
+        for node in cluster.nodes:
+            assert show(node, "registries")[0]["space"] in ("ok", "low")
+            wait_for("the space", lambda: all(row["used_bytes"] and row["free_bytes"] for row in show(node, "cluster")))
+
+    def test_probes_use_the_ca_store_and_the_names_of_the_host(self, cluster):
+        trusting, other, _ = cluster.nodes
+        config = trusting.root / "etc/regha/regha.conf"
+        trusting.run("sh", "-c", f"cat /etc/regha/ca.crt >>/{self.ca_store}")
+        config.write_text(config.read_text() + PROBES)
+        trusting.run("reghactl", "apply", seconds=300)
+        for name in ("ca-store", "hosts-file", *["host-module"] * self.has_loadable_modules):
+            wait_for(f"the probe {name}", lambda: "+" in probe_history(trusting, name))
+        assert "+" not in wait_for("the probe without the CA", lambda: probe_history(other, "ca-store"))
+
+    def test_openssl_configuration_of_the_host_is_ignored(self, cluster):
+        node = cluster.nodes[0]
+        config = node.root / "etc/ssl/openssl.cnf"
+        original = config.read_text()
+        config.write_text(FOREIGN_OPENSSL_CONFIG)
+        assert "debian" in node.run("reghactl", "images")
+        assert "Nothing to change" in node.run("reghactl", "setup", "--yes")
+        config.write_text(original)
+
+    def test_bundled_and_host_programs_keep_to_their_own_libraries(self, cluster):
+        for node in cluster.nodes:
+            libraries = mapped_libraries(node)
+            assert {"/usr/sbin/reghad", "/usr/lib/regha/registry", "/usr/sbin/sshd"} < libraries.keys()
+            assert "/usr/lib/regha/garage-nodelay.so" in libraries["/usr/lib/regha/garage"]
+            for program, paths in libraries.items():
+                foreign = {path for path in paths if ("/regha" in path) != ("/regha" in program)}
+                assert all("/libnss_" in path for path in foreign), (program, foreign)
+
+    def test_client_pulls_after_a_power_off(self, cluster):
+        image = f"{REGISTRY}/large"
+        # Garage keeps smaller objects in its metadata.
+        (cluster.folder / "client/large").write_bytes(os.urandom(100_000))
+        cluster.client.run(f"tar -C /mnt -cf /mnt/large.tar large && docker import /mnt/large.tar {image}")
+        cluster.client.run(f"docker push {image}")
+        active = first_pull.holder(cluster)
+        run("ip", "-n", active.name, "link", "set", "eth0", "down")
+        active.power_off(orderly=False)
+        cluster.nodes.remove(active)
+        wait_for("another Active node", lambda: first_pull.holder(cluster))
+        cluster.client.run(f"docker pull {image}")
+
+    def test_purge_keeps_the_images(self, cluster):
+        def blocks():
+            return {path for path in store.glob("data/*/*/*") if ".tmp" not in path.name}
+
+        node = cluster.nodes[-1]
+        store = node.root / DIRECTORY[1:]
+        before = wait_for("the blocks", blocks)
+        output = node.run("sh", "-c", f"HOME=/root {self.purge_command} 2>&1", seconds=300)
+        assert "garage.service cannot start again" in output
+        assert node.show("garage", "SubState") == "running"
+        assert before <= blocks() and (store / "meta/db.lmdb/data.mdb").exists()
+        assert not any(os.path.lexists(node.root / path) for path in ("usr/lib/regha", "usr/bin/garage"))
 
 
-@pytest.fixture(scope="class")
-def cluster(package):
-    if not garage.find():
-        pytest.skip("Garage is not in PATH, and could not be downloaded")
-    with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(codename(), package, Cluster) as cluster:
-        yield cluster
-
-
-@pytest.mark.steps
-class TestUntimed:
-    @pytest.mark.parametrize("case", CASES)
-    def test_on_garage(self, cluster, case):
-        return first_pull.run_case(case, cluster)
+class TestBookworm(OfflineCluster):
+    release = "bookworm"
 
 
 @pytest.mark.long
-@pytest.mark.steps
-class TestTimed:
-    @pytest.mark.parametrize("case", [*CASES[:2], first_pull.it_took_less_than_the_limit, garage_can_spare_a_node])
-    def test_on_garage(self, cluster, case):
-        return first_pull.run_case(case, cluster)
+class TestTimed(TestBookworm):
+    def test_all_nodes_serve(self, cluster):
+        """Garage can also spare one of them, which takes minutes to establish."""
+        super().test_all_nodes_serve(cluster)
+        cluster.nodes[0].run("reghactl", "wait", "2m", "redundant", seconds=180)
+        assert "Garage keeps its quorum without this node" in cluster.nodes[2].run("reghactl", "maint", seconds=180)
+        cluster.nodes[2].run("reghactl", "ready", seconds=180)
+        super().test_all_nodes_serve(cluster)
+
+    def test_first_pull_took_less_than_the_limit(self, cluster):
+        return first_pull.run_case(first_pull.it_took_less_than_the_limit, cluster)
+
+
+@pytest.mark.long
+class TestBullseye(OfflineCluster):
+    release = "bullseye"
+    host_packages = ("policykit-1",)
+
+
+@pytest.mark.long
+class TestTrixie(OfflineCluster):
+    release = "trixie"
+    has_loadable_modules = False  # They need a newer glibc than Debian 12's.
+
+
+@pytest.mark.long
+class TestRpm(TestTrixie):
+    """With firewalld and the CA store's path of the RHEL family, and without apt and dpkg."""
+
+    host_packages = ("rpm", "firewalld", "polkitd")
+    package_format = "rpm"
+    ca_store = "etc/pki/tls/certs/ca-bundle.crt"
+    purge_command = "rpm --erase regha"
+
+    def install_command(self):
+        return "sudo " + guide.blocks("The self-contained package")[0].strip()
+
+    def prepare(self, node):
+        super().prepare(node)
+        node.write(self.ca_store, (node.root / DEBIAN_CA_STORE).read_text())
+        in_root(node.root, "sh", "-c", "rm -r /etc/ssl/certs /usr/bin/apt* /usr/bin/dpkg* /usr/bin/deb-* /var/lib/dpkg")
+
+    def test_firewalld_is_running(self, cluster):
+        assert "5000" in cluster.nodes[0].run("firewall-cmd", "--list-all")

@@ -26,7 +26,7 @@ class TestBookworm:
 
     @pytest.fixture(scope="class")
     def cluster(self):
-        with unopened(self.release, find_package(built_root(self.release), "regha")) as cluster:
+        with unopened(self.release, find_package(built_root(self.release), "regha-native")) as cluster:
             yield cluster
 
     @pytest.mark.parametrize("case", [*CASES, it_took_less_than_the_limit])

@@ -3,14 +3,18 @@
 
 package_test.py runs these cases.
 """
+import functools
 import pathlib
 import re
 import shutil
 import tempfile
 import time
+import typing
 
 from asker import Asker, newer
+from lab_kit import registry
 from nspawn_machine import Machine, MachineError, in_root, run, wait_for, without_services
+from recommended import garage_package
 from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
 
@@ -42,6 +46,19 @@ def make_package(folder, commit="HEAD"):
     return next(tree.parent.glob("regha_*.deb"))
 
 
+class SelfContained(typing.NamedTuple):
+    deb: pathlib.Path
+    rpm: pathlib.Path
+
+
+@functools.cache
+def make_self_contained(native: pathlib.Path, folder: pathlib.Path) -> SelfContained:
+    """Combines a native package with the tests' Garage and Distribution 3, in a new directory below `folder`."""
+    output = pathlib.Path(tempfile.mkdtemp(dir=folder))
+    run(ROOT / "etc/self-contained-package", "--fast", native, garage_package(), registry.package(), cwd=output, seconds=900)
+    return SelfContained(next(output.glob("*.deb")), next(output.glob("*.rpm")))
+
+
 def make_build(folder, commit):
     tree = clone(folder, commit)
     say(f"   building {commit}: some minutes")
@@ -53,7 +70,7 @@ def make_build(folder, commit):
 def install(machine, package):
     """The machine has all that the package depends on."""
     shutil.copy(package, machine.root / "root/regha_1_all.deb")
-    command = f"cd /root && DEBIAN_FRONTEND=noninteractive {readme('apt install').partition(' ./garage')[0]} 2>&1"
+    command = f"cd /root && DEBIAN_FRONTEND=noninteractive {readme('apt install')} 2>&1"
     out = machine.run("sh", "-c", command, seconds=300)
     expect("regha: cannot restart" not in out, out[-500:])
     return out

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's three commands in a clone on one of three fresh machines make the recommended cluster, over real ssh.
+"""A build, the installation of its native packages and setup make three fresh machines a cluster, over real ssh.
 
 The second machine accepts only a key in the user's agent, and has sudo. The third accepts only a password, and has
 no sudo. With REGHA_GARAGE, that program replaces the Garage that the build has packaged.
@@ -15,6 +15,7 @@ import pytest
 import first_pull
 from built_root import CLONE, built_root, find_package
 from first_pull import ADDRESSES, PASSWORD, USER, add_user
+from lab_kit import guide
 from nspawn_machine import Lan, Machine, fresh_root, in_root, wait_for
 from recommended import garage_package
 from run import say
@@ -38,7 +39,7 @@ class Cluster(first_pull.Cluster):
     def open(self):
         built, fresh = built_root(self.release), fresh_root(say, self.release)
         for root in (built, fresh):
-            for name in ("regha", "garage"):
+            for name in ("regha-native", "garage"):
                 first_pull.fetch_dependencies(root, find_package(built, name))
         self.lan = Lan(self.undo, first_pull.CLIENT)
         for root, address in zip((built, fresh, fresh), ADDRESSES, strict=True):
@@ -88,7 +89,8 @@ class TestBookworm:
 
     def test_installation_starts_no_service(self, cluster):
         first = cluster.nodes[0]
-        cluster.terminal.run(first_pull.readme("The first pull")[1])
+        find_package(first.root, "regha-native").replace(find_package(first.root, "regha"))  # as a plain build names it
+        cluster.terminal.run("sudo " + guide.blocks("Native packages")[0].strip())
         state = first.show("docker-registry", "ActiveState", "UnitFileState")
         assert state == {"ActiveState": "inactive", "UnitFileState": "disabled"}
         assert first.show("reghad", "ActiveState") == "inactive"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What is shipped for other programs: alert rules, dashboard, completion.
 foreach(name alerts build_packages build_release completion dashboard garage_package garage_patches garage_unit
-    join_nodes preset purge scripts)
+    distribution_package join_nodes preset purge scripts)
   add_test(NAME etc/${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
     ${CMAKE_SOURCE_DIR})
   set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS "unit;plain")

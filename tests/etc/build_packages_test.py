@@ -18,6 +18,11 @@ STAND_INS = {
     "dpkg-buildpackage": "version=$(cat version) && touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
     "garage-package": """case $1 in --choose) echo default ;; --build-depends) ;;
         *crate) touch "garage_${1#--}.deb" "garage_${1#--}.tar.gz" ;; *) touch "garage_${1#--}.deb" ;; esac""",
+    "distribution-package": """version=$(cat "${0%/*}/../pin")
+        case $1 in --version) echo "$version" ;; --build-depends) ;;
+        *) [ -n "$version" ] && touch "regha-distribution_${version}_all.deb" ;; esac""",
+    "self-contained-package": """[ "$1" = --build-depends ] ||
+        { ls "$@" >"regha_${1#*_}" && touch regha-1.x86_64.rpm components_all.txt; }""",
 }
 
 
@@ -39,6 +44,7 @@ class BuildPackages(unittest.TestCase):
         environment = {"PATH": f"{self.etc}:/usr/bin:/bin"}
         done = subprocess.run([self.etc / SCRIPT.name, *arguments], env=environment, capture_output=True, check=False)
         self.assertEqual(done.returncode, status, done.stderr)
+        self.errors = done.stderr.decode()
         return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*_*.*")}
 
     def test_second_build_moves_regha_aside_and_keeps_garage(self):
@@ -60,6 +66,30 @@ class BuildPackages(unittest.TestCase):
         self.assertEqual(self.build("--garage", "none"), {"regha_1.deb"})
         (self.tree / "version").unlink()
         self.assertEqual(self.build("--garage", "none", status=1), {"regha_1.deb"})
+
+    def test_distribution_is_rebuilt_only_for_another_pin(self):
+        first, second = (f"regha-distribution_{pin}_all.deb" for pin in "34")
+        for pin, expected in (("3", {first}), ("3", {first}), ("4", {second, f"old-packages/{first}"})):
+            (self.tree / "pin").write_text(pin)
+            self.assertEqual({name for name in self.build() if "distribution" in name}, expected)
+
+    def test_failure_of_distribution_is_an_error_only_if_it_was_requested(self):
+        self.assertNotIn("regha_1.deb", self.build("--distribution", "source", status=1))
+        self.assertNotIn("regha_1.deb", self.build("--self-contained", status=1))
+        self.assertIn("regha_1.deb", self.build())
+        self.assertIn("warning: cannot package Distribution 3", self.errors)
+
+    def test_self_contained_package_takes_the_name_of_the_native_one(self):
+        (self.tree / "pin").write_text("3")
+        extras = {"regha-native_1.deb", "regha-1.x86_64.rpm", "components_all.txt"}
+        self.assertLess(extras, self.build("--self-contained"))
+        (package,) = self.tree.glob("regha_*.deb")
+        self.assertIn("regha-native_1.deb", package.read_text())
+        self.assertFalse(extras & self.build())
+
+    def test_self_contained_package_needs_garage(self):
+        self.assertEqual(self.build("--self-contained", "--garage", "none", status=1), set())
+        self.assertIn("needs exactly one garage_*.deb", self.errors)
 
     def test_unknown_source_is_refused(self):
         self.assertEqual(self.build("--garage", "newest", status=2), set())

@@ -14,6 +14,10 @@ BUILD_PACKAGES = """#!/bin/sh -e
 cd "$(dirname "$0")/.."
 [ "$2" != broken ]
 for file in "regha_$(etc/build-version).deb" "garage_$2.deb" "garage_$2.tar.gz"; do echo "$file" >"$file"; done
+if [ "$3" = --self-contained ]; then echo "$2" >components_all.txt; fi
+"""
+LIBRARY_SOURCES = """#!/bin/sh
+grep -v outdated "$1" >"$2"
 """
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "GIT_CONFIG_NOSYSTEM": "1"}
 
@@ -28,8 +32,9 @@ class BuildRelease(unittest.TestCase):
             (self.tree / name).mkdir()
         for name in ("build-release", "build-version"):
             shutil.copy(SOURCE / "etc" / name, self.tree / "etc")
-        (self.tree / "etc/build-packages").write_text(BUILD_PACKAGES)
-        (self.tree / "etc/build-packages").chmod(0o755)
+        for name, text in (("build-packages", BUILD_PACKAGES), ("library-sources", LIBRARY_SOURCES)):
+            (self.tree / "etc" / name).write_text(text)
+            (self.tree / "etc" / name).chmod(0o755)
         (self.tree / "README.md").touch()
         self.git("init")
         self.git("add", ".")
@@ -59,6 +64,7 @@ class BuildRelease(unittest.TestCase):
         (self.tree / "garage_local.deb").touch()
         self.assertEqual(self.build(), "")
         expected = {"regha-1.2.0.tar.gz", "regha_1.2.0.deb", "garage_crate.deb", "garage_crate.tar.gz"}
+        expected |= {"components_all.txt", "library-sources_all.tar"}
         self.assertEqual(self.files(), expected | {"SHA256SUMS"})
         verified = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.output, text=True)
         self.assertEqual({line.partition(":")[0] for line in verified.splitlines()}, expected)
@@ -70,8 +76,9 @@ class BuildRelease(unittest.TestCase):
         self.build()
         before = self.files()
         self.assertIn("cannot build the packages", self.build("--garage", "broken", status=1))
+        self.assertIn("cannot add the sources", self.build("--garage", "outdated", status=1))
         self.assertEqual(self.files(), before)
-        self.build("--garage", "prebuilt")
+        self.assertIn("lacks its source code", self.build("--garage", "prebuilt"))
         self.assertEqual(self.files() - before, {"garage_prebuilt.deb", "garage_prebuilt.tar.gz"})
         self.assertNotIn("garage_crate.deb", self.files())
 
@@ -89,6 +96,11 @@ class BuildRelease(unittest.TestCase):
             self.commit("1.3.0~dev")
         self.assertIn("not a release", self.build())
         self.assertLessEqual({"regha-1.3.0~dev.tar.gz", "regha_1.3.0~dev.deb"}, self.files())
+
+    def test_release_without_garage_has_only_native_packages(self):
+        self.build("--garage", "none")
+        self.assertIn("regha_1.2.0.deb", self.files())
+        self.assertNotIn("components_all.txt", self.files())
 
     def test_unknown_option_is_refused(self):
         self.assertIn("usage:", self.build("--garage", status=2))

@@ -166,6 +166,17 @@ static int check_program(const char *program, struct err *err)
     return 0;
 }
 
+/* The self-contained package's Garage comes first, because another one belongs to the host. */
+static const char *find_default_program(void)
+{
+    static const char *const preferred[] = {"/usr/lib/regha/garage", "/usr/local/bin/garage"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(preferred); i++)
+        if (access(preferred[i], X_OK) == 0)
+            return preferred[i];
+    return "/usr/bin/garage";
+}
+
 static int choose_program(struct setup_garage_server *server, const char *unit, struct err *err)
 {
     const char *in_use = strstr(unit, "\nExecStart=");
@@ -174,8 +185,7 @@ static int choose_program(struct setup_garage_server *server, const char *unit, 
     if (!program && in_use)
         program = in_use + strlen("\nExecStart=");
     if (!program)
-        program = access("/usr/local/bin/garage", X_OK) == 0 ? "/usr/local/bin/garage"
-                                                             : "/usr/bin/garage";
+        program = find_default_program();
     const size_t length = server->requested_program ? strlen(program) : strcspn(program, " \n");
     if (strbuf_format_exact(server->program, sizeof(server->program), "%.*s", (int)length,
                             program) < 0)
