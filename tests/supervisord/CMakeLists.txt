@@ -128,6 +128,9 @@ endforeach()
 add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Checks SoftMounts Rebuild Moves SecondSite Buckets KillsInDirectories)
 set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
+add_test(NAME supervisord/backup/air_gap COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/air_gap_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/backup/air_gap PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin Rebuilds Drills Takeovers Promotions WayBack RebuildsFromBuckets)
 set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)

@@ -11,8 +11,11 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/policy/backup/file_format.h"
 #include "supervisord/tools/store/bucket.h"
 #include "supervisord/tools/store/directory.h"
+
+#define SKOPEO_ADVICE "copy saved images with skopeo, see \"Air gaps\" in regha-install(7)"
 
 bool backup_location_is_directory(const struct backup_location *location)
 {
@@ -132,4 +135,40 @@ int backup_location_open(const struct backup_location *location, struct store **
     return backup_location_is_directory(location)
                ? store_directory_open_tree(&params, ret_store, err)
                : store_bucket_open(&location->storage.s3, ret_store, err);
+}
+
+/* The advice covers both kinds of content, because an image archive's index can be at its very end. */
+static void explain_file(const char *path, struct err *err)
+{
+    char start[BACKUP_FILE_FORMAT_START_BYTES + 1];
+    const ssize_t length = file_read_start(path, start, sizeof(start));
+    const char *format = length > 0 ? backup_file_format_detect(start, (size_t)length) : NULL;
+
+    if (format)
+        strbuf_format_message(err->text, sizeof(err->text),
+                              "%s is %s; unpack a storage or backup first, or " SKOPEO_ADVICE, path,
+                              format);
+}
+
+/* manifest.json is in skopeo's dir: format, and in an unpacked archive of `docker save`. */
+static void explain_directory(const char *path, struct err *err)
+{
+    CLEANUP(cleanup_close) const int fd = open(path, O_PATH | O_CLOEXEC);
+
+    if (faccessat(fd, "oci-layout", F_OK, 0) == 0 || faccessat(fd, "manifest.json", F_OK, 0) == 0)
+        strbuf_format_message(err->text, sizeof(err->text),
+                              "%s is an image directory, not a registry's storage; " SKOPEO_ADVICE,
+                              path);
+}
+
+void backup_location_explain_saved_images(const char *path, struct err *err)
+{
+    struct stat status;
+
+    if (stat(path, &status) < 0)
+        return;
+    if (S_ISREG(status.st_mode))
+        explain_file(path, err);
+    else if (S_ISDIR(status.st_mode))
+        explain_directory(path, err);
 }

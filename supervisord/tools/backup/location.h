@@ -36,4 +36,10 @@ int backup_location_open(const struct backup_location *location, struct store **
 
 bool backup_location_is_directory(const struct backup_location *location);
 
+/*
+ * Replaces the message in `err` if `path` is an archive or a directory of saved images. Call it only
+ * after `path` has failed as a source, because such files may lie beside a registry's storage.
+ */
+void backup_location_explain_saved_images(const char *path, struct err *err);
+
 #endif

@@ -22,14 +22,17 @@
 
 static int read_storage(struct backup_job *job, const struct backup_location *source)
 {
-    const int r = job->stores[BACKUP_SOURCE] ? backup_scan_read_names(job) : 0;
+    int r = job->stores[BACKUP_SOURCE] ? backup_scan_read_names(job) : 0;
 
     if (r < 0 || job->inventory.names.first)
         return r;
-    return err_set(job->err, ENOENT,
-                   "%s has neither a backup nor images in docker/registry/v2; is %s?", source->name,
-                   backup_location_is_directory(source) ? "its file system mounted"
-                                                        : "rootdirectory correct");
+    r = err_set(job->err, ENOENT,
+                "%s has neither a backup nor images in docker/registry/v2; is %s?", source->name,
+                backup_location_is_directory(source) ? "its file system mounted"
+                                                     : "rootdirectory correct");
+    if (backup_location_is_directory(source))
+        backup_location_explain_saved_images(source->storage.directory, job->err);
+    return r;
 }
 
 static int read_source(struct backup_job *job, struct backup_restore *restore)

@@ -114,6 +114,15 @@ static int restore_images(struct admin_backup_task *task)
     return 0;
 }
 
+static int locate_source(struct admin_backup_task *task)
+{
+    const int r = admin_backup_task_locate_backup(task);
+
+    if (r < 0 && task->from)
+        backup_location_explain_saved_images(task->from, task->err);
+    return r;
+}
+
 static int run_task(struct admin_backup_task *task)
 {
     task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
@@ -130,7 +139,7 @@ static int run_task(struct admin_backup_task *task)
     if (r == 0)
         r = admin_backup_task_locate_store(task);
     if (r == 0)
-        r = admin_backup_task_locate_backup(task);
+        r = locate_source(task);
     task->store.location.create_mode = 0755; /* The registry does that only with the first push. */
     return r < 0 ? r : admin_backup_task_run(task, "restore", restore_images);
 }
