@@ -23,6 +23,7 @@ ADDRESSES = {"10.9.0.100": ("10.9.0.1", "10.9.0.2", "10.9.0.77"), "fd09::100": (
 UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
 UNIT_BASE_MIB, LIMIT = 128, 10
 MESSAGE = bytes(200)
+CLIENT_HELLO, TLS_REQUEST = b"\x16\x03" + MESSAGE[2:], b"\x17\x03" + MESSAGE[2:]
 HTTP2_PING = bytes(39)
 NODE_PROXY_ADDRESS = "127.0.4.43"
 
@@ -48,10 +49,10 @@ def abort(connection):
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
 
 
-def exchange(client, server):
-    client.sendall(MESSAGE)
-    server.sendall(server.recv(len(MESSAGE)))
-    assert client.recv(len(MESSAGE)) == MESSAGE
+def exchange(client, server, message=MESSAGE):
+    client.sendall(message)
+    server.sendall(server.recv(len(message)))
+    assert client.recv(len(message)) == message
 
 
 def stall_download(server):
@@ -117,6 +118,22 @@ def unanswered_request_is_charged(connections):
     for server in pairs.values():
         server.sendall(MESSAGE)
     expect_full_allowance()
+
+
+def is_active_for_seconds(client):
+    family = "ipv6" if client.family == socket.AF_INET6 else "ipv4"
+    element = rf" \. {client.getsockname()[1]} \. [^,]* expires \d+s"
+    return bool(re.search(element, nft(f"list set inet regha_admit active_{family}")))
+
+
+def handshake_keeps_its_place_until_the_first_request(connections):
+    client = connections.send_syn()
+    server = connections.accept()
+    exchange(client, server, CLIENT_HELLO)
+    assert is_active_for_seconds(client), "the first request could be delayed"
+    load_saved_table()
+    exchange(client, server, TLS_REQUEST)
+    assert not is_active_for_seconds(client), "an idle connection is charged"
 
 
 def node_proxy_is_not_charged_again(connections):
@@ -259,6 +276,8 @@ def main():
     for vip, case in (
         (ipv4, unanswered_request_is_charged),
         (ipv4, node_proxy_is_not_charged_again),
+        (ipv4, handshake_keeps_its_place_until_the_first_request),
+        (ipv6, handshake_keeps_its_place_until_the_first_request),
         (ipv4, saved_table_can_be_loaded),
         (ipv6, idle_connections_cost_nothing),
         (ipv4, idle_connections_take_turns_to_download),

@@ -20,9 +20,15 @@
 #define RESPONSE_BYTES_MIN 68U
 
 /* How long a connection stays active after each kind of packet. */
-#define SYN_TIMEOUT      "1s"
-#define REQUEST_TIMEOUT  "30s"
-#define RESPONSE_TIMEOUT "100ms"
+#define SYN_TIMEOUT       "1s"
+#define REQUEST_TIMEOUT   "30s"
+#define RESPONSE_TIMEOUT  "100ms"
+#define HANDSHAKE_TIMEOUT "5s"
+
+/* A TLS record begins with its content type and major version (RFC 8446 section 5.1). */
+#define TLS_CHANGE_CIPHER_SPEC 0x1403U
+#define TLS_HANDSHAKE          0x1603U
+#define TLS_APPLICATION_DATA   0x1703U
 
 /*
  * The last field holds the destination port and the sequence number, because nft lists a set with
@@ -81,6 +87,19 @@ static void write_activation(FILE *file, const struct family *family, const char
             family->name, key, REQUEST_TIMEOUT, family->name, key, timeout);
 }
 
+/* Applies a set operation to the connection of a segment that begins with such a TLS record. */
+static void write_tls_record_rules(FILE *file, const struct family *family, unsigned record,
+                                   const char *operation)
+{
+    /* Without and with TCP timestamps. nft's own offset for the payload needs Linux 5.16. */
+    static const unsigned header_words[] = {5, 8};
+
+    for (size_t i = 0; i < ARRAY_SIZE(header_words); i++)
+        fprintf(file, RULE "request tcp doff %u @th,%u,16 %#x %s @handshakes_%s { %s }\n",
+                header_words[i], header_words[i] * 32, record, operation, family->name,
+                family->incoming_key);
+}
+
 static void write_request_rules(FILE *file, const struct family *family)
 {
     const char *const name = family->name, *const key = family->incoming_key;
@@ -94,6 +113,10 @@ static void write_request_rules(FILE *file, const struct family *family)
             key, name);
     fprintf(file, RULE "request tcp flags & syn != 0");
     write_activation(file, family, key, SYN_TIMEOUT);
+    write_tls_record_rules(file, family, TLS_HANDSHAKE, "update");
+    write_tls_record_rules(file, family, TLS_APPLICATION_DATA, "delete");
+    /* A TLS 1.3 client may send the end of its handshake and its request in one segment. */
+    write_tls_record_rules(file, family, TLS_CHANGE_CIPHER_SPEC, "delete");
     fprintf(file, RULE "request update @active_%s { %s timeout %s } accept\n", name, key,
             REQUEST_TIMEOUT);
 }
@@ -101,10 +124,13 @@ static void write_request_rules(FILE *file, const struct family *family)
 static void write_response_rules(FILE *file, const struct family *family)
 {
     const char *const name = family->name, *const key = family->outgoing_key;
+    const unsigned bytes_min = family->header_bytes + RESPONSE_BYTES_MIN;
 
     fprintf(file, RULE "response tcp flags & (fin | rst) != 0 delete @active_%s { %s } accept\n",
             name, key);
-    fprintf(file, RULE "response meta length >= %u", family->header_bytes + RESPONSE_BYTES_MIN);
+    fprintf(file, RULE "response meta length >= %u %s @handshakes_%s", bytes_min, key, name);
+    write_activation(file, family, key, HANDSHAKE_TIMEOUT);
+    fprintf(file, RULE "response meta length >= %u", bytes_min);
     write_activation(file, family, key, RESPONSE_TIMEOUT);
 }
 
@@ -136,6 +162,8 @@ char *net_lb_gate_format_table(const struct net_lb_port_binding *port_bindings, 
     for (size_t i = 0; i < ARRAY_SIZE(families); i++) {
         write_set(text.file, &families[i], "active", "; flags dynamic,timeout");
         write_set(text.file, &families[i], "transfers", "");
+        write_set(text.file, &families[i], "handshakes",
+                  "; flags dynamic,timeout; timeout " HANDSHAKE_TIMEOUT);
         write_request_rules(text.file, &families[i]);
         write_response_rules(text.file, &families[i]);
     }

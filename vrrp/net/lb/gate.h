@@ -3,17 +3,21 @@
  * lb/gate - generates and queries the nft table that enforces the allowance of lb/admission.
  *
  * TLS hides whether a request starts a download, so the table treats all requests alike. It
- * recognizes them by their size, and has three sets of connections for each address family:
+ * recognizes them by their size, and has four sets of connections for each address family:
  *
  *     active     from a SYN or a request until shortly after the response. The kernel keeps it.
  *     transfers  downloads and uploads, including stalled ones. lb/admission lists them.
  *     waiting    the recently dropped requests that have not passed, with their sequence numbers
+ *     handshakes from a TLS ClientHello until the first request
  *
  * A connection in one of the first two sets is busy, and its packets pass. A SYN or a request on
  * any other connection uses up one unit of the allowance, or is dropped if none is left. The nodes
  * and the clients of a node's own address are exempt, because the probes would report a fault.
  * They still count as busy. The node proxy's connections to the registry do not, because each one
  * continues a connection that counts on the proxy's port.
+ *
+ * A connection stays active between its TLS handshake and its first request. That request must not
+ * wait, because Distribution 3.1.4 and later close a new connection that sends none for 5 s.
  *
  * The table has `flags owner`, so it cannot outlive this process and lock the clients out.
  */
