@@ -83,6 +83,7 @@ static const struct option s3_options[] = {
 
 static const struct option filesystem_options[] = {
     INTEGER_OPTION(ANY, "maxthreads", INT64_MIN, INT64_MAX),
+    INTEGER_OPTION(3, "writebuffersize", INT64_MIN, INT64_MAX),
     {.name = NULL},
 };
 

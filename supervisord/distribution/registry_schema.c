@@ -26,8 +26,11 @@
 
 #define LOG_LEVEL_NAMES "error warn info debug"
 
-static const struct registry_schema_key keys_with_only_disabled_flag[] = {
-    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE), END_OF_KEYS};
+static const struct registry_schema_key access_log_keys[] = {
+    SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, NONE),
+    SCHEMA_KEY(3, "proxyheaders", TYPE_BOOL, NONE),
+    END_OF_KEYS,
+};
 static const struct registry_schema_key http2_keys[] = {
     SCHEMA_KEY(ANY, "disabled", TYPE_BOOL, HTTP2_DISABLED), END_OF_KEYS};
 static const struct registry_schema_key keys_with_only_enabled_flag[] = {
@@ -57,7 +60,7 @@ static const struct registry_schema_key log_hook_keys[] = {
 };
 
 static const struct registry_schema_key log_section_keys[] = {
-    STRUCT_KEY(ANY, "accesslog", keys_with_only_disabled_flag),
+    STRUCT_KEY(ANY, "accesslog", access_log_keys),
     ENUM_KEY(ANY, "level", TYPE_ENUM, LOG_LEVEL_NAMES),
     SCHEMA_KEY(ANY, "formatter", TYPE_STRING, LOG_FORMATTER),
     SCHEMA_KEY(ANY, "fields", TYPE_FREE_FORM_MAP, NONE),
@@ -138,6 +141,7 @@ static const struct registry_schema_key notification_endpoint_keys[] = {
     SCHEMA_KEY(ANY, "backoff", TYPE_DURATION, NONE),
     SCHEMA_KEY(ANY, "ignoredmediatypes", TYPE_STRING_LIST, NONE),
     STRUCT_KEY(ANY, "ignore", notification_filter_keys),
+    SCHEMA_KEY(3, "propagatebaggage", TYPE_BOOL, NONE),
     END_OF_KEYS,
 };
 
@@ -262,6 +266,8 @@ static const struct registry_schema_key proxy_section_keys[] = {
     STRUCT_KEY(3, "exec", proxy_credential_helper_keys),
     SCHEMA_KEY(3, "ttl", TYPE_DURATION, NONE),
     SCHEMA_KEY(3, "cachewritetimeout", TYPE_DURATION, NONE),
+    SCHEMA_KEY(3, "trustedrealms", TYPE_STRING_LIST, NONE),
+    SCHEMA_KEY(3, "rangepassthrough", TYPE_BOOL, NONE),
     END_OF_KEYS,
 };
 
@@ -309,6 +315,7 @@ static const struct registry_schema_key image_platform_keys[] = {
 static const struct registry_schema_key image_index_keys[] = {
     ENUM_KEY(3, "platforms", TYPE_ENUM, "all none list"),
     STRUCT_LIST_KEY(3, "platformlist", image_platform_keys),
+    SCHEMA_KEY(3, "validateemptyplatform", TYPE_BOOL, NONE),
     END_OF_KEYS,
 };
 

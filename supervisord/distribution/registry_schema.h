@@ -5,7 +5,7 @@
  *
  * Pure: no I/O, clock or global state. One table covers docker-registry 2.8 and Distribution 3.
  * Each key lists the versions that support it, because a registry ignores an unknown key whatever
- * its value. Source: Distribution, configuration/configuration.go of v2.8.2 and v3.1.1.
+ * its value. Source: Distribution, configuration/configuration.go of v2.8.2 and v3.1.5.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_SCHEMA_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_SCHEMA_H
