@@ -18,6 +18,7 @@ import guide
 import images
 import kernel
 import minio
+import registry
 from lab import ADDRESSES, NODES, ROOT, VIP, Lab
 from machine import ENVIRONMENT, PYTHON, LabError, Machine, wait_for
 from scenario import require
@@ -109,6 +110,8 @@ class Example:
             shutil.copy(self.package, context / "regha_0.deb")
         else:
             pack_build(self.lab, context / "regha_0.deb")
+        if registry.selected_version() == 3:
+            shutil.copy(registry.package(), context)
         root = run(PYTHON, "-Bc", "from nspawn_machine import *; print(fresh_root(print, codename()))", cwd=ROOT / "tests/boot").splitlines()[-1]
         # crun refuses a host with cgroups of both versions. This mount namespace is the lab's own.
         kernel.mount("none", "/sys/fs/cgroup", "cgroup2")
@@ -176,7 +179,8 @@ class Example:
         bounds = host.shell("podman exec registry grep CapBnd /proc/1/status").split()[1]
         require(not int(bounds, 16) & NET_ADMIN, "the registry's container has NET_ADMIN")
         names = {name: host.shell(f"podman exec {name} sh -c 'cat /proc/[0-9]*/comm || true'").split() for name in ("regha", "registry")}
-        require("docker-registry" in names["registry"] and "docker-registry" not in names["regha"], f"processes: {names}")
+        process = registry.Registry().process
+        require(process in names["registry"] and process not in names["regha"], f"processes: {names}")
 
     def collect_garbage(self):
         host, garbage = self.hosts[-1], images.make(self.lab.shared, "garbage", [1 << 20])
