@@ -110,7 +110,7 @@ class Case(unittest.TestCase):
         self.addCleanup(process.terminate)
         return process
 
-    def start_registry(self, version=2):
+    def start_registry(self, version=3):
         if not real.find_registry(version):
             self.skipTest(f"needs Distribution {version}")
         process = self.spawn(real.find_registry(version), "serve", FILES / "config.yml")
