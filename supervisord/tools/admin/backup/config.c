@@ -7,34 +7,9 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/macro.h"
-#include "supervisord/settings/syntax/edit.h"
 #include "supervisord/settings/syntax/value_origin.h"
 
 #define REBUILD_BUCKET_SUFFIX ".rebuild.yml"
-
-typedef int edit_function(char **text, const char *path, const char *value, struct err *err);
-
-static int edit_key(const struct admin_target *target, edit_function *edit, const char *name,
-                    const char *value, struct err *err)
-{
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    char path[64];
-    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
-
-    snprintf(path, sizeof(path), "registries[%td].%s",
-             target->registry - target->settings->registries, name);
-    if (r == 0)
-        r = edit(&text, path, value, err);
-    return r < 0
-               ? r
-               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
-}
-
-static int remove_key(char **text, const char *path, const char *value, struct err *err)
-{
-    (void)value;
-    return settings_edit_remove(text, path, err);
-}
 
 /* All nodes need the description of a bucket, but the registry's user must not read its keys. */
 static int put_bucket_file(const struct admin_target *target, const char *source, const char *path,
@@ -58,8 +33,8 @@ static int end_rebuild(const struct admin_target *target, const struct admin_bac
         return 0;
     admin_change_remove(target->change,
                         admin_backup_task_format_path(task, REBUILD_BUCKET_SUFFIX, path));
-    const int r = edit_key(target, remove_key, "backup.rebuild_from", NULL, task->err);
-    return r < 0 ? r : edit_key(target, remove_key, "backup.rebuild_snapshot", NULL, task->err);
+    const int r = admin_target_set_conf(target, "backup.rebuild_from", NULL, task->err);
+    return r < 0 ? r : admin_target_set_conf(target, "backup.rebuild_snapshot", NULL, task->err);
 }
 
 int admin_backup_config_set_location(const struct admin_target *target,
@@ -79,10 +54,10 @@ int admin_backup_config_set_location(const struct admin_target *target,
     else
         r = put_bucket_file(target, task->from, path, task->err);
     if (r == 0)
-        r = edit_key(target, settings_edit_set_string, "backup.to",
-                     is_directory ? task->backup.storage.directory : path, task->err);
+        r = admin_target_set_conf_string(
+            target, "backup.to", is_directory ? task->backup.storage.directory : path, task->err);
     if (r == 0 && former->location[0] == '\0' && former->interval_ns == 0)
-        r = edit_key(target, settings_edit_set_string, "backup.every", default_interval, task->err);
+        r = admin_target_set_conf_string(target, "backup.every", default_interval, task->err);
     return r;
 }
 
@@ -104,21 +79,9 @@ int admin_backup_config_begin_rebuild(const struct admin_target *target, const c
     }
     explicit_bzero(&location, sizeof(location));
     if (r == 0)
-        r = admin_backup_config_set_string(target, "backup.rebuild_from", path, err);
+        r = admin_target_set_conf_string(target, "backup.rebuild_from", path, err);
     return r < 0 ? r
-                 : admin_backup_config_set_string(target, "backup.rebuild_snapshot", snapshot, err);
-}
-
-int admin_backup_config_set_string(const struct admin_target *target, const char *key,
-                                   const char *value, struct err *err)
-{
-    return edit_key(target, settings_edit_set_string, key, value, err);
-}
-
-int admin_backup_config_set(const struct admin_target *target, const char *key, const char *value,
-                            struct err *err)
-{
-    return edit_key(target, value ? settings_edit_set : remove_key, key, value, err);
+                 : admin_target_set_conf_string(target, "backup.rebuild_snapshot", snapshot, err);
 }
 
 int admin_backup_config_remove(const struct admin_target *target, struct err *err)
@@ -128,7 +91,7 @@ int admin_backup_config_remove(const struct admin_target *target, struct err *er
     int r = 0;
 
     for (size_t i = 0; i < ARRAY_SIZE(keys) && r == 0; i++)
-        r = edit_key(target, remove_key, keys[i], NULL, err);
+        r = admin_target_set_conf(target, keys[i], NULL, err);
     return r;
 }
 
@@ -148,7 +111,7 @@ static int set_count(const struct admin_target *target, const char *key, uint32_
     char text[16];
 
     snprintf(text, sizeof(text), "%u", (unsigned)count);
-    return edit_key(target, settings_edit_set, key, text, err);
+    return admin_target_set_conf(target, key, text, err);
 }
 
 int admin_backup_config_inherit(const struct admin_target *target,
@@ -171,10 +134,4 @@ int admin_backup_config_inherit(const struct admin_target *target,
     for (size_t i = 0; i < BACKUP_PERIOD_COUNT && r == 0; i++)
         r = set_count(target, keys[i], rules.period_counts[i], err);
     return r;
-}
-
-int admin_backup_config_append(const struct admin_target *target, const char *key,
-                               const char *value, struct err *err)
-{
-    return edit_key(target, settings_edit_append, key, value, err);
 }

@@ -22,15 +22,4 @@ int admin_backup_config_remove(const struct admin_target *target, struct err *er
 int admin_backup_config_begin_rebuild(const struct admin_target *target, const char *source,
                                       const char *snapshot, struct err *err);
 
-/* `key` is relative to the registry, such as "backup.every". */
-int admin_backup_config_set_string(const struct admin_target *target, const char *key,
-                                   const char *value, struct err *err);
-
-/* `value` is in the file's syntax. NULL removes the key. */
-int admin_backup_config_set(const struct admin_target *target, const char *key, const char *value,
-                            struct err *err);
-
-int admin_backup_config_append(const struct admin_target *target, const char *key,
-                               const char *value, struct err *err);
-
 #endif

@@ -7,7 +7,6 @@
 
 #include "base/cleanup.h"
 #include "base/string_list.h"
-#include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/login.h"
@@ -97,21 +96,21 @@ static int copy_users(const struct admin_target *source, struct admin_target *ta
 static int copy_anonymous_access(const struct settings_registry *saved,
                                  const struct admin_target *target, struct err *err)
 {
-    int r = admin_backup_config_set(target, "anonymous_pull",
-                                    saved->allows_anonymous_pull ? "true" : NULL, err);
+    int r = admin_target_set_conf(target, "anonymous_pull",
+                                  saved->allows_anonymous_pull ? "true" : NULL, err);
     size_t index = 0;
     char key[64];
 
     if (r == 0)
-        r = admin_backup_config_set(target, "anonymous_repositories", NULL, err);
+        r = admin_target_set_conf(target, "anonymous_repositories", NULL, err);
     STRING_LIST_FOR_EACH (pattern, saved->anonymous_repositories,
                           saved->anonymous_repositories_bytes) {
         /* Only the second edit escapes the pattern. */
         snprintf(key, sizeof(key), "anonymous_repositories[%zu]", index++);
         if (r == 0)
-            r = admin_backup_config_append(target, "anonymous_repositories", "\"\"", err);
+            r = admin_target_append_conf(target, "anonymous_repositories", "\"\"", err);
         if (r == 0)
-            r = admin_backup_config_set_string(target, key, pattern, err);
+            r = admin_target_set_conf_string(target, key, pattern, err);
     }
     return r;
 }

@@ -53,7 +53,7 @@ static int commit_following(struct admin_target *target, const void *argument, s
     int r = admin_backup_config_set_location(target, argument, DEFAULT_INTERVAL);
 
     if (r == 0)
-        r = admin_backup_config_set(target, "backup.follow", "true", err);
+        r = admin_target_set_conf(target, "backup.follow", "true", err);
     if (r == 0)
         r = admin_freeze_set(target, true, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
@@ -133,11 +133,11 @@ int admin_site_update(struct admin_backup_task *task)
 
 static int commit_demotion(struct admin_target *target, const void *unused, struct err *err)
 {
-    int r = admin_backup_config_set(target, "backup.follow", "true", err);
+    int r = admin_target_set_conf(target, "backup.follow", "true", err);
 
     (void)unused;
     if (r == 0)
-        r = admin_backup_config_set_string(target, "backup.every", DEFAULT_INTERVAL, err);
+        r = admin_target_set_conf_string(target, "backup.every", DEFAULT_INTERVAL, err);
     if (r == 0)
         r = admin_freeze_set(target, true, err);
     return r < 0 ? r : admin_change_commit(target->change, err);

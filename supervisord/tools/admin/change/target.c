@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_edit.h"
+#include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/config/stage.h"
 
 #define ATTEMPTS_MAX 5
@@ -162,6 +164,48 @@ int admin_target_set_keys(struct admin_target *target, const struct admin_target
         r = admin_target_put_file(target, path, yaml, ADMIN_ACCESS_REGISTRY, err);
     free(yaml);
     return r < 0 || parse_config(target, err) < 0 ? -EINVAL : r;
+}
+
+typedef int edit_function(char **text, const char *path, const char *value, struct err *err);
+
+static int edit_key(const struct admin_target *target, edit_function *edit, const char *name,
+                    const char *value, struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    char path[64];
+    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
+
+    snprintf(path, sizeof(path), "registries[%td].%s",
+             target->registry - target->settings->registries, name);
+    if (r == 0)
+        r = edit(&text, path, value, err);
+    return r < 0
+               ? r
+               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+static int remove_key(char **text, const char *path, const char *value, struct err *err)
+{
+    (void)value;
+    return settings_edit_remove(text, path, err);
+}
+
+int admin_target_set_conf_string(const struct admin_target *target, const char *key,
+                                 const char *value, struct err *err)
+{
+    return edit_key(target, settings_edit_set_string, key, value, err);
+}
+
+int admin_target_set_conf(const struct admin_target *target, const char *key, const char *value,
+                          struct err *err)
+{
+    return edit_key(target, value ? settings_edit_set : remove_key, key, value, err);
+}
+
+int admin_target_append_conf(const struct admin_target *target, const char *key, const char *value,
+                             struct err *err)
+{
+    return edit_key(target, settings_edit_append, key, value, err);
 }
 
 const char *admin_target_format_path(const struct admin_target *target, const char *file_name,

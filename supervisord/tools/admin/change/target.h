@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* target - the registry whose TLS or login a change edits, as the change's files describe it. */
+/* target - the registry that a change edits, as the change's files describe it. */
 #ifndef SUPERVISORD_ADMIN_CHANGE_TARGET_H
 #define SUPERVISORD_ADMIN_CHANGE_TARGET_H
 
@@ -54,6 +54,17 @@ struct admin_target_key {
 /* Sets keys of config.yml, up to one with a NULL path, and updates `target->info`. */
 int admin_target_set_keys(struct admin_target *target, const struct admin_target_key *keys,
                           struct err *err);
+
+/* These edit regha.conf. `key` is relative to the registry, such as "backup.every". */
+int admin_target_set_conf_string(const struct admin_target *target, const char *key,
+                                 const char *value, struct err *err);
+
+/* `value` is in the file's syntax. NULL removes the key. */
+int admin_target_set_conf(const struct admin_target *target, const char *key, const char *value,
+                          struct err *err);
+
+int admin_target_append_conf(const struct admin_target *target, const char *key, const char *value,
+                             struct err *err);
 
 /*
  * Formats the path of a file in the directory of config.yml. All registries but the first prefix

@@ -147,8 +147,8 @@ int setup_drill_stage(const struct setup_drill *drill, struct admin_change *chan
         r = admin_backup_config_begin_rebuild(&target, source->path, source->saved.snapshot.name,
                                               err);
     if (r == 0)
-        r = admin_backup_config_set(&target, "backup.drill", "true", err);
+        r = admin_target_set_conf(&target, "backup.drill", "true", err);
     if (r == 0) /* Health would otherwise advise a backup. */
-        r = admin_backup_config_set_string(&target, "backup.every", "0s", err);
+        r = admin_target_set_conf_string(&target, "backup.every", "0s", err);
     return r < 0 ? r : admin_identity_stage(&drill->identity, &target, err);
 }

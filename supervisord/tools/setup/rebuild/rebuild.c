@@ -28,7 +28,7 @@ static int record_source(const struct setup_rebuild_source *source,
     int r = admin_target_open(change, registry->params.name, &target, err);
     /* A repeated demotion saves the files of a second site. */
     if (r == 0 && registry == source->registry && registry->backup.is_followed) {
-        r = admin_backup_config_set(&target, "backup.follow", NULL, err);
+        r = admin_target_set_conf(&target, "backup.follow", NULL, err);
         if (r == 0)
             r = admin_freeze_set(&target, false, err);
     }
@@ -39,7 +39,7 @@ static int record_source(const struct setup_rebuild_source *source,
                                                  err);
     printf("Registry \"%s\" will restore the newest snapshot of %s.\n", registry->params.name,
            location);
-    return admin_backup_config_set_string(&target, "backup.rebuild_from", location, err);
+    return admin_target_set_conf_string(&target, "backup.rebuild_from", location, err);
 }
 
 static int confirm_and_install(const struct setup_options *options, const struct admin_join *files,
