@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "base/string_list.h"
 #include "base/text/ascii.h"
 #include "supervisord/distribution/yaml_value.h"
 
@@ -33,6 +34,30 @@ format_message(char message[REGISTRY_VALIDATOR_MESSAGE_BYTES], const struct yaml
         *c = ascii_is_control(*c) ? '?' : *c;
 }
 
+/* `version` is REGISTRY_2 or REGISTRY_3. */
+static void add_unsupported(struct registry_validator *validator, unsigned version,
+                            const char *message)
+{
+    struct registry_unsupported_settings *list = &validator->unsupported_per_version[version - 1];
+
+    if (!string_list_add(list->messages, &list->messages_bytes, sizeof(list->messages), message))
+        list->is_truncated = true;
+}
+
+__attribute__((format(printf, 4, 5))) static void add_ignored(struct registry_validator *validator,
+                                                              unsigned version,
+                                                              const struct yaml_tree_node *node,
+                                                              const char *format, ...)
+{
+    char message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    format_message(message, node, format, args);
+    va_end(args);
+    add_unsupported(validator, version, message);
+}
+
 void registry_validator_reject(struct registry_validator *validator, unsigned versions,
                                const struct yaml_tree_node *node, const char *format, ...)
 {
@@ -46,6 +71,8 @@ void registry_validator_reject(struct registry_validator *validator, unsigned ve
         if (versions & version & ~validator->rejecting_version_mask)
             memcpy(validator->first_error_per_version[version - 1], message, strlen(message) + 1);
     validator->rejecting_version_mask |= versions;
+    if (versions == REGISTRY_2 || versions == REGISTRY_3)
+        add_unsupported(validator, versions, message);
 }
 
 void registry_validator_add_unknown_plugin(struct registry_validator *validator,
@@ -265,6 +292,9 @@ static void validate_map_entry(void *owner, const struct yaml_tree_item *item)
     if (!context->value_schema &&
         (key->type != REGISTRY_TYPE_STRUCT || item->value->kind == YAML_TREE_SCALAR))
         discard_extracted_values(validator, key);
+    if (key->registry_version_mask != REGISTRY_ANY && key->type != REGISTRY_TYPE_STRUCT)
+        add_ignored(validator, REGISTRY_ANY & ~key->registry_version_mask, item->value,
+                    "%s: is ignored", validator->key_path);
     validate_value(validator, key, item->value);
     validator->key_path[length] = '\0';
 }

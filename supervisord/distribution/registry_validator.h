@@ -26,11 +26,19 @@ struct registry_extracted_value {
     const struct yaml_tree_node *node;
 };
 
+/* The settings that one version rejects or ignores, although the other version uses them. */
+struct registry_unsupported_settings {
+    uint16_t messages_bytes;
+    char messages[REGISTRY_VALIDATOR_WARNINGS_BYTES]; /* A string list of "line N: PATH: ...". */
+    bool is_truncated;
+};
+
 struct registry_validator {
     /* Bit mask of the registry versions that reject the configuration. */
     unsigned rejecting_version_mask;
     /* First error for version 2 and for version 3, as "line N: PATH: ...". */
     char first_error_per_version[2][REGISTRY_VALIDATOR_MESSAGE_BYTES];
+    struct registry_unsupported_settings unsupported_per_version[2];
     /* Error message about a driver or other plugin that no registry release includes, or "". */
     char unknown_plugin_message[REGISTRY_VALIDATOR_MESSAGE_BYTES];
     char key_path[REGISTRY_VALIDATOR_PATH_BYTES]; /* Key path of the value being validated. */

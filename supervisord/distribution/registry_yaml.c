@@ -687,6 +687,8 @@ static int parse_and_extract_config(const struct registry_config_source *source,
     extract_registry_info(extractors);
     if (root != file_only_root)
         extract_settings_without_environment(extractors, &extractors[1], file_only_root);
+    if (versions != REGISTRY_ANY)
+        extractors->info.unsupported = validator->unsupported_per_version[versions - 1];
     return finish_extraction(extractors, err);
 }
 

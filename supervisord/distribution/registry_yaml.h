@@ -129,6 +129,7 @@ struct registry_config_info {
     uint8_t rejecting_version_mask;
     /* Why the registry versions in `rejecting_version_mask` fail to start. */
     char reject_reason[192];
+    struct registry_unsupported_settings unsupported; /* Empty if the version is unknown. */
 };
 
 /*

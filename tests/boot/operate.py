@@ -6,8 +6,8 @@ import re
 import ssl
 import textwrap
 
-from lab_kit import changing_tree
-from nspawn_machine import run
+from lab_kit import changing_tree, registry
+from nspawn_machine import run, wait_for
 from recommended import VIP
 from run import ROOT, expect
 from traffic import Traffic
@@ -106,3 +106,11 @@ def issue_certificate(cluster, node):
 
 def printed_recovery_key(output):
     return re.search(r"^Recovery key: (\w+)$", output, re.M)[1]
+
+
+def wait_for_registry_version(cluster, version):
+    """Waits until every member runs that major version of Distribution, and no other."""
+    def running(node):
+        return {major for major, path in registry.PROGRAMS.items() if node.status("pgrep", "-f", f"^{path} serve") == 0}
+
+    wait_for(f"Distribution {version}", lambda: all(running(node) == {version} for node in cluster.members), 120, 0.5)

@@ -24,6 +24,7 @@ from operate import (
     inline,
     issue_certificate,
     under_load,
+    wait_for_registry_version,
 )
 from recommended import NAME, VIP
 from registry_client import StatusError, make_image
@@ -93,6 +94,15 @@ def test_add_limit_and_remove_a_user(cluster):
 
     follow("Remove a user", n3)
     assert login_statuses(cluster, CI_LOGIN) == {401}
+
+
+def test_change_the_registry_version(cluster):
+    """registry_upgrade_test.py has the packages, the refusals and the rollback."""
+    follow("Return to Distribution 2.8", cluster.members[0])
+    wait_for_registry_version(cluster, 2)
+    assert "[registry-unmaintained]" in cluster.members[0].shell("reghactl show health")
+    follow("Move to Distribution 3", cluster.members[1])
+    wait_for_registry_version(cluster, 3)
 
 
 @pytest.mark.long

@@ -162,6 +162,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
                    strlen(next.upload_id) < sizeof(next.upload_id));
     const int r = store_manifest_parse(raw, length, check_reference, &has_references);
     assert(r == 0 || !has_references);
+    assert(r == 0 || !store_manifest_is_schema1(raw, length));
     assert(r < 0 || store_manifest_list_descriptors(raw, length, check_descriptor, NULL) == 0);
     gc_retention_parse_file(&(struct gc_retention){.mark = &mark}, raw, length);
     gc_untagged_parse_timestamps(&mark, raw, length);

@@ -134,6 +134,9 @@ set_tests_properties(supervisord/backup/air_gap PROPERTIES TIMEOUT 600 SKIP_RETU
 add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin Rebuilds Drills Takeovers Promotions WayBack RebuildsFromBuckets)
 set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
+add_test(NAME supervisord/backup/versions COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/versions_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(supervisord/backup/versions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 
 regha_test(supervisord/backup/parts store)
 

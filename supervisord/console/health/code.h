@@ -178,6 +178,8 @@
          "journalctl -t regha-registry-{name}, then run reghactl registry {name} restart")         \
     CODE(REGISTRY_SLOW, "registry-slow",                                                           \
          "reghactl show probes, then reduce the load on the storage or on this node")              \
+    CODE(REGISTRY_UNMAINTAINED, "registry-unmaintained",                                           \
+         "reghactl registry upgrade --dry-run --registry {name}")                                  \
     CODE(REGISTRY_READ_ONLY, "registry-read-only",                                                 \
          "reghactl show history, then repair the storage or run reghactl registry {name} "         \
          "readwrite")                                                                              \

@@ -41,14 +41,25 @@ static void check_public_name(const struct health_report *report,
             registry->params.name);
 }
 
+static void check_version(const struct health_report *report,
+                          const struct settings_registry *registry)
+{
+    if (registry->major_version == 2)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_REGISTRY_UNMAINTAINED,
+            "registry \"%s\" uses Distribution 2, which no longer gets security updates",
+            registry->params.name);
+}
+
 void health_recommended_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
         const struct settings_registry *registry = &report->world->registries[i]->settings;
 
+        health_report_set_current_object(report, "registry", registry->params.name);
+        check_version(report, registry);
         if (!follows_recommendations(registry))
             continue;
-        health_report_set_current_object(report, "registry", registry->params.name);
         if (!registry->is_pull_through_cache)
             check_schedules(report, registry);
         check_public_name(report, registry);

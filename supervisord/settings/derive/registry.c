@@ -9,6 +9,7 @@
 
 #include "base/os/process.h"
 #include "base/string_list.h"
+#include "supervisord/distribution/registry_version.h"
 #include "supervisord/settings/syntax/value_origin.h"
 
 #define SECRET_HEX_BYTES          (2 * CLUSTER_SECRET_KEY_BYTES + 1)
@@ -22,13 +23,8 @@
 _Static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
                "a cluster key is one of crypto_kdf");
 
-/*
- * Default registry users and binaries: those of Debian's package first, then those of self-built
- * registries.
- */
+/* The user of Debian's package first, then that of self-built registries. */
 static const char *const default_users[] = {"docker-registry", "registry", NULL};
-static const char *const default_binaries[] = {"/usr/bin/docker-registry", "/usr/bin/registry",
-                                               NULL};
 
 static void set_default_name(struct defaults_context *defaults, struct settings_registry *registry,
                              size_t registry_index)
@@ -98,6 +94,28 @@ static void set_default_user(struct defaults_context *defaults, struct settings_
     }
 }
 
+static bool is_plain_command(const struct registry_params *params)
+{
+    static const char plain_arguments[] = "serve\0" REGISTRY_BUNDLE_CONFIG_PATH;
+    const size_t program_bytes = strlen(params->argv) + 1;
+
+    return params->argv_bytes == program_bytes + sizeof(plain_arguments) &&
+           memcmp(params->argv + program_bytes, plain_arguments, sizeof(plain_arguments)) == 0;
+}
+
+static void warn_missing_program(struct defaults_context *defaults,
+                                 const struct registry_params *params, bool is_default)
+{
+    const struct settings_host_ops *host = defaults->host;
+    const bool suggests_version_3 =
+        is_default && host->check_executable(host->owner, REGISTRY_VERSION_3_PROGRAM) == 0;
+
+    report_config_warning(
+        defaults, params->argv, "program %s does not exist on this host%s", params->argv,
+        suggests_version_3 ? "; `reghactl registry upgrade` selects the installed Distribution 3"
+                           : "");
+}
+
 /* A missing program, like a missing user, is reported only on a node that may run the registry. */
 static void set_default_command(struct defaults_context *defaults,
                                 struct settings_registry *registry)
@@ -107,7 +125,7 @@ static void set_default_command(struct defaults_context *defaults,
     const bool is_default = !defaults_is_field_set(defaults, params->argv);
     const char *binary = params->argv;
     const int r = is_default ? find_first_existing(host->owner, host->check_executable,
-                                                   default_binaries, &binary)
+                                                   registry_version_get(2)->programs, &binary)
                              : host->check_executable(host->owner, binary);
 
     if (is_default) {
@@ -119,9 +137,13 @@ static void set_default_command(struct defaults_context *defaults,
                                r < 0 ? "the default of Debian's package"
                                      : "the registry programs that are installed on this host");
     }
-    if (r < 0 && settings_may_local_node_serve(defaults->settings))
-        report_config_warning(defaults, params->argv, "program %s does not exist on this host",
-                              binary);
+    registry->has_plain_command = is_plain_command(params);
+    if (!settings_may_local_node_serve(defaults->settings))
+        return;
+    if (r < 0)
+        warn_missing_program(defaults, params, is_default);
+    else if (host->detect_registry_version)
+        registry->major_version = host->detect_registry_version(host->owner, binary);
 }
 
 /*
@@ -175,16 +197,12 @@ static void set_default_overlapping_restart(struct defaults_context *defaults,
                                             struct settings_registry *registry,
                                             const struct registry_config_info *info)
 {
-    static const char plain_arguments[] = "serve\0" REGISTRY_BUNDLE_CONFIG_PATH;
     struct registry_params *params = &registry->params;
-    const size_t program_bytes = strlen(params->argv) + 1;
-    const bool is_plain_command =
-        params->argv_bytes == program_bytes + sizeof(plain_arguments) &&
-        memcmp(params->argv + program_bytes, plain_arguments, sizeof(plain_arguments)) == 0;
 
     if (defaults_is_field_set(defaults, &params->supports_overlapping_restart))
         return;
-    params->supports_overlapping_restart = info && info->drain_timeout_ns > 0 && is_plain_command;
+    params->supports_overlapping_restart =
+        info && info->drain_timeout_ns > 0 && registry->has_plain_command;
     defaults_record_origin(defaults, registry, "handover",
                            params->supports_overlapping_restart ? "http.draintimeout in config.yml"
                                                                 : NULL);

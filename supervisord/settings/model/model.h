@@ -240,6 +240,9 @@ struct settings_registry {
      * missing.
      */
     bool is_config_parsed;
+    bool has_plain_command; /* The command is "PROGRAM serve {bundle}/registry.yml". */
+    /* Of that program on this node; 0 if it is missing or unknown, or if this node never runs it. */
+    int major_version;
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
     bool is_readonly_for_move;

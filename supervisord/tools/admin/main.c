@@ -27,6 +27,7 @@
 #include "supervisord/tools/admin/monitor/hook.h"
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
+#include "supervisord/tools/admin/registry/command.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
 #include "supervisord/tools/admin/tls/certificate_command.h"
@@ -95,6 +96,7 @@ static const struct command {
     {"restore", admin_restore_run},
     {"import", admin_restore_run_import},
     {"key", admin_key_run},
+    {"registry", admin_registry_command_run},
     {"init", run_init},
     {"sync", admin_writer_run},
     {"store", run_store},

@@ -48,6 +48,7 @@ struct backup_blob {
     bool is_partial;  /* The source lacked an optional part. */
     bool is_outdated; /* The source may have that part by now. */
     bool is_invalid;  /* The data is no manifest. */
+    bool is_schema1;  /* Known only if the data was read; a snapshot does not record it. */
     bool is_archived; /* In the backup; see struct store_listing_entry. */
     bool is_wanted;   /* Selects the blob for the next step. */
     char digest[];
@@ -67,6 +68,7 @@ struct backup_name {
     const char *repository;
     const char *reference; /* The tag, or the digest of a revision. */
     bool is_tag;
+    bool has_only_layer_link; /* The source links the tag's manifest as Distribution 2.1.0 did. */
     enum backup_name_state state;
     struct backup_blob *manifest; /* NULL if the tag's link is unread or invalid. */
     int64_t pushed_ns;

@@ -43,11 +43,19 @@ static int set_subject(void *owner, const char *digest)
     return reader->manifest->subject ? 0 : -ENOMEM;
 }
 
+static void set_schema1(void *owner)
+{
+    const struct manifest_reader *reader = owner;
+
+    reader->manifest->is_schema1 = true;
+}
+
 static int parse_manifest(struct backup_job *job, struct backup_blob *manifest, const char *bytes,
                           size_t length)
 {
     struct manifest_reader reader = {&job->inventory, manifest};
-    const struct backup_parser_handlers handlers = {&reader, add_descriptor, set_subject};
+    const struct backup_parser_handlers handlers = {&reader, add_descriptor, set_subject,
+                                                    set_schema1};
 
     manifest->size_bytes = length;
     manifest->parts = NULL;
@@ -193,4 +201,36 @@ int backup_manifests_read(struct backup_job *job)
     }
     store_discard_queue(source);
     return r;
+}
+
+static int is_schema1(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    (void)owner;
+    return is_manifest && backup_inventory_resolve(blob)->is_schema1;
+}
+
+static const char *find_legacy_reason(struct backup_inventory *inventory,
+                                      const struct backup_name *name, enum backup_side side)
+{
+    if (backup_inventory_walk(inventory, name->manifest, is_schema1, NULL) != 0)
+        return "it has a manifest of Docker's schema 1";
+    /* A copy writes the link that the source lacks. */
+    if (side == BACKUP_SOURCE && name->has_only_layer_link)
+        return "its manifest is stored as a layer";
+    return NULL;
+}
+
+uint64_t backup_manifests_report_legacy(struct backup_job *job, enum backup_side side)
+{
+    const enum backup_name_state state =
+        side == BACKUP_SOURCE ? BACKUP_NAME_PENDING : BACKUP_NAME_COMPLETE;
+
+    for (const struct backup_name *name = job->inventory.names.first; name; name = name->next) {
+        const char *reason =
+            name->state == state ? find_legacy_reason(&job->inventory, name, side) : NULL;
+
+        if (reason)
+            backup_job_report_name(job, BACKUP_OUTCOME_LEGACY, name, reason);
+    }
+    return job->outcome_counts[BACKUP_OUTCOME_LEGACY];
 }

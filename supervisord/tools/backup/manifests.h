@@ -14,4 +14,10 @@
 /* A damaged manifest is no error, and stays unparsed. */
 int backup_manifests_read(struct backup_job *job);
 
+/*
+ * Afterwards, reports the *legacy* images on one side of the job, and returns their number. Distribution
+ * 2.8 serves such an image, and version 3 does not. Source: their registry/storage/manifeststore.go.
+ */
+uint64_t backup_manifests_report_legacy(struct backup_job *job, enum backup_side side);
+
 #endif

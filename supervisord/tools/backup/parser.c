@@ -17,7 +17,7 @@
 #define PARSER_USER "nobody"
 
 /* A request is a size_t and that many bytes. One of the first two types ends its replies. */
-enum reply_type { REPLY_VALID, REPLY_INVALID, REPLY_DESCRIPTOR, REPLY_SUBJECT };
+enum reply_type { REPLY_VALID, REPLY_INVALID, REPLY_DESCRIPTOR, REPLY_SUBJECT, REPLY_SCHEMA1 };
 
 struct reply {
     enum reply_type type;
@@ -67,6 +67,8 @@ static int serve_request(void)
     int r = store_manifest_parse(bytes, length, write_if_subject, NULL);
     if (r == 0)
         r = store_manifest_list_descriptors(bytes, length, write_descriptor, NULL);
+    if (r == 0 && store_manifest_is_schema1(bytes, length))
+        r = write_reply((struct reply){.type = REPLY_SCHEMA1});
     r = write_reply((struct reply){.type = r == 0 ? REPLY_VALID : REPLY_INVALID});
     return fflush(stdout) == 0 ? r : -EPIPE;
 }
@@ -165,6 +167,10 @@ static int handle_reply(const struct reply *reply, const struct backup_parser_ha
     const size_t length = strnlen(digest, STORE_KEY_DIGEST_BYTES - 1);
     struct store_descriptor valid = reply->descriptor;
 
+    if (reply->type == REPLY_SCHEMA1) {
+        handlers->on_schema1(handlers->owner);
+        return 0;
+    }
     if (!store_key_parse_digest(digest, length, valid.digest))
         return -EPIPE;
     return reply->type == REPLY_SUBJECT ? handlers->on_subject(handlers->owner, valid.digest)

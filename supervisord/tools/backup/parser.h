@@ -20,6 +20,7 @@ struct backup_parser_handlers {
     void *owner;
     store_manifest_descriptor_callback *on_descriptor;
     int (*on_subject)(void *owner, const char *digest);
+    void (*on_schema1)(void *owner);
 };
 
 int backup_parser_start(struct backup_parser **ret_parser, struct err *err);

@@ -178,8 +178,10 @@ static int handle_deletion_check(void *owner, const struct store_request *reques
         name->stamp = 0;
         return r;
     }
-    if (bytes)
+    if (bytes) {
+        name->has_only_layer_link = store_key_parse(request->key).kind == STORE_KEY_LAYER_LINK;
         return 0;
+    }
     /* Distribution 2.1.0 linked manifests like layers, and 2.8 still serves those. */
     if (name->is_tag && store_key_parse(request->key).kind == STORE_KEY_REVISION_LINK)
         return store_enqueue(job->stores[BACKUP_SOURCE], STORE_READ_FIRST_BYTES, name, "%s",

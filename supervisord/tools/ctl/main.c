@@ -233,6 +233,14 @@ static bool is_shared_publication(int arg_count, char **args)
            access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
 }
 
+/* `registry upgrade restart` is for reghad, because a registry may have the name "upgrade". */
+static bool is_version_change(int arg_count, char **args)
+{
+    return arg_count > 1 && strcmp(args[0], "registry") == 0 &&
+           (strcmp(args[1], "upgrade") == 0 || strcmp(args[1], "downgrade") == 0) &&
+           (arg_count == 2 || args[2][0] == '-');
+}
+
 /* Passes -s and -t on to a root program, and refuses -w. Returns 0 or the exit status. */
 static int export_options(const struct options *options, const char *command)
 {
@@ -257,6 +265,7 @@ static int run_local_command(const struct options *options, int arg_count, char 
     const bool is_setup = strcmp(args[0], "setup") == 0;
     const bool is_setup_command = is_one_of(args[0], setup_commands);
     const bool is_admin = is_one_of(args[0], admin_commands) ||
+                          is_version_change(arg_count, args) ||
                           (is_key && arg_count > 1 && strcmp(args[1], "rotate") == 0);
 
     if (!is_publication && !is_admin && !is_setup && !is_setup_command && !is_key &&

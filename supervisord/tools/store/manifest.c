@@ -388,14 +388,19 @@ static int scan_json_document(struct json_scanner *json_scanner)
     return r == 0 && json_scanner->cursor != json_scanner->end ? -EBADMSG : r;
 }
 
+static void init_scanner(struct json_scanner *json_scanner, const char *bytes, size_t length)
+{
+    memset(json_scanner, 0, offsetof(struct json_scanner, containers));
+    json_scanner->start = bytes;
+    json_scanner->end = bytes + length;
+}
+
 int store_manifest_parse(const char *bytes, size_t length,
                          store_manifest_reference_callback *callback, void *owner)
 {
     struct json_scanner json_scanner;
 
-    memset(&json_scanner, 0, offsetof(struct json_scanner, containers));
-    json_scanner.start = bytes;
-    json_scanner.end = bytes + length;
+    init_scanner(&json_scanner, bytes, length);
     const int r = length <= UINT32_MAX ? scan_json_document(&json_scanner) : -EBADMSG;
     if (r < 0)
         return r;
@@ -408,14 +413,21 @@ int store_manifest_parse(const char *bytes, size_t length,
     return scan_json_document(&json_scanner);
 }
 
+bool store_manifest_is_schema1(const char *bytes, size_t length)
+{
+    struct json_scanner json_scanner;
+
+    init_scanner(&json_scanner, bytes, length);
+    return length <= UINT32_MAX && scan_json_document(&json_scanner) == 0 &&
+           json_scanner.is_schema1;
+}
+
 int store_manifest_list_descriptors(const char *bytes, size_t length,
                                     store_manifest_descriptor_callback *callback, void *owner)
 {
     struct json_scanner json_scanner;
 
-    memset(&json_scanner, 0, offsetof(struct json_scanner, containers));
-    json_scanner.start = bytes;
-    json_scanner.end = bytes + length;
+    init_scanner(&json_scanner, bytes, length);
     json_scanner.descriptor_callback = callback;
     json_scanner.owner = owner;
     return scan_json_document(&json_scanner);

@@ -47,6 +47,9 @@ typedef int store_manifest_reference_callback(void *owner, const char *digest,
 int store_manifest_parse(const char *bytes, size_t length,
                          store_manifest_reference_callback *callback, void *owner);
 
+/* Whether the bytes are a manifest of Docker's schema 1, which Distribution 3 does not serve. */
+bool store_manifest_is_schema1(const char *bytes, size_t length);
+
 enum store_descriptor_kind {
     STORE_DESCRIPTOR_BLOB,              /* A config or a layer. */
     STORE_DESCRIPTOR_MANIFEST,          /* An index entry with the media type of a manifest. */

@@ -8,6 +8,7 @@
 #include "supervisord/tools/admin/backup/task.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/restore.h"
 #include "supervisord/world/gc.h"
 
@@ -31,6 +32,11 @@ static void print_summary(struct admin_backup_task *task, const char *snapshot)
             "Conflicting tags keep this site's image. To take the other one, run:\n"
             "  reghactl restore REPOSITORY:TAG --confirm --snapshot %s%s%s",
             snapshot, task->from ? " --from " : "", task->from ? task->from : "");
+    if (task->store.registry->major_version == 3 &&
+        backup_manifests_report_legacy(&task->job, BACKUP_TARGET) > 0)
+        admin_backup_task_print(
+            task,
+            "Warning: Distribution 3 cannot serve the legacy images; see \"Move to Distribution 3\" in regha-operate(7)");
     if (job->inventory.damaged_count > 0)
         admin_backup_task_print(
             task, "Warning: this snapshot lacks images that were damaged when it was written");

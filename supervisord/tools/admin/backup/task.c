@@ -273,6 +273,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_SKIPPED] = {"skipped", "would skip", ": "},
         [BACKUP_OUTCOME_DELETED] = {"deleted", "would delete", ""},
         [BACKUP_OUTCOME_CONFLICT] = {"conflict", "conflict", ": "},
+        [BACKUP_OUTCOME_LEGACY] = {"legacy", "legacy", ": "},
         [BACKUP_OUTCOME_HEALED] = {"healed", "would heal", ": the backup's copy "},
     };
     struct admin_backup_task *task = owner;
@@ -280,7 +281,8 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
     struct json_object *list;
     char text[STORE_KEY_BYTES];
 
-    if (task->lists_only_damage && outcome != BACKUP_OUTCOME_DAMAGED)
+    if (task->lists_only_damage && outcome != BACKUP_OUTCOME_DAMAGED &&
+        outcome != BACKUP_OUTCOME_LEGACY)
         return;
     strbuf_format_message(text, sizeof(text), "%s", subject);
     make_printable(text);

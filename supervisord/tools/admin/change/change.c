@@ -183,6 +183,21 @@ int admin_change_discard_local_edits(struct admin_change *change, struct err *er
     return r;
 }
 
+const char *admin_change_find_unreachable_node(const struct admin_change *change)
+{
+    const struct admin_cluster *cluster = &change->writer.cluster;
+
+    if (!change->is_shared || !change->settings)
+        return NULL;
+    for (size_t i = 0; i < change->settings->node_count; i++) {
+        const char *name = change->settings->nodes[i].name;
+
+        if (!admin_cluster_is_reachable(cluster, name))
+            return name;
+    }
+    return NULL;
+}
+
 void admin_change_excuse_node(struct admin_change *change, const char *name)
 {
     /* The list has room for all nodes. */

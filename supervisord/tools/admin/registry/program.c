@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/registry/program.h"
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/string_list.h"
+#include "supervisord/distribution/registry_binary.h"
+#include "supervisord/tools/admin/config/stage.h"
+
+#define VERSION_3_COMMAND                                                                          \
+    "( \"" REGISTRY_VERSION_3_PROGRAM "\", \"serve\", \"" REGISTRY_BUNDLE_CONFIG_PATH "\" )"
+
+bool admin_registry_program_is_installed(int major_version)
+{
+    for (const char *const *path = registry_version_get(major_version)->programs; *path; path++)
+        if (access(*path, X_OK) == 0)
+            return registry_binary_detect_major_version(*path) == major_version;
+    return false;
+}
+
+int admin_registry_program_get_version(const struct settings_registry *registry)
+{
+    const char *program = registry->params.argv;
+
+    if (!registry->has_plain_command)
+        return 0;
+    const int detected = registry_binary_detect_major_version(program);
+    if (detected != 0)
+        return detected;
+    const struct registry_version *usual = registry_version_find_by_program(program);
+    return usual ? usual->major : 0;
+}
+
+/* With an endpoint, 2.8 always puts the bucket into the URL's path. Version 3 needs an option. */
+static int keep_path_style(struct admin_target *target, struct err *err)
+{
+    char path[64];
+    const struct admin_target_key keys[] = {{path, "true", true}, {.path = NULL}};
+    struct registry_storage storage;
+    const int r = admin_stage_parse_storage(&target->change->files, &target->registry->params,
+                                            &target->info, &storage, err);
+
+    if (r < 0)
+        return r;
+    const bool needs_option = storage.s3.endpoint[0] != '\0' &&
+                              storage.s3.use_virtual_hosted_style && !storage.declines_path_style;
+    explicit_bzero(&storage, sizeof(storage));
+    if (!needs_option)
+        return 0;
+    snprintf(path, sizeof(path), "storage.%s.forcepathstyle", target->info.storage_driver);
+    return admin_target_set_keys(target, keys, err);
+}
+
+int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err)
+{
+    char name[REGISTRY_NAME_BYTES];
+    /* Version 2 is the key's default, so a downgrade restores the former regha.conf. */
+    int r = admin_target_set_conf(target, "command", major_version == 3 ? VERSION_3_COMMAND : NULL,
+                                  err);
+
+    if (r < 0)
+        return r;
+    memcpy(name, target->registry->params.name, sizeof(name));
+    admin_target_close(target);
+    r = admin_target_open(target->change, name, target, err);
+    if (r == 0 && major_version == 3)
+        r = keep_path_style(target, err);
+    return r < 0 ? r : 0;
+}
+
+int admin_registry_program_check_settings(const struct admin_target *target, int major_version,
+                                          struct err *err)
+{
+    const struct registry_config_info *info = &target->info;
+    const char *name = registry_version_get(major_version)->name;
+    const char *path = target->registry->params.config_path;
+    FILE *out = target->change->call->out;
+    int count = 0;
+
+    if (info->unsupported.messages_bytes > 0)
+        fprintf(out, "%s does not support these settings of %s:\n", name, path);
+    STRING_LIST_FOR_EACH (message, info->unsupported.messages, info->unsupported.messages_bytes) {
+        fprintf(out, "  %s\n", message);
+        count++;
+    }
+    if (info->unsupported.is_truncated)
+        fputs("  (and more)\n", out);
+    /* The trial would not notice this, because the probes have no token. */
+    if (major_version == 3 && strcmp(info->auth_backend, "token") == 0 && !info->has_roles) {
+        fputs(
+            "auth.token: Distribution 3 rejects tokens that have only the key ID of 2.8. Check that\n"
+            "the token server sends its certificate (x5c), or list its key in auth.token.jwks.\n",
+            out);
+        count++;
+    }
+    if (info->rejecting_version_mask & (major_version == 2 ? REGISTRY_2 : REGISTRY_3))
+        return err_set(err, EPERM, "%s cannot start with %s: %s", name, path, info->reject_reason);
+    return count;
+}

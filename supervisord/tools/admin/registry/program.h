@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* program - finds the installed versions of Distribution, and gives one of them to a registry. */
+#ifndef SUPERVISORD_ADMIN_REGISTRY_PROGRAM_H
+#define SUPERVISORD_ADMIN_REGISTRY_PROGRAM_H
+
+#include "supervisord/distribution/registry_version.h"
+#include "supervisord/tools/admin/change/target.h"
+
+/* Whether this node has the program that admin_registry_program_select() would select. */
+bool admin_registry_program_is_installed(int major_version);
+
+/*
+ * Returns the major version that a registry is configured for, even if this node lacks the program.
+ * Returns 0 for a command that regha cannot replace, such as a container's.
+ */
+int admin_registry_program_get_version(const struct settings_registry *registry);
+
+/*
+ * Edits the registry's command, and whatever the new version needs to reach the same storage. The
+ * target then describes the result, and earlier pointers into its settings are invalid.
+ */
+int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err);
+
+/*
+ * Prints the settings that the selected version does not treat as the other version does. Returns
+ * their number, or -EPERM if the registry would not start.
+ */
+int admin_registry_program_check_settings(const struct admin_target *target, int major_version,
+                                          struct err *err);
+
+#endif

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Which Distribution a node gets from setup, a rebuild and an upgrade. As root: versions_test.py BIN_DIRECTORY"""
+
+import os
+import pathlib
+import shutil
+import sys
+import unittest
+
+import one_node
+from one_node import CONFIG_YML, REGHA_CONF, shell
+
+# isort: split
+import pretended
+import real
+import registry
+
+BIN = pathlib.Path(sys.argv[1]).resolve()
+NEW_CLUSTER = ("--vip", "192.0.2.100", "--nodes", "n1=192.0.2.11")
+S3 = "storage:\n  s3: {region: r, regionendpoint: 'http://127.0.0.1:1', bucket: images, accesskey: a, secretkey: b}\n"
+
+
+def admin(*words, **options):
+    return one_node.run(BIN / "regha-admin", *words, **options)
+
+
+def setup(*words, **options):
+    return one_node.run(BIN / "regha-setup", *words, "--yes", **options)
+
+
+def upgrade(*words, **options):
+    return admin("registry", "upgrade", *words, **options)
+
+
+def make_programs_removable():
+    shell(f"cp {registry.program(2)} /run/registry-2; ln -s {registry.program(3)} /run/registry-3")
+    shell("""mkdir /run/upper /run/work
+        mount -t overlay -o lowerdir=/usr,upperdir=/run/upper,workdir=/run/work usr /usr
+        mkdir -p /usr/lib/regha; rm -f /usr/bin/registry""")
+
+
+def install_only(*versions):
+    for version, path in registry.PROGRAMS.items():
+        pathlib.Path(path).unlink(missing_ok=True)
+        if version in versions:
+            os.symlink(f"/run/registry-{version}", path)
+
+
+def configured_version():
+    return 3 if registry.PROGRAMS[3] in REGHA_CONF.read_text() else 2
+
+
+def add_settings(text):
+    CONFIG_YML.write_text(CONFIG_YML.read_text() + text)
+
+
+def push(store, tag):
+    return store.image(store.layer("{}"), store.layer(tag), tag=tag)
+
+
+def push_schema1(store, tag):
+    layers = [{"blobSum": f"sha256:{store.layer(tag)}"}]
+    return store.manifest({"schemaVersion": 1, "name": "a/b", "tag": tag, "fsLayers": layers, "history": []}, tag)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        install_only(2, 3)
+        self.root = self.new_directory()
+        self.store = real.Directory(self.root)
+        one_node.configure(self.store.yaml)
+
+    def new_directory(self):
+        root = self.enterContext(one_node.disk())
+        shutil.chown(root, "docker-registry")
+        return root
+
+
+class Upgrades(Case):
+    def check_refusal(self, cause, *words):
+        before = REGHA_CONF.read_text(), CONFIG_YML.read_text()
+        result = upgrade(*words, status=6)
+        self.assertIn(cause, result["output"])
+        self.assertEqual((REGHA_CONF.read_text(), CONFIG_YML.read_text()), before)
+        return result
+
+    def test_downgrade_restores_the_file(self):
+        before = REGHA_CONF.read_text()
+        self.assertTrue(upgrade("--dry-run")["changed"])
+        self.assertEqual(configured_version(), 2)
+        self.assertTrue(upgrade()["changed"])
+        self.assertEqual(configured_version(), 3)
+        self.assertFalse(upgrade()["changed"])
+        admin("registry", "downgrade")
+        self.assertEqual(REGHA_CONF.read_text(), before)
+
+    def test_only_the_new_program_must_be_installed(self):
+        install_only(2)
+        self.check_refusal("regha-distribution", "--confirm", "--force")
+        install_only(3)
+        upgrade()
+        self.assertIn("docker-registry", admin("registry", "downgrade", status=6)["error"])
+
+    def test_container_command_is_not_replaced(self):
+        REGHA_CONF.write_text(one_node.SETTINGS.replace("config =", 'command = ( "/bin/true", "run" ); config ='))
+        self.check_refusal("a command of its own")
+
+    def test_listed_images_are_those_that_only_version_2_serves(self):
+        push(self.store, "modern")
+        schema1, as_layer = push_schema1(self.store, "schema1"), push(self.store, "as-layer")
+        self.store.remove(pretended.revision(as_layer))
+        self.store.put(f"repositories/a/b/_layers/sha256/{as_layer}/link", f"sha256:{as_layer}")
+        self.store.remove(pretended.revision(push(self.store, "deleted")))
+        served = {}
+        for version in (2, 3):
+            with real.Registry(version, self.store.yaml, "/run") as server:
+                tags = ("modern", "schema1", "as-layer", "deleted")
+                served[version] = {f"a/b:{tag}" for tag in tags if not server.missing("a/b", tag)}
+        self.assertEqual(served[2] - served[3], {"a/b:schema1", "a/b:as-layer"})
+        index = self.store.index(schema1)
+        expected = (served[2] - served[3]) | {f"a/b@sha256:{digest}" for digest in (schema1, index)}
+        self.assertEqual(set(self.check_refusal("--confirm", "--force")["legacy"]), expected)
+        upgrade("--confirm")
+        self.assertEqual(set(upgrade("--dry-run")["legacy"]), expected)
+
+    def test_unreadable_manifest_is_not_taken_for_a_modern_one(self):
+        (self.store.tree / pretended.data(push_schema1(self.store, "old"))).chmod(0)
+        self.check_refusal("Cannot check the images")
+
+    def test_all_rejected_and_ignored_settings_are_listed(self):
+        one_node.use_storage(self.store.yaml + "  cache: {blobdescriptor: redis}\n")
+        add_settings("redis: {addr: '192.0.2.5:6379'}\nreporting: {bugsnag: {apikey: the-key}}\n")
+        output = self.check_refusal("cannot start", "--confirm")["output"]
+        for text in ("redis.addrs", "redis.addr: is ignored", "reporting.bugsnag.apikey: is ignored"):
+            self.assertIn(text, output)
+        self.assertNotIn("the-key", output)
+
+    def test_ignored_setting_needs_confirmation(self):
+        add_settings("compatibility: {schema1: {enabled: true}}\ntags: {maxtags: 5}\n")
+        self.assertNotIn("maxtags", self.check_refusal("compatibility.schema1.enabled")["output"])
+        upgrade("--confirm")
+        self.assertIn("tags.maxtags", admin("registry", "downgrade", status=6)["output"])
+
+    def test_token_server_needs_confirmation(self):
+        add_settings("auth: {token: {realm: 'https://192.0.2.5/', service: s, issuer: i, rootcertbundle: /run/ca}}\n")
+        self.check_refusal("x5c")
+
+    def test_bucket_keeps_its_urls(self):
+        one_node.use_storage(S3)
+        self.assertIn("Cannot check the images", upgrade("--confirm")["output"])
+        self.assertIn("forcepathstyle: true", CONFIG_YML.read_text())
+
+    def test_import_names_legacy_images(self):
+        source = self.new_directory()
+        push_schema1(real.Directory(source), "old")
+        shell(f"chown -R docker-registry {self.root}")
+        self.assertNotIn("legacy", admin("import", source, "--dry-run"))
+        upgrade()
+        self.assertIn("a/b:old", admin("import", source)["legacy"])
+
+
+if __name__ == "__main__":
+    if os.geteuid() != 0:
+        sys.exit(77)
+    registry.program(3)  # The first call needs the network.
+    one_node.enter()
+    make_programs_removable()
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
