@@ -23,6 +23,7 @@
 #include "supervisord/tools/setup/adopt/adoption.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
+#include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/store.h"
 #include "supervisord/tools/setup/takeover/files.h"
 
@@ -531,5 +532,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = admin_roles_enable(change, err);
     if (r >= 0 && choices->drill)
         r = setup_drill_stage(choices->drill, change, err);
+    if (r >= 0 && !setup_machine_is_configured(machine))
+        r = setup_registry_program_stage(machine, choices, change, err);
     return MIN(r, 0);
 }

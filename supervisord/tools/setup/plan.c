@@ -22,6 +22,7 @@
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
 #include "supervisord/tools/setup/system/ports.h"
 #include "supervisord/tools/setup/takeover/files.h"
@@ -278,6 +279,8 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
     int r = preview_files(plan, err);
 
     plan->changes_directory = changes_storage && choices->answers.directory[0] != '\0';
+    if (r == 0)
+        r = setup_registry_program_check(plan->machine, plan->settings, err);
     if (r == 0 && plan->settings->registry_count > 0)
         r = plan_directory(plan, err);
     if (r < 0)

@@ -159,6 +159,71 @@ class Upgrades(Case):
         self.assertIn("a/b:old", admin("import", source)["legacy"])
 
 
+class NewClusters(Case):
+    def create(self, *words, **options):
+        return setup(*words, *NEW_CLUSTER, "--directory", self.new_directory(), **options)
+
+    def test_fresh_config_gets_version_3(self):
+        for installed, expected in (((2, 3), 3), ((3,), 3), ((2,), 2)):
+            one_node.erase()
+            install_only(*installed)
+            self.assertNotIn("no registry program", self.create()["output"])
+            self.assertEqual(configured_version(), expected)
+
+    def test_existing_config_keeps_version_2_if_that_is_installed(self):
+        setup("--tls")
+        self.assertEqual(configured_version(), 2)
+        for installed, expected in (((2, 3), 2), ((3,), 3)):
+            REGHA_CONF.unlink()
+            install_only(*installed)
+            self.create()
+            self.assertEqual(configured_version(), expected)
+
+    def test_missing_program_is_a_warning(self):
+        install_only(3)
+        self.assertIn("install the package docker-registry", setup()["output"])
+        self.assertEqual(configured_version(), 2)
+        install_only()
+        one_node.erase()
+        self.assertIn("no registry program", self.create()["output"])
+
+    def test_adoption_loses_no_legacy_image(self):
+        words = ("adopt", self.root, "--port", "5000", "--open", "--dry-run")
+        one_node.erase()
+        push(self.store, "modern")
+        self.assertNotIn("keep Distribution 2.8", self.create(*words)["output"])
+        push_schema1(self.store, "old")
+        self.assertIn("keep Distribution 2.8", self.create(*words)["output"])
+        install_only(3)
+        self.assertIn("cannot serve the legacy images", self.create(*words, status=1)["error"])
+
+
+class Rebuilds(Case):
+    def check_rebuilds(self, saved, other):
+        location = self.new_directory()
+        push(self.store, "v1")
+        shell(f"chown -R docker-registry {self.root}")
+        key = admin("backup", "init", location)["recovery_key"]
+        admin("backup")
+        for installed, expected in (((2, 3), saved), ((other,), other)):
+            install_only(*installed)
+            one_node.erase()
+            output = setup("--restore", location, stdin=key)["output"]
+            self.assertEqual(configured_version(), expected)
+            self.assertEqual("To keep the saved version" in output, expected != saved)
+            one_node.erase()
+            drill = ("--drill", "--vip", "192.0.2.101", "--directory", self.new_directory())
+            setup("--restore", location, *drill, stdin=key)
+            self.assertEqual(configured_version(), expected)
+
+    def test_version_2_stays_if_it_is_installed(self):
+        self.check_rebuilds(2, 3)
+
+    def test_version_3_stays_if_it_is_installed(self):
+        upgrade()
+        self.check_rebuilds(3, 2)
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)

@@ -195,14 +195,14 @@ static int inspect_source(struct setup_task *task, struct setup_adoption *adopti
     if (r < 0)
         return r;
     printf("Checking %s%s.\n", source->description, source->proxy_file ? ", behind nginx" : "");
-    r = setup_adopt_images_check(&images, &adoption->size_bytes, err);
+    r = setup_adopt_images_check(&images, &adoption->images, err);
     return r < 0 ? r : setup_adopt_access_complete(source, task->options, &adoption->access, err);
 }
 
 int setup_adopt_begin(struct setup_task *task, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = setup_adopt_record_lock(err);
-    CLEANUP(setup_adoption_fini) struct setup_adoption adoption = {.size_bytes = 0};
+    CLEANUP(setup_adoption_fini) struct setup_adoption adoption = {.images.size_bytes = 0};
     int r = lock_fd < 0 ? lock_fd : setup_task_inspect(task, NULL, err);
 
     if (r == 0)

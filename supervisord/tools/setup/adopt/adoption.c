@@ -184,10 +184,10 @@ static int check_directory(const struct setup_adoption *adoption, const struct b
                        directory);
     const uint64_t free_bytes =
         statvfs(path, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
-    if (free_bytes < adoption->size_bytes)
+    if (free_bytes < adoption->images.size_bytes)
         return err_set(err, ENOSPC,
                        "the images need %" PRIu64 " MiB, but %s has only %" PRIu64 " MiB free",
-                       adoption->size_bytes / MIB, path, free_bytes / MIB);
+                       adoption->images.size_bytes / MIB, path, free_bytes / MIB);
     return 0;
 }
 

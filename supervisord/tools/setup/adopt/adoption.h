@@ -4,6 +4,7 @@
 #define SUPERVISORD_SETUP_ADOPT_ADOPTION_H
 
 #include "supervisord/tools/setup/adopt/access.h"
+#include "supervisord/tools/setup/adopt/images.h"
 #include "supervisord/tools/setup/adopt/record.h"
 #include "supervisord/tools/setup/machine.h"
 
@@ -12,7 +13,7 @@ struct setup_adoption {
     struct setup_source source;
     struct setup_adopt_access access;
     struct setup_adopt_record record;
-    uint64_t size_bytes; /* Of the images. */
+    struct setup_adopt_images_summary images;
 };
 
 /* Makes setup write a new config.yml, on a port and at a path that the old registry does not use. */

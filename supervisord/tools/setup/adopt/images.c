@@ -10,6 +10,7 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/mirror.h"
 #include "supervisord/tools/backup/scan.h"
 #include "supervisord/tools/setup/adopt/compare.h"
@@ -24,7 +25,7 @@ struct pass {
     const struct setup_adopt_images *images;
     /* Its keys are the broken images that the operator has not yet seen. */
     struct json_object *new_broken_images;
-    uint64_t size_bytes;
+    struct setup_adopt_images_summary summary;
     struct backup_inventory old_inventory; /* Of a comparison. */
 };
 
@@ -161,23 +162,25 @@ static int run_check(struct admin_backup_task *task)
 
     if (r < 0)
         return r;
-    pass->size_bytes = task->job.copied_bytes;
+    pass->summary.size_bytes = task->job.copied_bytes;
     record->tag_count =
         backup_inventory_count_tags(&task->job.inventory.names, BACKUP_NAME_COMPLETE);
     admin_backup_task_print(task, "It has %" PRIu64 " tags and %s in %s.", record->tag_count,
-                            world_gc_format_size(pass->size_bytes, size), task->backup.name);
+                            world_gc_format_size(pass->summary.size_bytes, size),
+                            task->backup.name);
+    pass->summary.has_legacy_images = backup_manifests_report_legacy(&task->job, BACKUP_TARGET) > 0;
     return sort_out_broken_images(pass);
 }
 
-int setup_adopt_images_check(const struct setup_adopt_images *images, uint64_t *ret_bytes,
-                             struct err *err)
+int setup_adopt_images_check(const struct setup_adopt_images *images,
+                             struct setup_adopt_images_summary *ret_summary, struct err *err)
 {
     CLEANUP(free_pass) struct pass pass = {.images = NULL};
     int r = init_pass(&pass, images, err);
 
     if (r == 0)
         r = admin_backup_task_run(&pass.task, NULL, run_check);
-    *ret_bytes = pass.size_bytes;
+    *ret_summary = pass.summary;
     return r < 0 ? r : confirm_skipping(&pass, err);
 }
 

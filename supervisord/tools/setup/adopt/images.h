@@ -21,9 +21,14 @@ struct setup_adopt_images {
     struct setup_adopt_record *record; /* Receives the skipped images. */
 };
 
-/* Needs no cluster, and does not save the record. `*ret_bytes` is the size of the images. */
-int setup_adopt_images_check(const struct setup_adopt_images *images, uint64_t *ret_bytes,
-                             struct err *err);
+struct setup_adopt_images_summary {
+    uint64_t size_bytes;
+    bool has_legacy_images; /* See backup/manifests.h. */
+};
+
+/* Needs no cluster, and does not save the record. */
+int setup_adopt_images_check(const struct setup_adopt_images *images,
+                             struct setup_adopt_images_summary *ret_summary, struct err *err);
 
 int setup_adopt_images_import(const struct setup_adopt_images *images, struct err *err);
 

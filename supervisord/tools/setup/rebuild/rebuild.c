@@ -14,6 +14,7 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/rebuild/destination.h"
 #include "supervisord/tools/setup/rebuild/source.h"
+#include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/system/ports.h"
 
 static int record_source(const struct setup_rebuild_source *source,
@@ -69,6 +70,8 @@ static int edit_and_install(const struct setup_options *options,
     for (size_t i = 0; r == 0 && i < edited.settings->registry_count; i++) {
         admin_saved_print_users(&source->saved, &edited.settings->registries[i], call);
         r = record_source(source, &edited.settings->registries[i], change, err);
+        if (r == 0)
+            r = setup_registry_program_stage_saved(&edited.settings->registries[i], change, err);
     }
     edited.files = change->files;
     if (r == 0)

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* program - selects the registry program of a new or rebuilt cluster, and checks that a node has it. */
+#ifndef SUPERVISORD_SETUP_REGISTRY_PROGRAM_H
+#define SUPERVISORD_SETUP_REGISTRY_PROGRAM_H
+
+#include "supervisord/tools/admin/change/target.h"
+#include "supervisord/tools/setup/choices.h"
+#include "supervisord/tools/setup/machine.h"
+
+/* For a new cluster, whose regha.conf and config.yml are in the change. */
+int setup_registry_program_stage(const struct setup_machine *machine,
+                                 const struct setup_choices *choices, struct admin_change *change,
+                                 struct err *err);
+
+/* Keeps the version of a saved registry, unless only the other version is installed. */
+int setup_registry_program_stage_saved(const struct settings_registry *saved,
+                                       struct admin_change *change, struct err *err);
+
+/*
+ * Names the remedy for each missing program. That is a warning, because a script may install the
+ * program afterwards. Only a join without regha's own build fails.
+ */
+int setup_registry_program_check(const struct setup_machine *machine,
+                                 const struct settings *settings, struct err *err);
+
+#endif
