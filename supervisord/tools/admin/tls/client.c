@@ -58,6 +58,7 @@ static void print_system_trust_commands(const char *authority,
     fputs("# Java ignores these limits; see CLIENTS in regha-security(7)\n", out);
     fprintf(out,
             "store=/usr/local/share/ca-certificates update=update-ca-certificates\n"
+            "[ ! -d /etc/pki/trust ] || store=/etc/pki/trust/anchors\n"
             "[ ! -d /etc/pki/ca-trust ] || store=/etc/pki/ca-trust/source/anchors "
             "update=update-ca-trust\n"
             "%sinstall -D -m 644 \"/etc/docker/certs.d/%s/ca.crt\" \"$store/regha-%s.crt\"\n"
