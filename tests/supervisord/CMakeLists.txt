@@ -87,6 +87,7 @@ regha_test(supervisord/admin/monitor_space admin)
 regha_test(supervisord/setup/garage admin)
 regha_test(supervisord/setup/metadata setup)
 regha_test(supervisord/setup/step setup)
+regha_test(supervisord/setup/firewalld setup)
 regha_test(supervisord/setup/source setup)
 regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE

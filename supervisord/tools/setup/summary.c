@@ -298,6 +298,11 @@ void setup_summary_warn(const struct setup_plan *plan)
             plan->firewall.name);
         setup_firewall_print(&plan->firewall, get_sudo_prefix(), stderr);
     }
+    if (plan->firewall.closed_zones[0] != '\0')
+        fprintf(stderr,
+                "\nNote: setup opens no port in these zones of firewalld:%s\n"
+                "If their sources include clients or nodes, see FIREWALL in regha-install(7).\n",
+                plan->firewall.closed_zones);
     if (plan->settings->registry_count > 0 && registry->auth_backend[0] == '\0' &&
         !registry->requires_client_certificate && !is_adoption_unfinished(plan))
         fprintf(

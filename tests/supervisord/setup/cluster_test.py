@@ -118,7 +118,7 @@ def firewalld_commands(stage, options):
     """firewalld needs D-Bus, so its offline tool stands in for firewall-cmd."""
     systemctl = stage.read("sbin/systemctl")
     write(stage, "sbin/systemctl", systemctl.replace("daemon-reload)", 'daemon-reload | "is-active firewalld.service")'))
-    write(stage, "sbin/firewall-cmd", '#!/bin/sh\nexec firewall-offline-cmd "$@"\n')
+    write(stage, "sbin/firewall-cmd", '#!/bin/sh\nexec firewall-offline-cmd "$1"\n')
     (stage.folder / "sbin/firewall-cmd").chmod(0o755)
     options += ("--storage-ca", stage.folder / "ca.crt", "--dry-run")
     rules = re.findall(r"firewall-cmd --permanent (.*)", expect(stage, 0, "firewalld is active", *options).stderr)

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/net/node_proxy.h"
 #include "base/strbuf.h"
@@ -11,6 +12,7 @@
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/system/firewalld.h"
 
 #define RULES_BYTES 65536
 #define PORT_BYTES  16
@@ -88,16 +90,10 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
     }
 }
 
-/* The rule is added twice, because a reload would discard other programs' runtime rules. */
-static void add_firewalld_rule(struct setup_firewall *firewall, const char *options)
-{
-    add_unless_listed(firewall, "", "firewall-cmd%s", options);
-    add_unless_listed(firewall, "", "firewall-cmd --permanent%s", options);
-}
-
-static void add_firewalld_commands(struct setup_firewall *firewall, const char *rules,
-                                   const struct settings *settings,
-                                   const struct client_ports *client_ports)
+/* `command` is firewall-cmd with the options that select the zone. */
+static void add_zone_commands(struct setup_firewall *firewall, const struct setup_zone *zone,
+                              const char *command, const struct settings *settings,
+                              const struct client_ports *client_ports)
 {
     char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "", garage[PORT_BYTES] = "";
     char options[SETUP_FIREWALL_COMMAND_BYTES];
@@ -117,13 +113,85 @@ static void add_firewalld_commands(struct setup_firewall *firewall, const char *
     if (admin_garage_files_get_directory(settings))
         snprintf(garage, sizeof(garage), "%d-%d/tcp", MANAGED_STORE_S3_PORT,
                  MANAGED_STORE_RPC_PORT);
-    if (!has_rule(rules, "vrrp"))
-        add_firewalld_rule(firewall, " --add-protocol=vrrp");
+    if (!setup_zone_has_value(zone, "protocols", "vrrp") &&
+        !setup_zone_has_value(zone, "services", "vrrp"))
+        add_unless_listed(firewall, "", "%s --add-protocol=vrrp", command);
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
-        if (ports[i][0] != '\0' && !has_rule(rules, ports[i]))
+        if (ports[i][0] != '\0' && !setup_zone_has_value(zone, "ports", ports[i]))
             strbuf_format(&text, " --add-port=%s", ports[i]);
     if (text.length > 0)
-        add_firewalld_rule(firewall, options);
+        add_unless_listed(firewall, "", "%s%s", command, options);
+}
+
+static void add_firewalld_commands(struct setup_firewall *firewall,
+                                   const struct setup_firewalld *firewalld, bool is_permanent,
+                                   const struct settings *settings,
+                                   const struct client_ports *ports)
+{
+    const char *listing = is_permanent ? firewalld->permanent : firewalld->runtime;
+    struct setup_zone zone;
+
+    while (setup_zone_next(&listing, &zone)) {
+        char command[SETUP_FIREWALL_COMMAND_BYTES];
+        struct strbuf text = strbuf_from_buffer(command, sizeof(command));
+
+        if (setup_zone_has_value(&zone, "target", "ACCEPT") ||
+            !setup_firewalld_is_zone_used(firewalld, zone.name, settings))
+            continue;
+        strbuf_add(&text, is_permanent ? "firewall-cmd --permanent" : "firewall-cmd");
+        if (strcmp(zone.name, firewalld->default_zone) != 0)
+            strbuf_format(&text, " --zone=%s", zone.name);
+        add_zone_commands(firewall, &zone, command, settings, ports);
+    }
+}
+
+/* With another target, a zone accepts everything, or exists to block its sources. */
+static bool may_have_clients(const struct setup_zone *zone)
+{
+    const char *sources = setup_zone_get_values(zone, "sources");
+    char source[SETUP_ZONE_WORD_BYTES];
+
+    return setup_zone_next_word(&sources, source) &&
+           setup_zone_has_value(zone, "target", "default");
+}
+
+static void find_blocked_clients(struct setup_firewall *firewall,
+                                 const struct setup_firewalld *firewalld,
+                                 const struct settings *settings, const struct client_ports *ports)
+{
+    struct strbuf closed =
+        strbuf_from_buffer(firewall->closed_zones, sizeof(firewall->closed_zones));
+    const char *listing = firewalld->runtime;
+    struct setup_zone zone;
+
+    while (setup_zone_next(&listing, &zone)) {
+        const bool is_used = setup_firewalld_is_zone_used(firewalld, zone.name, settings);
+        const bool has_registry = setup_zone_has_value(&zone, "ports", ports->registry);
+        const bool lacks_issuer =
+            ports->issuer[0] != '\0' && !setup_zone_has_value(&zone, "ports", ports->issuer);
+
+        if (setup_zone_has_value(&zone, "target", "ACCEPT"))
+            continue;
+        /* Setup refuses because of this flag. Other zones have never caused that, so they get a warning. */
+        if (is_used && strcmp(zone.name, firewalld->default_zone) == 0)
+            firewall->admits_only_registry = has_registry && lacks_issuer;
+        if (!is_used && may_have_clients(&zone) && (!has_registry || lacks_issuer))
+            strbuf_format(&closed, " %s", zone.name);
+    }
+}
+
+static void inspect_firewalld(struct setup_firewall *firewall, const struct settings *settings,
+                              const struct client_ports *ports)
+{
+    CLEANUP(setup_firewalld_fini) struct setup_firewalld firewalld = {.runtime = NULL};
+
+    if (!setup_firewalld_read(&firewalld))
+        return;
+    firewall->name = "firewalld";
+    /* A rule is added twice, because a reload would discard other programs' runtime rules. */
+    add_firewalld_commands(firewall, &firewalld, false, settings, ports);
+    add_firewalld_commands(firewall, &firewalld, true, settings, ports);
+    find_blocked_clients(firewall, &firewalld, settings, ports);
 }
 
 void setup_firewall_inspect(const struct settings *settings, const char *port,
@@ -147,14 +215,11 @@ void setup_firewall_inspect(const struct settings *settings, const char *port,
         setup_command_query(rules, sizeof(rules), "ufw show added")) {
         ret_firewall->name = "ufw";
         add_ufw_commands(ret_firewall, rules, settings, &ports);
-    } else if (setup_command_check_unit_state("is-active", "firewalld.service") &&
-               setup_command_query(rules, sizeof(rules), "firewall-cmd --list-all")) {
-        ret_firewall->name = "firewalld";
-        add_firewalld_commands(ret_firewall, rules, settings, &ports);
+        ret_firewall->admits_only_registry =
+            issuer_port != 0 && has_rule(rules, ports.registry) && !has_rule(rules, ports.issuer);
+    } else {
+        inspect_firewalld(ret_firewall, settings, &ports);
     }
-    ret_firewall->admits_only_registry = ret_firewall->name && issuer_port != 0 &&
-                                         has_rule(rules, ports.registry) &&
-                                         !has_rule(rules, ports.issuer);
 }
 
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out)

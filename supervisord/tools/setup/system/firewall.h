@@ -10,11 +10,13 @@
 #include "supervisord/tools/setup/answers.h"
 
 #define SETUP_FIREWALL_COMMANDS_MAX  (3 * SETUP_ANSWERS_NODES_MAX + 8)
-#define SETUP_FIREWALL_COMMAND_BYTES 160
+#define SETUP_FIREWALL_COMMAND_BYTES 320
 
 struct setup_firewall {
     const char *name;          /* "ufw" or "firewalld"; NULL if neither is active. */
     bool admits_only_registry; /* A rule names the registry's port, but none the token issuer's. */
+    /* Each after a space: firewalld's zones for other sources that lack a clients' port. */
+    char closed_zones[256];
     /* One command for each rule that is missing. */
     size_t command_count;
     char commands[SETUP_FIREWALL_COMMANDS_MAX][SETUP_FIREWALL_COMMAND_BYTES];
