@@ -24,7 +24,7 @@
 #define RECONNECT_INTERVAL_NS (1 * NS_PER_S)
 #define ERROR_TEXT_BYTES      192
 #define PERMISSION_DENIED_MESSAGE                                                                  \
-    "regha-launcher is not authorized to start units: install polkitd, then run systemctl reload dbus"
+    "regha-launcher is not authorized to start units: install polkitd or polkit, then run systemctl reload dbus"
 
 /*
  * Name of a dummy unit instance, used to test whether the launcher may manage units. It is longer

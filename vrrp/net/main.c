@@ -23,6 +23,7 @@
 #include "base/os/systemd_notify.h"
 #include "base/os/version.h"
 #include "vrrp/net/ipc_server.h"
+#include "vrrp/net/kernel_check.h"
 
 /*
  * A callback that runs longer than this, usually waiting for a kernel lock, is counted as a stall.
@@ -113,10 +114,15 @@ int main(int argc, char **argv)
     struct program program = {0};
     enum log_level level;
     struct err err;
+
+    if (argc == 2 && strcmp(argv[1], "--check-kernel") == 0) {
+        net_kernel_check_run(stdout);
+        return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    }
     int status = options_parse(
         argc, argv, "regha-net",
         "Adds and removes the VIPs for regha-vrrp, sends gratuitous ARP and manages the\n"
-        "nftables rules.",
+        "nftables rules. With only --check-kernel, lists the missing kernel features.",
         &level);
 
     if (status != 0)

@@ -141,7 +141,8 @@
          "traffic for the VIP there")                                                              \
     CODE(SELF_FENCING_MISSING, "self-fencing-missing",                                             \
          "reghactl show guard; journalctl -u regha-net -u regha-vrrp, then fix the logged error,"  \
-         " or boot Linux 5.16 or later with nftables")                                             \
+         " or boot Linux 5.16 or later with nftables, such as Ubuntu's HWE kernel; reghactl setup" \
+         " --dry-run lists what the kernel lacks")                                                 \
     /* Load balancing */                                                                           \
     CODE(LB_SETUP_FAILED, "lb-setup-failed",                                                       \
          "journalctl -u regha-net, then fix the named cause and run reghactl reload")              \

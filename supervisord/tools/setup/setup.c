@@ -16,6 +16,7 @@
 #include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/step/state.h"
 #include "supervisord/tools/setup/step/task.h"
+#include "supervisord/tools/setup/system/host.h"
 #include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/takeover/report.h"
 #include "supervisord/tools/setup/takeover/takeover.h"
@@ -287,5 +288,7 @@ int setup_run(const struct setup_options *options, struct admin_call *call, stru
 
     if (options->conflict)
         return err_set(err, EINVAL, "%s", options->conflict);
+    if (options->request != SETUP_REQUEST_RESET)
+        setup_host_warn();
     return run_first_step(&task, setup_step_choose(options->request, setup_state_read()), err);
 }

@@ -4,7 +4,7 @@
 
 refused_test.py REGHA_NET LIBRARY [TEST...]. LIBRARY is refusing.c. Needs root; skips (77) without.
 """
-import collections, errno, os, pathlib, re, signal, socket, sys
+import collections, errno, os, pathlib, re, signal, socket, subprocess, sys
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 import stage
 from stage import Client, Net, breaker_goal, find, goal, in_peer, ours, run, wait_for
@@ -40,6 +40,19 @@ def complaints():
     """How often each sentence was said that is more than information, but for the cuts that were asked for."""
     said = re.findall(r"^(?:warning|err) regha-net: (.*?)(?: \w+=|$)", LOG.read_text(), re.M)
     return collections.Counter(words for words in said if not words.startswith(("circuit breaker open", "circuit breaker closed")))
+
+
+def test_kernel_check():
+    def missing(refused, *prefix):
+        words = [*prefix, "env", f"LD_PRELOAD={library}", f"REGHA_REFUSE={refused}", program, "--check-kernel"]
+        return subprocess.check_output(words, text=True).splitlines()
+
+    check("nothing is missing", not (lines := missing("")), lines)
+    for lines, text in ((missing("egress"), "boot Linux 5.16"), (missing("dup"), "no load balancing"),
+                        (missing("", "setpriv", "--bounding-set=-net_admin"), "lacks nftables"),
+                        (missing("", "setarch", "--uname-2.6"), "needs 4.18")):
+        check(text, len(lines) == 1 and text in lines[0], lines)
+    check("no table is left", "regha_check" not in subprocess.check_output(["nft", "list", "tables"], text=True))
 
 
 def test_egress():

@@ -241,6 +241,24 @@ int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime n
     return r;
 }
 
+bool net_nft_would_accept(const char *commands)
+{
+    /* libnftables exits the process if it cannot open such a socket. */
+    const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+
+    if (fd < 0)
+        return false;
+    close(fd);
+    struct nft_ctx *context = nft_ctx_new(NFT_CTX_DEFAULT);
+    if (context == NULL)
+        return false;
+    nft_ctx_set_dry_run(context, true);
+    (void)nft_ctx_buffer_error(context);
+    const bool is_accepted = nft_run_cmd_from_buffer(context, commands) == 0;
+    nft_ctx_free(context);
+    return is_accepted;
+}
+
 struct nl_sock *net_nft_get_owner_socket(struct net_nft *nft)
 {
     if (nft->owner_socket == NULL && nft->libnftables_context != NULL)

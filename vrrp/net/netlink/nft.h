@@ -59,6 +59,9 @@ int net_nft_run_optional(struct net_nft *nft, char *commands, struct monotime no
  */
 int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime now);
 
+/* Has the kernel validate the commands and discard them, as `nft --check` does. */
+bool net_nft_would_accept(const char *commands);
+
 /* Commands that remove a table, whether or not it exists. */
 #define NET_NFT_REMOVAL_COMMANDS(family_and_table)                                                 \
     "add table " family_and_table "\ndelete table " family_and_table "\n"
