@@ -4,8 +4,8 @@ add_test(NAME kept/programs COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_SOURCE_DIR} $<TARGET_FILE_DIR:reghad>)
 set_tests_properties(kept/programs PROPERTIES LABELS unit)
 
-# The full check has no time for these, which repeat the parts of 5e29ecbc. tests/lab/long runs them.
-set(long_parts 6e95bff9/members 6e95bff9/removal)
+# The full check has no time for these, which repeat parts of earlier releases. tests/lab/long runs them.
+set(long_parts 6e95bff9/members 6e95bff9/removal 98571cfe/members 98571cfe/n1 98571cfe/recovery)
 
 # Adds one test for each release that has `part`, so that the releases can run side by side.
 # `build` is the label that selects the build in which the full check runs them.
@@ -32,4 +32,5 @@ add_kept_tests(lab/kept/shared shared 900 40 sanitized)
 add_kept_tests(lab/kept/removal removal 900 30 plain)
 add_kept_tests(lab/kept/members members 900 30 plain)
 add_kept_tests(lab/kept/recovery recovery 900 30 plain)
+add_kept_tests(lab/kept/formats formats 900 15 plain)
 add_kept_tests(lab/kept/setup setup.txt 900 10 plain)

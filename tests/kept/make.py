@@ -5,7 +5,7 @@
 Adds to tests/kept/COMMIT. PARTS lists the parts; s3 and garage need a release whose collector pauses the registries.
 tests/boot/kept_store.py records the booted parts. All keys and passwords are made for these tests.
 
-Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, setup-options.txt, node/routes.txt,
+Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, COMMAND-options.txt, node/routes.txt,
 s3/environment, each commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result.
 Review these afterwards: in journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt
 what depends on how busy the machine is.
@@ -19,6 +19,7 @@ import sys
 import tempfile
 
 import answers
+import formats_record
 import garage_stage
 import journal
 import members_stage
@@ -406,7 +407,7 @@ def write_lists(kept, tree):
 
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
-         "recovery": recovery_record.record, "setup": setup_stage.record}
+         "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record}
 
 
 def main(tree, parts):

@@ -25,14 +25,15 @@ def flags(kept, build, _):
 
 def setup_abbreviations(kept, build, _):
     """setup_test.py checks what they mean. reghactl would answer --help without parsing them."""
-    path = kept / "setup-options.txt"
-    options = [line.split() for line in programs.read(path)] if path.exists() else []
-    for name, *value in options:
-        prefixes = [name[:end] for end in range(len("--x"), len(name))
-                    if sum(other.startswith(name[:end]) for other, *_ in options) == 1]
-        words = [word for prefix in (*prefixes, name) for word in (prefix, *value)]
-        if not programs.is_taken(build.folder, ["regha-setup", *words]):
-            yield f"setup {' '.join(words)} is refused"
+    for path in kept.glob("*-options.txt"):
+        command = [word for word in path.name.split("-")[:-1] if word != "setup"]
+        options = [line.split() for line in programs.read(path)]
+        for name, *value in options:
+            prefixes = [name[:end] for end in range(len("--x"), len(name))
+                        if sum(other.startswith(name[:end]) for other, *_ in options) == 1]
+            words = [word for prefix in (*prefixes, name) for word in (prefix, *value)]
+            if not programs.is_taken(build.folder, ["regha-setup", *command, *words]):
+                yield f"{path.name}: {' '.join(words)} is refused"
 
 
 def keys(kept, build, _):

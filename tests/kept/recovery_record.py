@@ -9,7 +9,20 @@ from collections.abc import Iterator
 
 import answers
 import script
-from recovery_stage import ADOPT, BACKUP, CONFIG, INDEX, MOVE, REBUILD, SETUP, SITE_CERTIFICATE, STORE, TREE, Stage
+from recovery_stage import (
+    ADOPT,
+    BACKUP,
+    CONFIG,
+    INDEX,
+    MOVE,
+    PUBLIC_NAME,
+    REBUILD,
+    SETUP,
+    SITE_CERTIFICATE,
+    STORE,
+    TREE,
+    Stage,
+)
 from stage import check
 
 # isort: split
@@ -147,15 +160,16 @@ def record_second_site(nodes: Stage, facts: dict) -> None:
     nodes.save("second-site")
 
 
-def record_adoption(nodes: Stage, facts: dict) -> None:
-    """regha serves from the old registry's directory, and the images have yet to move."""
+def fill_old_registry(nodes: Stage) -> dict:
+    """Leaves a machine without regha, with a stopped registry. Returns its images."""
     (node,) = nodes.nodes
     nodes.erase()
     node.write(CONFIG, OLD_CONFIG)
     node.write("/etc/docker/registry/htpasswd", OLD_USERS)
     nodes.shell(
         "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=site -days 36500 "
-        f"-keyout /etc/ssl/site.key -out {SITE_CERTIFICATE} -addext subjectAltName=IP:{node.address},IP:{VIP}\n"
+        f"-keyout /etc/ssl/site.key -out {SITE_CERTIFICATE} "
+        f"-addext subjectAltName=DNS:{PUBLIC_NAME},IP:{node.address},IP:{VIP}\n"
         f"mkdir {STORE}; chown docker-registry {STORE} /etc/ssl/site.key"
     )
     user = ("--reuid=docker-registry", "--regid=docker-registry", "--clear-groups")
@@ -164,9 +178,15 @@ def record_adoption(nodes: Stage, facts: dict) -> None:
     pusher.push_each_kind()
     registry.send(signal.SIGTERM)
     registry.wait(30)
+    return pusher.images
+
+
+def record_adoption(nodes: Stage, facts: dict) -> None:
+    """regha serves from the old registry's directory, and the images have yet to move."""
+    images = fill_old_registry(nodes)
     nodes.shell(ADOPT)
     nodes.serve()
-    facts.update(alice=OLD_LOGIN, adopted=pusher.images, old_config=OLD_CONFIG)
+    facts.update(alice=OLD_LOGIN, adopted=images, old_config=OLD_CONFIG)
     nodes.save("adoption")
 
 

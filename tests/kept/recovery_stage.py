@@ -24,12 +24,19 @@ STORE, NEW_STORE, BACKUP = "/srv/registry", "/srv/moved", "/media/backup"
 TREE = "docker/registry/v2"
 CONFIG, SITE_CERTIFICATE = "/etc/docker/registry/config.yml", "/etc/ssl/site.crt"
 PATHS = f"/etc/regha /etc/docker/registry /etc/ssl/site.* /var/lib/regha* {STORE} {NEW_STORE}"
+PUBLIC_NAME = "registry.example.org"
 INDEX = "application/vnd.oci.image.index.v1+json"
 
 SETUP = f"reghactl setup --yes --recommended --address {VIP} --nodes n1=192.0.2.11"
 ADOPT = f"{SETUP} --adopt --folder {NEW_STORE}"
 MOVE = f"reghactl setup --yes --move --folder {NEW_STORE}"
 REBUILD = f"reghactl setup --yes --restore {BACKUP} --folder {STORE}"
+
+
+class Client(TokenClient):
+    def connect(self, url: str, address: str | None = None) -> http.client.HTTPConnection:
+        """The lab has no DNS."""
+        return super().connect(url, VIP if url.startswith(f"https://{PUBLIC_NAME}:") else address)
 
 
 class Stage(shared_stage.Stage):
@@ -75,7 +82,7 @@ class Stage(shared_stage.Stage):
     def log_in(self, login: str | None, address: str = VIP) -> TokenClient:
         """Waits until the registry and its issuer answer."""
         ca_file = self.path(SITE_CERTIFICATE if self.path(SITE_CERTIFICATE).exists() else "/etc/regha/ca.crt")
-        client = TokenClient(self.client, f"https://{address}:5000", login, ca_file)
+        client = Client(self.client, f"https://{address}:5000", login, ca_file)
 
         def answers() -> bool:
             with contextlib.suppress(OSError, http.client.HTTPException):

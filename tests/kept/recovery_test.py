@@ -130,9 +130,9 @@ def second_site(nodes, facts):
 PARTS = (backup_continues, lost_cluster, rebuild, move, adoption, adoption_is_undone, second_site)
 
 
-def run(nodes):
-    by_name = {part.__name__: part for part in PARTS}
-    parts = [by_name[name] for name in sys.argv[3:]] or PARTS
+def run(nodes, all_parts=PARTS):
+    by_name = {part.__name__: part for part in all_parts}
+    parts = [by_name[name] for name in sys.argv[3:]] or all_parts
     return stage.run_parts(parts, nodes, json.loads((nodes.samples / "facts.json").read_text()))
 
 

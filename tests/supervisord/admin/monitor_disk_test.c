@@ -22,6 +22,9 @@
 #define SERVER_UID 65534
 #define TEST_FILE  "regha-disk/.regha-disk-test"
 
+/* A copy of meta/.regha-disk-test in n1.tar.xz. */
+#define KEPT_RECORD "../../kept/98571cfe/store/disk-record"
+
 /* Reports on its standard input that it is ready, and runs until that socket is closed. */
 static int act_as_server(void)
 {
@@ -56,6 +59,23 @@ static int run_disk_test_beside_server(void)
     assert_int_equal(waitpid(server, NULL, 0), server);
     assert_true(WIFEXITED(status));
     return WEXITSTATUS(status);
+}
+
+static void test_the_record_of_an_earlier_release_is_read(void **unused)
+{
+    const struct garage_monitor_peers peers = {.is_known = false};
+    const int fd = open(KEPT_RECORD, O_RDONLY | O_CLOEXEC);
+    struct admin_record record;
+
+    (void)unused;
+    assert_int_equal(admin_test_file_read(AT_FDCWD, fd, peers, &record), 0);
+    close(fd);
+    assert_int_equal(record.sequence, 7);
+    assert_int_equal(record.transaction_id, 1929);
+    assert_int_equal(record.work.scan, REPLICA_SCAN_NONE);
+    assert_true(record.was_stopped_cleanly && record.work.needs_rescan);
+    assert_false(record.has_crashed || record.was_restored || record.is_new_server ||
+                 record.work.is_stale);
 }
 
 static void test_links_stay_within_the_servers_root_and_files(void **unused)
@@ -113,6 +133,7 @@ static void test_a_disk_gets_no_number_before_its_server_has_started(void **unus
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_record_of_an_earlier_release_is_read), /* Before any chdir(). */
         cmocka_unit_test(test_links_stay_within_the_servers_root_and_files),
         cmocka_unit_test(test_a_disk_gets_no_number_before_its_server_has_started),
     };
