@@ -145,8 +145,12 @@ class Upgrades(Case):
         add_settings("auth: {token: {realm: 'https://192.0.2.5/', service: s, issuer: i, rootcertbundle: /run/ca}}\n")
         self.check_refusal("x5c")
 
+    def test_cache_needs_confirmation(self):
+        add_settings("proxy: {remoteurl: 'https://192.0.2.5'}\n")
+        self.check_refusal("proxy.trustedrealms")
+
     def test_bucket_keeps_its_urls(self):
-        one_node.use_storage(S3)
+        one_node.use_storage(S3.replace("region:", "forcepathstyle: false, region:"))
         self.assertIn("Cannot check the images", upgrade("--confirm")["output"])
         self.assertIn("forcepathstyle: true", CONFIG_YML.read_text())
 
@@ -199,12 +203,16 @@ class NewClusters(Case):
 
 
 class Rebuilds(Case):
-    def check_rebuilds(self, saved, other):
+    def back_up(self):
         location = self.new_directory()
         push(self.store, "v1")
         shell(f"chown -R docker-registry {self.root}")
         key = admin("backup", "init", location)["recovery_key"]
         admin("backup")
+        return location, key
+
+    def check_rebuilds(self, saved, other):
+        location, key = self.back_up()
         for installed, expected in (((2, 3), saved), ((other,), other)):
             install_only(*installed)
             one_node.erase()
@@ -213,8 +221,16 @@ class Rebuilds(Case):
             self.assertEqual("To keep the saved version" in output, expected != saved)
             one_node.erase()
             drill = ("--drill", "--vip", "192.0.2.101", "--directory", self.new_directory())
-            setup("--restore", location, *drill, stdin=key)
+            output = setup("--restore", location, *drill, stdin=key)["output"]
+            self.assertEqual("only 2.8 can serve" in output, expected > saved)
             self.assertEqual(configured_version(), expected)
+
+    def test_promotion_names_the_other_version(self):
+        location, key = self.back_up()
+        one_node.configure(real.Directory(self.new_directory()).yaml)
+        upgrade()
+        admin("backup", "follow", location)
+        self.assertIn("only 2.8 can serve", admin("backup", "promote", "--dry-run", "--key-stdin", stdin=key)["output"])
 
     def test_version_2_stays_if_it_is_installed(self):
         self.check_rebuilds(2, 3)

@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/string_list.h"
+#include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/login.h"
@@ -56,6 +57,12 @@ void admin_identity_warn(const struct admin_identity *identity, const struct adm
     else if (saved->port != own->port)
         fprintf(out, "Warning: the main site has another port; run `reghactl setup --port %u`\n",
                 saved->port);
+    if (admin_registry_program_get_version(identity->source.registry) == 2 &&
+        admin_registry_program_get_version(target->registry) == 3)
+        fputs(
+            "Warning: the main site runs Distribution 2.8, and this site version 3; " ADMIN_REGISTRY_PROGRAM_LEGACY_HINT
+            "\n",
+            out);
     if (strcmp(saved->url_prefix, own->url_prefix) != 0)
         fputs("Warning: the main site has another http.prefix in config.yml\n", out);
     if (own->external_url[0] != '\0' && strcmp(saved->external_url, own->external_url) != 0)

@@ -192,7 +192,7 @@ const char *admin_change_find_unreachable_node(const struct admin_change *change
     for (size_t i = 0; i < change->settings->node_count; i++) {
         const char *name = change->settings->nodes[i].name;
 
-        if (!admin_cluster_is_reachable(cluster, name))
+        if (!change->settings->nodes[i].is_witness && !admin_cluster_is_reachable(cluster, name))
             return name;
     }
     return NULL;

@@ -86,7 +86,7 @@ int admin_change_take_local_edits(struct admin_change *change, struct err *err);
 /* Saves the edits on this node's disk aside, and restores the shared files. Replaces the commit. */
 int admin_change_discard_local_edits(struct admin_change *change, struct err *err);
 
-/* Returns the name of a node of a shared configuration that does not answer, or NULL. */
+/* With a shared configuration, names an unreachable node other than a witness; otherwise NULL. */
 const char *admin_change_find_unreachable_node(const struct admin_change *change);
 
 /* The node `name` need not be reachable, and may leave the node list. */

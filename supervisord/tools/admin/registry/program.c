@@ -44,8 +44,7 @@ static int keep_path_style(struct admin_target *target, struct err *err)
 
     if (r < 0)
         return r;
-    const bool needs_option = storage.s3.endpoint[0] != '\0' &&
-                              storage.s3.use_virtual_hosted_style && !storage.declines_path_style;
+    const bool needs_option = storage.s3.endpoint[0] != '\0' && storage.s3.use_virtual_hosted_style;
     explicit_bzero(&storage, sizeof(storage));
     if (!needs_option)
         return 0;
@@ -56,7 +55,7 @@ static int keep_path_style(struct admin_target *target, struct err *err)
 int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err)
 {
     char name[REGISTRY_NAME_BYTES];
-    /* Version 2 is the key's default, so a downgrade restores the former regha.conf. */
+    /* Version 2 is the key's default. */
     int r = admin_target_set_conf(target, "command", major_version == 3 ? VERSION_3_COMMAND : NULL,
                                   err);
 
@@ -68,6 +67,28 @@ int admin_registry_program_select(struct admin_target *target, int major_version
     if (r == 0 && major_version == 3)
         r = keep_path_style(target, err);
     return r < 0 ? r : 0;
+}
+
+/* The trial would not notice these, because the probes use no token. Returns their number. */
+static int print_token_changes(const struct registry_config_info *info, FILE *out)
+{
+    int count = 0;
+
+    if (strcmp(info->auth_backend, "token") == 0 && !info->has_roles) {
+        fputs(
+            "auth.token: Distribution 3 rejects tokens that have only the key ID of 2.8. Check that\n"
+            "the token server sends its certificate (x5c), or list its key in auth.token.jwks.\n",
+            out);
+        count++;
+    }
+    if (info->is_pull_through_cache) {
+        fputs(
+            "proxy.remoteurl: unless the upstream is Docker Hub, Distribution 3 takes tokens only from\n"
+            "the upstream's own host and port. List any other token server in proxy.trustedrealms.\n",
+            out);
+        count++;
+    }
+    return count;
 }
 
 int admin_registry_program_check_settings(const struct admin_target *target, int major_version,
@@ -82,19 +103,13 @@ int admin_registry_program_check_settings(const struct admin_target *target, int
     if (info->unsupported.messages_bytes > 0)
         fprintf(out, "%s does not support these settings of %s:\n", name, path);
     STRING_LIST_FOR_EACH (message, info->unsupported.messages, info->unsupported.messages_bytes) {
-        fprintf(out, "  %s\n", message);
+        fprintf(out, "- %s\n", message);
         count++;
     }
     if (info->unsupported.is_truncated)
-        fputs("  (and more)\n", out);
-    /* The trial would not notice this, because the probes have no token. */
-    if (major_version == 3 && strcmp(info->auth_backend, "token") == 0 && !info->has_roles) {
-        fputs(
-            "auth.token: Distribution 3 rejects tokens that have only the key ID of 2.8. Check that\n"
-            "the token server sends its certificate (x5c), or list its key in auth.token.jwks.\n",
-            out);
-        count++;
-    }
+        fputs("- and more\n", out);
+    if (major_version == 3)
+        count += print_token_changes(info, out);
     if (info->rejecting_version_mask & (major_version == 2 ? REGISTRY_2 : REGISTRY_3))
         return err_set(err, EPERM, "%s cannot start with %s: %s", name, path, info->reject_reason);
     return count;

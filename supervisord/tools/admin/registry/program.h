@@ -6,6 +6,9 @@
 #include "supervisord/distribution/registry_version.h"
 #include "supervisord/tools/admin/change/target.h"
 
+#define ADMIN_REGISTRY_PROGRAM_LEGACY_HINT                                                         \
+    "`reghactl registry upgrade --dry-run` lists the stored images that only 2.8 can serve"
+
 /* Whether this node has the program that admin_registry_program_select() would select. */
 bool admin_registry_program_is_installed(int major_version);
 

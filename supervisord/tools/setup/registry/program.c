@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "supervisord/distribution/yaml_value.h"
 #include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/setup/adopt/adoption.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
@@ -29,11 +30,13 @@ static int select_version(struct admin_target *target, int major_version, struct
 static bool may_need_version_2(const struct setup_adoption *adoption)
 {
     const struct setup_source *source = &adoption->source;
+    const char *accepts_schema1 =
+        setup_source_config_get(&source->config, "compatibility.schema1.enabled");
 
     if (source->storage.config.major_version == 3)
         return false;
     return adoption->images.has_legacy_images || adoption->access.users.has_token_server ||
-           *setup_source_config_get(&source->config, "compatibility.schema1.enabled") != '\0';
+           yaml_value_parse_scalar(accepts_schema1, true).boolean;
 }
 
 static bool continues_version_2(const struct setup_choices *choices)
@@ -71,6 +74,11 @@ int setup_registry_program_stage(const struct setup_machine *machine,
             err, EPERM,
             "Distribution 3 cannot serve the legacy images; convert or delete them, or install %s on every node",
             registry_version_get(2)->package);
+    if (facts.continues_version_2 || !facts.has_fresh_config)
+        fputs(
+            "use Distribution 3, because 2.8 is not installed; afterwards,\n" ADMIN_REGISTRY_PROGRAM_LEGACY_HINT
+            "\n",
+            change->call->out);
     return select_version(&target, 3, err);
 }
 
@@ -92,9 +100,7 @@ int setup_registry_program_stage_saved(const struct settings_registry *saved,
             saved->params.name, registry_version_get(other_version)->name, saved->params.argv,
             registry_version_get(saved_version)->package);
     if (other_version == 3)
-        fputs(
-            "After the restore, `reghactl registry upgrade --dry-run` lists the images that need 2.8.\n",
-            stderr);
+        fputs("After the restore, " ADMIN_REGISTRY_PROGRAM_LEGACY_HINT ".\n", stderr);
     const int r = admin_target_open(change, saved->params.name, &target, err);
     return r < 0 ? r : select_version(&target, other_version, err);
 }
