@@ -143,7 +143,7 @@ def storage_and_registry(stage, minio):
     drive = stage.folder / "drive"
     drive.mkdir()
     s3 = ("  s3: {region: us-east-1, regionendpoint: 'http://127.0.0.1:9000', bucket: registry, secure: false,\n"
-          f"       accesskey: {ACCOUNT['MINIO_ROOT_USER']}, secretkey: {ACCOUNT['MINIO_ROOT_PASSWORD']}}}")
+          f"       forcepathstyle: true, accesskey: {ACCOUNT['MINIO_ROOT_USER']}, secretkey: {ACCOUNT['MINIO_ROOT_PASSWORD']}}}")
     minio_url = "url=http://127.0.0.1:9000 type=minio interval=200ms timeout=150ms"
     probes = [f"name={check} check={check} {minio_url}" for check in ("live", "ready", "cluster", "cluster-read",
                                                                       "maintenance")]
