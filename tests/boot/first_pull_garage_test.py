@@ -31,7 +31,7 @@ ANSWERS = {
     "with your ssh? [Y/n]": "",
     "Add them? [Y/n]": "",  # the rules for firewalld
 }
-DEBIAN_CA_STORE = "etc/ssl/certs/ca-certificates.crt"
+RHEL_CA_BUNDLE = "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
 # With this file, OpenSSL loads a module of the host and refuses all algorithms.
 FOREIGN_OPENSSL_CONFIG = """openssl_conf = init
 [init]
@@ -52,16 +52,16 @@ PROBES = f"""probes = (
 """
 
 
-def offline_root(release, packages):
+def offline_root(release, packages, debootstrap_options):
     def fill(root):
-        run("cp", "-a", fresh_root(say, release), root, seconds=600)
+        run("cp", "-a", fresh_root(say, release, *debootstrap_options), root, seconds=600)
         with without_services(root):
             in_root(root, "apt-get", "update", "-q")
             in_root(root, "apt-get", "install", "-qy", "--no-install-recommends", *packages)
         in_root(root, "sh", "-ec", "apt-get clean; rm -r /var/lib/apt/lists/* /etc/apt/sources.list /etc/resolv.conf")
         (root / "etc/machine-id").write_text("")
 
-    return cached(f"offline-{release}-{packages[0]}", [BASE, packages], say, fill)
+    return cached(f"offline-{release}-{packages[0]}", [BASE, packages, *debootstrap_options], say, fill)
 
 
 def mapped_libraries(node):
@@ -83,8 +83,9 @@ class OfflineCluster:
     """The steps. A subclass describes the machines."""
 
     host_packages = ("polkitd",)
+    debootstrap_options = ()
     package_format = "deb"
-    ca_store = DEBIAN_CA_STORE
+    trust_command = "cp /etc/regha/ca.crt /usr/local/share/ca-certificates && update-ca-certificates"
     has_loadable_modules = True
     purge_command = "apt-get purge -qy regha"
 
@@ -101,7 +102,7 @@ class OfflineCluster:
         if not garage.find():
             pytest.skip(garage.MISSING)
         file = getattr(make_self_contained(package, work), self.package_format)
-        root = offline_root(self.release, (*self.host_packages, "libnss-myhostname"))
+        root = offline_root(self.release, (*self.host_packages, "libnss-myhostname"), self.debootstrap_options)
         with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(self.release, file) as cluster:
             lan = Lan(cluster.undo, first_pull.CLIENT)
             for address in ADDRESSES:
@@ -151,12 +152,15 @@ class OfflineCluster:
     def test_probes_use_the_ca_store_and_the_names_of_the_host(self, cluster):
         trusting, other, _ = cluster.nodes
         config = trusting.root / "etc/regha/regha.conf"
-        trusting.run("sh", "-c", f"cat /etc/regha/ca.crt >>/{self.ca_store}")
+        trusting.run("sh", "-c", self.trust_command, seconds=300)
         config.write_text(config.read_text() + PROBES)
         trusting.run("reghactl", "apply", seconds=300)
         for name in ("ca-store", "hosts-file", *["host-module"] * self.has_loadable_modules):
             wait_for(f"the probe {name}", lambda: "+" in probe_history(trusting, name))
         assert "+" not in wait_for("the probe without the CA", lambda: probe_history(other, "ca-store"))
+        config.write_text(config.read_text().replace(PROBES, ""))
+        trusting.run("reghactl", "apply", seconds=300)
+        first_pull.all_take_part(cluster)
 
     def test_openssl_configuration_of_the_host_is_ignored(self, cluster):
         node = cluster.nodes[0]
@@ -225,6 +229,13 @@ class TestTimed(TestBookworm):
 class TestBullseye(OfflineCluster):
     release = "bullseye"
     host_packages = ("policykit-1",)
+    debootstrap_options = ("--no-merged-usr",)  # as after an upgrade from an older release
+
+    def test_systemd_finds_the_generators(self, cluster):
+        node = cluster.nodes[0]
+        node.run("mkdir", "/etc/systemd/system/regha-registry@other:2.service.d")
+        node.run("systemctl", "daemon-reload")
+        assert "regha-registry@other:3" in node.run("ls", "/run/systemd/generator")
 
 
 @pytest.mark.long
@@ -239,7 +250,7 @@ class TestRpm(TestTrixie):
 
     host_packages = ("rpm", "firewalld", "polkitd")
     package_format = "rpm"
-    ca_store = "etc/pki/tls/certs/ca-bundle.crt"
+    trust_command = f"cat /etc/regha/ca.crt >>{RHEL_CA_BUNDLE}"
     purge_command = "rpm --erase regha"
 
     def install_command(self):
@@ -247,7 +258,7 @@ class TestRpm(TestTrixie):
 
     def prepare(self, node):
         super().prepare(node)
-        node.write(self.ca_store, (node.root / DEBIAN_CA_STORE).read_text())
+        node.write(RHEL_CA_BUNDLE, (node.root / "etc/ssl/certs/ca-certificates.crt").read_text())
         in_root(node.root, "sh", "-c", "rm -r /etc/ssl/certs /usr/bin/apt* /usr/bin/dpkg* /usr/bin/deb-* /var/lib/dpkg")
 
     def test_firewalld_is_running(self, cluster):

@@ -114,13 +114,14 @@ def cached(name, wanted, say, fill):
     return folder
 
 
-def fresh_root(say, release):
+def fresh_root(say, release, *debootstrap_options):
     """As Debian's installer leaves a server, as far as it matters here: no compiler, no polkit."""
     def fill(folder):
-        run("debootstrap", "--variant=minbase", f"--include={BASE}", release, folder, debian_mirror(), seconds=1800)
+        run("debootstrap", "--variant=minbase", f"--include={BASE}", *debootstrap_options, release, folder,
+            debian_mirror(), seconds=1800)
         (folder / "etc/machine-id").write_text("")
         (folder / "etc/hostname").unlink(missing_ok=True)
-    return cached(f"fresh-{release}", [BASE], say, fill)
+    return cached(f"fresh-{release}{''.join(debootstrap_options)}", [BASE], say, fill)
 
 
 def make_root(say):
