@@ -13,9 +13,10 @@ UNIT = "docker-registry.service"
 
 
 def unpack_regha(root):
-    source, directory = (TREE / "debian/install").read_text().split()
-    (root / directory).mkdir(parents=True)
-    shutil.copy(TREE / source, root / directory)
+    for line in (TREE / "debian/install").read_text().splitlines():
+        source, directory = line.split()
+        (root / directory).mkdir(parents=True)
+        shutil.copy(TREE / source, root / directory)
 
 
 def configure_registry(root):

@@ -23,6 +23,7 @@ FOLDERS = {
     "vrrp/net": ("net_", ()),
     "probes": ("probe_", ()),
     "registry-launcher": ("registry_", ()),
+    "etc/self-contained": ("", ()),
 }
 # The folders of supervisord from the ground up. Each includes only itself and what is in a row before it.
 # A subdirectory belongs to the layer that contains it. reghad includes nothing of tools/.

@@ -25,7 +25,7 @@
 #define STORAGE_HELP                                                                               \
     "Storage:\n"                                                                                   \
     "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"  \
-    "      --garage PROGRAM    that Garage (the bundled or the installed one)\n"           \
+    "      --garage PROGRAM    that Garage (the bundled or the installed one)\n"                   \
     "      --metadata-directory PATH  keep its metadata in PATH, on an SSD\n"                      \
     "  -k, --access-key KEY    S3 access key\n"                                                    \
     "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"        \
