@@ -51,6 +51,9 @@ find_library(APRUTIL_LIBRARY aprutil-1 HINTS ${APRUTIL_LIBRARY_DIRS} REQUIRED)
 if(BUILD_TESTING)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+  if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2) # cmocka 1 lacks the successors of the deprecated macros.
+    target_compile_definitions(PkgConfig::CMOCKA INTERFACE CMOCKA_DISABLE_DEPRECATION_WARNINGS)
+  endif()
 endif()
 include(GNUInstallDirs)
 
@@ -63,7 +66,8 @@ target_compile_options(strict INTERFACE -Wall -Wextra -Wpedantic $<$<BOOL:${REGH
   -Wcast-qual -Wwrite-strings -Wformat=2 -Wno-format-zero-length -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough
   -Wnull-dereference -fstack-protector-strong -fPIE
   -UNDEBUG) # behind the flags of each build type: assert stays on
-target_link_options(strict INTERFACE -pie -Wl,-z,relro,-z,now)
+# CMake 4 puts these after -shared, where -pie would turn a module into a program.
+target_link_options(strict INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie> -Wl,-z,relro,-z,now)
 if(REGHA_SANITIZE)
   target_compile_options(strict INTERFACE -fno-omit-frame-pointer
     # These compile in a third of the time, and a sanitizer's report needs only line numbers.

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -60,7 +61,8 @@ static void read_child_state(struct child_state *child_state)
     getresuid(&child_state->uid, &effective, &child_state->saved_uid);
     child_state->gid = getegid();
     child_state->group_count = getgroups(1, &child_state->group);
-    capng_get_caps_process();
+    if (capng_get_caps_process() < 0)
+        _exit(EXIT_FAILURE);
     child_state->has_required = has_capability(CAPNG_EFFECTIVE, CAP_NET_RAW);
     child_state->has_optional = has_capability(CAPNG_EFFECTIVE, CAP_SYS_NICE);
     child_state->has_other = has_capability(CAPNG_PERMITTED, CAP_SYS_ADMIN) ||
@@ -97,7 +99,9 @@ static void confine_in_child(const struct scenario *scenario, struct child_state
         read_child_state(child_state);
         raise(SIGKILL);
     }
-    waitpid(pid, NULL, 0);
+    int status;
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    assert_true(WIFSIGNALED(status));
     *ret_child_state = *child_state;
     munmap(child_state, sizeof(*child_state));
 }
@@ -191,7 +195,8 @@ static void simulate_systemd_start(void)
     capng_clear(CAPNG_SELECT_ALL);
     capng_update(CAPNG_ADD, CAPNG_EFFECTIVE | CAPNG_PERMITTED | CAPNG_INHERITABLE, CAP_NET_RAW);
     setgroups(0, NULL);
-    capng_change_id((int)uid, (int)gid, CAPNG_NO_FLAG);
+    if (capng_change_id((int)uid, (int)gid, CAPNG_NO_FLAG) < 0)
+        _exit(EXIT_FAILURE);
     prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_NET_RAW, 0, 0);
 }
 

@@ -399,7 +399,7 @@ static void validates_hello(void **unused)
         uint8_t bytes[8];
         enum request_frame_drop_reason drop;
     } rows[] = {
-        {"another protocol", "GET / HT", REQUEST_FRAME_BAD_HELLO},
+        {"another protocol", "GET / H", REQUEST_FRAME_BAD_HELLO},
         {"another major version", {'R', 'G', 'R', 'Q', 2, 0}, REQUEST_FRAME_BAD_VERSION},
         {"a later minor version", {'R', 'G', 'R', 'Q', 1, 9}, REQUEST_FRAME_ACCEPTED},
     };
