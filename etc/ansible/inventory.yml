@@ -7,8 +7,10 @@ regha:
     n3: {ansible_host: 10.0.0.13}
   vars:
     ansible_become: true
-    regha_package: regha.deb # the package file on the controller; omit it if regha is installed
-    regha_garage_package: garage.deb # from etc/garage-package; omit it if Garage is installed or not used
+    regha_package: regha.deb # the .deb or .rpm file on the controller; omit it if regha is installed
+    # Only the native package needs these two, and a mirror. Without Distribution 3, the hosts get docker-registry.
+    # regha_garage_package: garage.deb
+    # regha_distribution_package: regha-distribution.deb
     regha_address: 10.0.0.100
     # regha_public_name: registry.example.org # crane and syft need a name
     # Setup creates the storage here. For existing S3 storage, set regha_access_key and regha_secret_key instead.

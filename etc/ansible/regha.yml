@@ -3,6 +3,8 @@
 #
 #   ansible-playbook -i inventory.yml [--check] regha.yml
 #
+# With the self-contained package, the hosts need Python, systemd, D-Bus and polkit, but no mirror.
+#
 # Clients need TCP ports 5000 and 5002 of the VIP. On a cluster without roles, open 5002 before the run.
 #
 # A second run changes nothing, and a run with other S3 keys or another password changes only those. The first
@@ -42,21 +44,43 @@
   hosts: regha_in_order
   gather_facts: false
   serial: 1
+  vars:
+    package_path: "/var/cache/regha.{{ 'rpm' if regha_package.endswith('.rpm') else 'deb' }}"
 
   tasks:
     - name: Copy the package
       ansible.builtin.copy:
         src: "{{ regha_package }}"
-        dest: /var/cache/regha.deb
+        dest: "{{ package_path }}"
         mode: "0644"
       register: package_file
       when: regha_package is defined
 
+    # Prints the tool that installs the file, or nothing if the file is installed. Ansible's modules for packages
+    # need Python libraries that a host without a mirror may lack.
     - name: Find out whether the package is new
-      ansible.builtin.apt:
-        deb: /var/cache/regha.deb
+      ansible.builtin.shell: |
+        set -e
+        file={{ package_path }}
+        if [ "${file##*.}" = rpm ]; then
+            new=$(rpm -qp "$file")
+            [ "$(rpm -q regha)" = "$new" ] || echo rpm
+            exit
+        fi
+        new=$(dpkg-deb --field "$file" Version) new_tool=apt old= old_tool=apt
+        if dpkg-deb --contents "$file" 2>/dev/null | grep -q /usr/lib/regha/runtime/; then new_tool=dpkg; fi
+        if [ -d /usr/lib/regha/runtime ]; then old_tool=dpkg; fi
+        if [ "$(dpkg-query --show --showformat='${db:Status-Status}' regha)" = installed ]; then
+            old=$(dpkg-query --show --showformat='${Version}' regha)
+        fi
+        if dpkg --compare-versions "$old" gt "$new"; then
+            echo "the later version $old is already installed" >&2
+            exit 1
+        fi
+        [ "$old $old_tool" = "$new $new_tool" ] || echo "$new_tool"
       register: new_package
-      check_mode: true
+      check_mode: false
+      changed_when: new_package.stdout != ""
       when: regha_package is defined and not (ansible_check_mode and package_file is changed)
 
     - &wait_redundant
@@ -69,10 +93,26 @@
       when: new_package is changed and membership.stat.exists and groups.regha | length > 2
       tags: redundancy
 
-    - name: Install the package
+    - name: Install the native package
       ansible.builtin.apt:
-        deb: /var/cache/regha.deb
-      when: new_package is changed
+        deb: "{{ package_path }}"
+      when: new_package is changed and new_package.stdout == "apt"
+
+    # apt and dnf run only after a failure, to fetch a missing dependency.
+    - name: Install the self-contained package with dpkg
+      ansible.builtin.shell: |
+        export DEBIAN_FRONTEND=noninteractive
+        dpkg --force-confold --install {{ package_path }} ||
+            apt-get -qy --fix-broken --no-remove -o DPkg::Lock::Timeout=300 install {{ package_path }}
+      when: new_package is changed and new_package.stdout == "dpkg"
+
+    # If rpm does not manage the system, its database lacks the dependencies. Setup checks them.
+    - name: Install the package with rpm
+      ansible.builtin.shell: |
+        if ! rpm --quiet -q rpm; then exec rpm --nodeps --upgrade {{ package_path }}; fi
+        rpm --nodeps --test --upgrade {{ package_path }} || exit # dnf would accept an older version
+        rpm --upgrade {{ package_path }} || dnf -qy install {{ package_path }}
+      when: new_package is changed and new_package.stdout == "rpm"
 
     - *wait_redundant
 
@@ -84,6 +124,7 @@
     first_node: "{{ groups.regha[0] }}"
     nodes: >-
       {{ groups.regha | zip(groups.regha | map('extract', hostvars, 'ansible_host')) | map('join', '=') | join(',') }}
+    setup_result: "{{ cluster if inventory_hostname == first_node else join }}"
     dry_run: "{{ ['--dry-run'] if ansible_check_mode else [] }}"
 
   tasks:
@@ -101,6 +142,49 @@
         deb: /var/cache/garage.deb
       when: regha_garage_package is defined and not (ansible_check_mode and garage_file is changed)
 
+    - name: Copy Distribution's package
+      ansible.builtin.copy:
+        src: "{{ regha_distribution_package }}"
+        dest: /var/cache/regha-distribution.deb
+        mode: "0644"
+      register: distribution_file
+      when: regha_distribution_package is defined
+
+    # An existing cluster keeps its major version until you run `reghactl registry upgrade`.
+    - name: Install Distribution 3
+      ansible.builtin.apt:
+        deb: /var/cache/regha-distribution.deb
+      when: regha_distribution_package is defined and not (ansible_check_mode and distribution_file is changed)
+
+    # A host that has no configuration yet will get that of the first node.
+    - name: Find out whether the configuration needs Distribution 2.8
+      ansible.builtin.shell: |
+        if [ -e /etc/regha/regha.conf ]; then
+            reghad -t --dump | grep -qE '"/usr/bin/(docker-)?registry"'
+        else
+            [ ! -x /usr/lib/regha/registry ]
+        fi
+      register: needs_old_registry
+      check_mode: false
+      changed_when: false
+      failed_when: false
+      when: inventory_hostname == first_node
+
+    - name: Look for Distribution 2.8
+      ansible.builtin.shell: test -x /usr/bin/docker-registry || test -x /usr/bin/registry
+      register: old_registry
+      check_mode: false
+      changed_when: old_registry.rc != 0
+      failed_when: false
+      when: hostvars[first_node].needs_old_registry.rc == 0
+
+    # The native package only recommends a registry, and Ansible ignores that.
+    - name: Install Distribution 2.8
+      ansible.builtin.apt:
+        name: docker-registry
+        update_cache: true
+      when: old_registry is changed and not ansible_check_mode
+
     - name: Look for reghactl
       ansible.builtin.shell: command -v reghactl
       register: reghactl
@@ -110,7 +194,7 @@
 
     - name: End the check on a host that lacks a package
       ansible.builtin.meta: end_host
-      when: reghactl.rc != 0 or (ansible_check_mode and garage_file is changed)
+      when: ansible_check_mode and [reghactl, garage_file, distribution_file, old_registry] | select("changed") | list != []
 
     # Secrets go through standard input, because every user can read a command line.
     - name: Set up the cluster on the first node
@@ -147,13 +231,18 @@
         # Setup may have started an unfinished cluster over, and then its members must join again.
         - not membership.stat.exists or (hostvars[first_node].cluster.stdout | from_json).draft | default(false)
 
-    # no_log also hides the error, and standard error contains no secret.
+    # no_log also hides the warnings and the error, and standard error contains no secret.
+    - name: Report what the host lacks
+      ansible.builtin.debug:
+        msg: "{{ host_warnings }}"
+      vars:
+        host_warnings: "{{ setup_result.stderr_lines | default([]) | select('match', 'Warning: this machine') | list }}"
+      when: host_warnings != []
+
     - name: Report a failed setup
       ansible.builtin.fail:
-        msg: "{{ result.stderr }}"
-      vars:
-        result: "{{ cluster if inventory_hostname == first_node else join }}"
-      when: result.rc | default(0) != 0
+        msg: "{{ setup_result.stderr }}"
+      when: setup_result.rc | default(0) != 0
 
     - name: Open the firewall of the other members
       ansible.builtin.command:
@@ -176,5 +265,11 @@
       register: user
       check_mode: false
       changed_when: user.rc == 0 and (user.stdout | from_json).changed
+      failed_when: false
       no_log: true
       when: inventory_hostname == first_node and (membership.stat.exists or not ansible_check_mode)
+
+    - name: Report a failed change of the password
+      ansible.builtin.fail:
+        msg: "{{ user.stderr }}"
+      when: user.rc | default(0) != 0

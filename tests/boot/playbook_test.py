@@ -5,13 +5,16 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 
 import pytest
 
+from lab_kit import registry
 from nspawn_machine import root_with, run
 from operate import running_version, under_load
-from recommended import FIRST_NODES, garage_package
+from package import make_self_contained
+from recommended import FIRST_NODES, Node, garage_package
 from run import ROOT, say
 
 PASSWORD = "a long password"
@@ -22,11 +25,32 @@ def root_with_python():
     return root_with(say, "python3-apt")
 
 
-def run_playbook(cluster, directory, *options, package=None, password=PASSWORD):
+class BareNode(Node):
+    """Has no regha, Garage or registry."""
+
+    def install_regha(self, regha):
+        self.shell("dpkg --purge garage regha-distribution docker-registry; userdel docker-registry || true")
+
+
+def boot_bare_nodes(cluster):
+    cluster.node_class = BareNode
+    cluster.boot(*FIRST_NODES)
+    cluster.members = list(cluster.nodes.values())
+
+
+def assert_serves(cluster):
+    cluster.log_in(PASSWORD)
+    cluster.wait_healthy()
+    cluster.push("team/app", "v1")
+
+
+def run_playbook(cluster, directory, *options, package=None, password=PASSWORD, has_garage=False):
     """Returns the number of changed tasks for each host. The variables are those of the example inventory."""
     inventory = (ROOT / "etc/ansible/inventory.yml").read_text()
     inventory = re.sub(r"regha_package:.*", f"regha_package: {package}" if package else "", inventory)
-    (directory / "inventory.yml").write_text(inventory.replace("garage.deb", str(garage_package())))
+    if not has_garage:
+        inventory = re.sub(r"# (regha_garage_package:).*", rf"\1 {garage_package()}", inventory)
+    (directory / "inventory.yml").write_text(inventory)
     hosts = {}
     for name, node in cluster.nodes.items():
         (directory / name).write_text(
@@ -54,9 +78,7 @@ def test_second_run_changes_nothing(open_cluster, tmp_path):
         cluster.members = list(cluster.nodes.values())
         cluster.on_all(lambda node: node.shell("dpkg --purge garage"))
         assert all(run_playbook(cluster, tmp_path))
-        cluster.log_in(PASSWORD)
-        cluster.wait_healthy()
-        cluster.push("team/app", "v1")
+        assert_serves(cluster)
 
         servers = cluster.on_all(lambda node: node.pid("garage"))
         assert run_playbook(cluster, tmp_path) == [0, 0, 0]
@@ -71,9 +93,7 @@ def test_corrected_inventory_joins_a_member_again(open_cluster, tmp_path):
         n1, _, n3 = cluster.members = list(cluster.nodes.values())
         cluster.paste_join_line(n1.shell(cluster.setup_command().replace(n3.address, "10.0.0.31")), "n2")
         run_playbook(cluster, tmp_path)
-        cluster.log_in(PASSWORD)
-        cluster.wait_healthy()
-        cluster.push("team/app", "v1")
+        assert_serves(cluster)
 
 
 @pytest.mark.long
@@ -95,3 +115,55 @@ def test_newer_package_upgrades_node_by_node(open_cluster, former, package, tmp_
         assert "[gc-unscheduled]" in n1.shell("reghactl show health")
         assert run_playbook(cluster, tmp_path, **inventory) == [0, 0, 0]
     return f"{traffic.count} images pushed and pulled without a failure"
+
+
+@pytest.mark.long
+def test_native_package_gets_a_registry(open_cluster, package, tmp_path):
+    mirror = tmp_path / "mirror"
+    mirror.mkdir()
+    run("sh", "-ec", "apt-get download docker-registry; dpkg-scanpackages . >Packages", cwd=mirror, seconds=300)
+    with open_cluster(root=root_with_python()) as cluster:
+        boot_bare_nodes(cluster)
+        for node in cluster.members:
+            shutil.copytree(mirror, node.path("/srv/mirror"))
+            node.write("/etc/apt/sources.list", "deb [trusted=yes] file:/srv/mirror ./\n")
+        run_playbook(cluster, tmp_path, package=package)
+        assert_serves(cluster)
+
+        option = f"--extra-vars=regha_distribution_package={registry.package()}"
+        assert run_playbook(cluster, tmp_path, option, package=package) == [2, 2, 2]
+        cluster.on_all(lambda node: node.shell("test -x /usr/lib/regha/registry; pgrep --exact docker-registry"))
+
+
+def with_later_version(package, directory):
+    script = "dpkg-deb -R $0 tree; sed -i '/^Version:/s/$/.1/' tree/DEBIAN/control; dpkg-deb -Znone -b tree later.deb"
+    run("sh", "-ec", script, package, cwd=directory)
+    return directory / "later.deb"
+
+
+@pytest.mark.long
+def test_self_contained_package_needs_no_mirror(open_cluster, package, work, tmp_path):
+    """n3 gets the .rpm file, and cannot use dpkg."""
+
+    def deploy(files, *options):
+        choice = f"\"{{{{ '{files.rpm}' if inventory_hostname == 'n3' else '{files.deb}' }}}}\""
+        return run_playbook(cluster, tmp_path, *options, package=choice, has_garage=True)
+
+    first = make_self_contained(package, work)
+    later = make_self_contained(with_later_version(package, tmp_path), work)
+    with open_cluster(root=root_with(say, "rpm", "python3")) as cluster:
+        boot_bare_nodes(cluster)
+        n1, _, n3 = cluster.members
+        cluster.on_all(lambda node: node.shell("rm /usr/bin/apt*"))
+        n3.shell("rm /usr/bin/dpkg*")
+        assert all(deploy(first, "--check"))
+        assert all(deploy(first))
+        assert_serves(cluster)
+
+        before = cluster.on_all(lambda node: node.pid("reghad"))
+        assert all(deploy(later))
+        assert all(node.pid("reghad") != pid for node, pid in zip(cluster.members, before, strict=True))
+        version = run("dpkg-deb", "--field", later.deb, "Version").strip()
+        assert version in n1.shell("dpkg-query --show regha") and version in n3.shell("HOME=/root rpm -q regha")
+        assert deploy(later) == [0, 0, 0]
+        cluster.pull("team/app", "v1")
