@@ -231,6 +231,9 @@ class TestBullseye(OfflineCluster):
     host_packages = ("policykit-1",)
     debootstrap_options = ("--no-merged-usr",)  # as after an upgrade from an older release
 
+    def test_systemd_can_start_every_command_of_the_units(self, cluster):
+        assert not re.findall(r"(?:regha|garage).*Failed at step.*", cluster.nodes[0].run("journalctl", "--output=cat"))
+
     def test_systemd_finds_the_generators(self, cluster):
         node = cluster.nodes[0]
         node.run("mkdir", "/etc/systemd/system/regha-registry@other:2.service.d")
