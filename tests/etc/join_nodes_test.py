@@ -27,7 +27,7 @@ STAND_INS = {
         HOST=$1 exec sh -c "$2" """,
     "id": 'if [ "$1" = -u ]; then echo 0; else exec /usr/bin/id "$@"; fi',
     "systemctl": '[ "$HOST $3" = "member reghad.service" ] || [ "$HOST $3" = "busy docker-registry.service" ]',
-    "dpkg-query": 'echo "$3_2_all.deb"',
+    "dpkg-query": 'case $2 in *Conflicts*) cat "$STAGE/$3.conflicts" 2>/dev/null ;; *) echo "$3_2_all.deb" ;; esac',
     "dpkg": '[ "$HOST" != no-polkit ]',
     "rpm": """
         case $1 in
@@ -36,7 +36,7 @@ STAND_INS = {
         --quiet) [ "$HOST" != debian ] ;;
         esac """,
     "reghad": 'cat "$STAGE/settings"',
-    "dpkg-deb": 'cat "$3"',
+    "dpkg-deb": 'case $2 in *Conflicts*) cat "$3.conflicts" 2>/dev/null ;; *) cat "$3" ;; esac',
     "apt-get": '[ "$HOST" != no-mirror ] || { echo "E: Failed to fetch" && exit 100; }',
     "reghactl": """
         [ "$HOST" != interrupted ] || exit 130
@@ -112,6 +112,16 @@ class JoinNodes(unittest.TestCase):
         self.assertRegex(self.calls, "no-mirror: dpkg .*--install ./regha_2_all.deb")
         self.assertNotIn("no-mirror: apt-get", self.calls)
         self.assertEqual(self.installed("no-polkit"), ["./regha_2_all.deb"])
+
+    def test_hosts_get_the_installed_kind_of_package(self):
+        for name in ("regha-a.deb", "regha-b.deb"):
+            (self.stage / name).write_text("regha_2_all.deb")
+        (self.stage / "regha-a.deb.conflicts").write_text("regha-distribution")
+        self.assertIn("copying regha-b.deb ", self.join("n2", status=0))
+        self.use_self_contained_package()
+        (self.stage / "regha.conflicts").write_text("regha-distribution")
+        (self.stage / "regha-a.deb.conflicts").rename(self.stage / "regha-b.deb.conflicts")
+        self.assertIn("copying regha-b.deb\n", self.join("n2", status=0))
 
     def test_rpm_checks_dependencies_only_on_a_system_that_it_manages(self):
         self.use_self_contained_package()
