@@ -85,7 +85,8 @@ class BuildPackages(unittest.TestCase):
         self.assertLess(extras, self.build("--self-contained"))
         (package,) = self.tree.glob("regha_*.deb")
         self.assertIn("regha-native_1.deb", package.read_text())
-        self.assertFalse(extras & self.build())
+        self.assertLess(extras, self.build())
+        self.assertFalse(extras & self.build("--native"))
 
     def test_self_contained_package_needs_garage(self):
         self.assertEqual(self.build("--self-contained", "--garage", "none", status=1), set())
