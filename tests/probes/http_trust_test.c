@@ -26,6 +26,8 @@
 
 /* The paths that exist on each system. */
 static const char *const debian[] = {"/etc/ssl/certs", BUNDLE, NULL};
+static const char *const debian_with_stray_file[] = {"/etc/ca-certificates.conf", BUNDLE,
+                                                     RHEL_BUNDLE, NULL};
 static const char *const old_rhel[] = {"/etc/ssl/certs", RHEL_BUNDLE, NULL};
 static const char *const rhel[] = {"/etc/ssl/certs", BUNDLE, RHEL_BUNDLE, RHEL_DIRECTORY, NULL};
 static const char *const suse[] = {SUSE_DIRECTORY, "/var/lib/ca-certificates/ca-bundle.pem", NULL};
@@ -99,6 +101,7 @@ static void prefers_ca_directory_to_bundle(void **state)
         const char *directory;
     } hosts[] = {
         {debian, "/etc/ssl/certs"},
+        {debian_with_stray_file, "/etc/ssl/certs"},
         {rhel, RHEL_DIRECTORY},
         {suse, SUSE_DIRECTORY},
         {without_store, "/etc/ssl/certs"},

@@ -6,6 +6,8 @@
 #include "base/macro.h"
 
 #define USUAL_DIRECTORY "/etc/ssl/certs"
+#define DEBIAN_BUNDLE   USUAL_DIRECTORY "/ca-certificates.crt"
+#define DEBIAN_SETTINGS "/etc/ca-certificates.conf"
 
 /* Debian's layout is last, because other systems may have a link with the name of its bundle. */
 static const struct ca_store layouts[] = {
@@ -15,11 +17,14 @@ static const struct ca_store layouts[] = {
     /* SUSE. */
     {"/var/lib/ca-certificates/ca-bundle.pem", "/var/lib/ca-certificates/pem"},
     /* Debian, Ubuntu and most others. */
-    {USUAL_DIRECTORY "/ca-certificates.crt", USUAL_DIRECTORY},
+    {DEBIAN_BUNDLE, USUAL_DIRECTORY},
 };
 
 struct ca_store ca_store_find(void)
 {
+    /* As in the registry, a stray file of another layout does not replace Debian's store. */
+    if (access(DEBIAN_SETTINGS, F_OK) == 0 && access(DEBIAN_BUNDLE, F_OK) == 0)
+        return (struct ca_store){DEBIAN_BUNDLE, USUAL_DIRECTORY};
     for (size_t i = 0; i < ARRAY_SIZE(layouts); i++) {
         struct ca_store store = layouts[i];
 
