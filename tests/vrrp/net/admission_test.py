@@ -129,8 +129,12 @@ def is_active_for_seconds(client):
 def handshake_keeps_its_place_until_the_first_request(connections):
     client = connections.send_syn()
     server = connections.accept()
-    exchange(client, server, CLIENT_HELLO)
-    assert is_active_for_seconds(client), "the first request could be delayed"
+
+    def is_kept_after_a_handshake():
+        exchange(client, server, CLIENT_HELLO)
+        return is_active_for_seconds(client)
+
+    expect("a place for the first request", is_kept_after_a_handshake)
     load_saved_table()
     exchange(client, server, TLS_REQUEST)
     assert not is_active_for_seconds(client), "an idle connection is charged"
