@@ -16,13 +16,11 @@ import tempfile
 import pytest
 
 import nspawn_machine
+from build_dependencies import PACKAGES
 from run import CONFIG, REGISTRY, expect, wait_serving
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CACHE = pathlib.Path("/var/cache/regha-lab")
-PACKAGES = """ccache libc6-dev make cmake ninja-build pkg-config python3 libev-dev libcap-ng-dev libsystemd-dev
-    libnl-3-dev libnl-route-3-dev libnftables-dev libmnl-dev libcurl4-openssl-dev libconfig-dev libyaml-dev
-    libssl-dev libcrypt-dev libaprutil1-dev libjson-c-dev libsodium-dev libmicrohttpd-dev""".split()
 TYPES = ("", "Release", "RelWithDebInfo")
 # Debian 11 has the oldest libraries that regha is compiled with: older than those of any release it is for.
 RELEASES = {"bullseye": (("gcc", ""),), "bookworm": tuple((compiler, kind) for compiler in ("gcc", "clang") for kind in TYPES)}

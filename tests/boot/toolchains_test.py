@@ -11,8 +11,9 @@ import subprocess
 
 import pytest
 
-from nspawn_machine import debian_mirror
-from other_debians_test import CACHE, PACKAGES, ROOT, in_root, run
+from build_dependencies import PACKAGES
+from nspawn_machine import CACHE, debian_mirror, in_root, run
+from run import ROOT
 
 TOOLS = ("cmake", "ninja-build", "pkgconf", "python3", "openssl", "ca-certificates", "netbase")
 LIBRARIES = (*(name for name in PACKAGES if name.endswith("-dev")), "libcmocka-dev")
@@ -41,7 +42,7 @@ def make_root(release, architecture, *tools):
     root = CACHE / f"toolchain-{release}-{architecture}"
     if not root.exists() or (root / "debootstrap").exists():  # An interrupted run leaves that directory.
         shutil.rmtree(root, ignore_errors=True)
-        run("debootstrap", "--variant=minbase", release, root, debian_mirror())
+        run("debootstrap", "--variant=minbase", release, root, debian_mirror(), seconds=1800)
     # The root uses the host's mirror, which may be a snapshot, so it follows the host's rule for old indexes.
     (root / "etc/apt/apt.conf.d/host").write_text(run("apt-config", "dump", "Acquire::Check-Valid-Until"))
     libraries = (f"{name}:{architecture}" for name in LIBRARIES)
