@@ -127,8 +127,7 @@ static int commit(const struct admin_target *target, const struct registry_versi
     const int r = admin_change_commit(target->change, err);
 
     if (r == -EIO && target->change->is_shared)
-        fprintf(call->out, "If a node has rejected the files, install %s there.\n",
-                version->package);
+        fprintf(call->out, "If a node lacks the program, install %s there.\n", version->package);
     if (r == 0 && !call->is_dry_run)
         fprintf(call->out, "Registry \"%s\" now uses %s.\n", target->registry->params.name,
                 version->name);
