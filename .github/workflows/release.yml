@@ -27,7 +27,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The version depends on the history.
-      - run: etc/build-release
+      - run: etc/build-release && test ! -e build-release/DO-NOT-PUBLISH
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.artifact }}

@@ -76,11 +76,14 @@ class BuildRelease(unittest.TestCase):
         self.build()
         before = self.files()
         self.assertIn("cannot build the packages", self.build("--garage", "broken", status=1))
-        self.assertIn("cannot add the sources", self.build("--garage", "outdated", status=1))
         self.assertEqual(self.files(), before)
         self.assertIn("lacks its source code", self.build("--garage", "prebuilt"))
-        self.assertEqual(self.files() - before, {"garage_prebuilt.deb", "garage_prebuilt.tar.gz"})
+        self.assertEqual(self.files() - before, {"garage_prebuilt.deb", "garage_prebuilt.tar.gz", "DO-NOT-PUBLISH"})
         self.assertNotIn("garage_crate.deb", self.files())
+
+    def test_mirror_without_sources_gives_files_for_own_use(self):
+        self.assertIn("require their sources", self.build("--garage", "outdated"))
+        self.assertLess({"DO-NOT-PUBLISH", "regha_1.2.0.deb"}, self.files())
 
     def test_other_code_does_not_get_the_version_of_a_release(self):
         (self.tree / "README.md").write_text("edited")
