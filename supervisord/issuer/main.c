@@ -18,8 +18,11 @@
 #include "supervisord/issuer/service.h"
 
 #define LOOP_STALL_THRESHOLD_NS (20 * NS_PER_MS)
+#define STOP_TIMEOUT_NS         (2 * NS_PER_S)
+#define STOP_POLL_NS            (10 * NS_PER_MS)
 
 struct issuer {
+    struct loop *loop;
     struct issuer_logins logins;
     struct issuer_service services[ISSUER_SERVICES_MAX];
     struct systemd_notifier systemd_notifier;
@@ -28,6 +31,9 @@ struct issuer {
     struct issuer_push_report push_report;
     struct issuer_statistics statistics;
     bool is_push_report_wanted, are_counters_wanted;
+    bool is_stopping;
+    struct monotime stop_deadline;
+    struct loop_timer stop_timer;
 };
 
 static void send_sockets(const struct issuer *issuer, struct channel_peer *peer)
@@ -157,6 +163,8 @@ static void handle_desired_state(void *owner, struct channel_peer *peer,
 {
     struct issuer *issuer = owner;
 
+    if (issuer->is_stopping)
+        return;
     for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
         if (!is_desired(set, issuer->services[i].context.settings.name))
             issuer_service_close(&issuer->services[i]);
@@ -169,11 +177,38 @@ static void handle_desired_state(void *owner, struct channel_peer *peer,
     send_counters(issuer);
 }
 
-static void handle_signal(void *loop, int signal_number, struct monotime now)
+static bool has_connections(const struct issuer *issuer)
 {
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        if (http_listener_has_connections(issuer->services[i].listener) ||
+            http_listener_has_connections(issuer->services[i].former_listener))
+            return true;
+    return false;
+}
+
+static void stop_when_idle(struct loop_timer *timer, struct monotime now)
+{
+    struct issuer *issuer = timer->owner;
+
+    if (!has_connections(issuer) || monotime_is_deadline_reached(issuer->stop_deadline, now) ||
+        loop_timer_set(issuer->loop, timer, monotime_add(now, STOP_POLL_NS)) < 0)
+        loop_stop(issuer->loop, EXIT_SUCCESS);
+}
+
+/* The open requests are finished. New clients wait in the socket, which reghad holds for the next issuer. */
+static void handle_signal(void *owner, int signal_number, struct monotime now)
+{
+    struct issuer *issuer = owner;
+
     (void)signal_number;
-    (void)now;
-    loop_stop(loop, EXIT_SUCCESS);
+    if (issuer->is_stopping)
+        return;
+    issuer->is_stopping = true;
+    issuer->stop_deadline = monotime_add(now, STOP_TIMEOUT_NS);
+    for (size_t i = 0; i < ISSUER_SERVICES_MAX; i++)
+        if (issuer->services[i].listener)
+            http_listener_stop_accepting(issuer->services[i].listener);
+    stop_when_idle(&issuer->stop_timer, now);
 }
 
 /* The socket inherits the group regha from its directory, so the issuer need not be a member. */
@@ -191,7 +226,9 @@ static int serve(struct issuer *issuer, struct loop *loop, struct err *err)
                                            .on_desired_state_received = handle_desired_state};
     gid_t gid;
 
-    if (loop_watch_signals(loop, signals, handle_signal, loop) < 0)
+    issuer->loop = loop;
+    loop_timer_init(&issuer->stop_timer, "stop", stop_when_idle, issuer);
+    if (loop_watch_signals(loop, signals, handle_signal, issuer) < 0)
         return err_set(err, ENOMEM, "cannot set up signal handling");
     int r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.allowed_uids[0], &gid, err);
     if (r == 0)

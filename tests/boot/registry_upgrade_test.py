@@ -8,7 +8,7 @@ import pytest
 import distribution
 from lab_kit import registry
 from nspawn_machine import wait_for
-from operate import follow, under_load, wait_for_registry_version
+from operate import follow, running_version, under_load, wait_for_registry_version
 from package import make_self_contained
 from recommended import ADDRESSES, find_join_line
 
@@ -53,7 +53,13 @@ def install(node, package):
 def install_in_turn(cluster, nodes, package):
     for node in sorted(nodes, key=lambda node: node.has_vip()):
         node.shell("reghactl wait 10m redundant")
+        # As NEWS.md advises, because the issuer of that release drops its open requests.
+        needs_drain = "0.4.0" in running_version(node)
+        if needs_drain:
+            node.shell("reghactl drain")
         install(node, package)
+        if needs_drain:
+            node.shell("reghactl ready")
         cluster.wait_healthy()
 
 
@@ -62,24 +68,23 @@ def registry_pids(cluster):
 
 
 def test_older_nodes_reject_the_upgrade(cluster, self_contained):
-    node, before = cluster.members[2], registry_pids(cluster)
+    node = cluster.members[2]
     with under_load(cluster):
         install_in_turn(cluster, [node], self_contained)
+        before = registry_pids(cluster)
         status, output = node.try_shell("reghactl registry upgrade")
     assert status == 1 and "rolled back" in output and "self-contained package" in output, output
     assert registry_pids(cluster) == before
-    return output
 
 
-def test_package_changes_no_registry(cluster, self_contained):
-    before = registry_pids(cluster)
+def test_package_keeps_the_version(cluster, self_contained):
     with under_load(cluster):
         install_in_turn(cluster, cluster.members[:2], self_contained)
         for node in cluster.members:
             node.shell("apt-get -o APT::AutoRemove::SuggestsImportant=false autoremove --purge")
             assert node.path(registry.PROGRAMS[2]).exists()
             assert NOTE in node.shell("reghactl show health")
-    assert registry_pids(cluster) == before
+    wait_for_registry_version(cluster, 2)
 
 
 def test_program_that_does_not_start_is_rolled_back(cluster):
@@ -92,15 +97,14 @@ def test_program_that_does_not_start_is_rolled_back(cluster):
     cluster.wait_healthy()
     for node in others:
         node.shell(f"mv registry {registry.PROGRAMS[3]}")
-    return output
 
 
 def test_upgrade(cluster):
     with under_load(cluster) as traffic:
-        output = follow("Move to Distribution 3", cluster.members[0])
+        follow("Move to Distribution 3", cluster.members[0])
         wait_for_registry_version(cluster, 3)
     wait_for("the end of the note", lambda: NOTE not in cluster.members[0].shell("reghactl show health"))
-    return f"{traffic.count} images pushed and pulled without a failure\n{output}"
+    return f"{traffic.count} images pushed and pulled without a failure"
 
 
 def test_join_and_downgrade_need_the_program_on_each_node(cluster, package):

@@ -353,6 +353,14 @@ void http_listener_stop_accepting(struct http_listener *listener)
         close(fd);
 }
 
+bool http_listener_has_connections(const struct http_listener *listener)
+{
+    for (unsigned i = 0; listener && i < listener->slot_count; i++)
+        if (listener->clients[i].fd >= 0)
+            return true;
+    return false;
+}
+
 void http_listener_suspend(struct MHD_Connection *connection)
 {
     struct client *client = get_client(connection);

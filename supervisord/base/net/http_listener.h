@@ -48,6 +48,8 @@ void http_listener_free(struct http_listener *listener);
 /* Closes the listening socket. The open connections are still served. */
 void http_listener_stop_accepting(struct http_listener *listener);
 
+bool http_listener_has_connections(const struct http_listener *listener); /* Accepts NULL. */
+
 /* Returns an IPv4 address for an IPv4 client of an IPv6 socket. */
 struct address http_listener_get_client_address(struct MHD_Connection *connection);
 

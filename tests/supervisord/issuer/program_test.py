@@ -126,6 +126,17 @@ class Logins(WithUser):
     def test_old_password_locks_out_nobody(self):
         self.repeat_old_password(thread_count=4, attempt_count=200)
 
+    def test_stopping_issuer_finishes_open_requests(self):
+        self.assertEqual(self.ci.ask().status, 200)  # The password is now in the cache.
+        active, idle = self.ci.connect(self.ci.realm, None), self.ci.connect(self.ci.realm, None)
+        for connection in (active, idle):
+            self.addCleanup(connection.close)
+            connection.send(b"")  # Completes the handshake.
+        self.issuer.terminate()
+        active.request("GET", "/token?service=regha-issuer", headers=self.ci.basic())
+        self.assertIn("token", json.load(active.getresponse()))
+        self.issuer.wait(30)
+
     def test_slow_handshake_occupies_no_cpu(self):
         def count_reads():
             """The event loop reads its timer each time that it expires."""
