@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Which Distribution a node gets from setup, a rebuild and an upgrade. As root: versions_test.py BIN_DIRECTORY"""
 
+import itertools
 import os
 import pathlib
 import shutil
@@ -61,6 +62,10 @@ def push(store, tag):
 def push_schema1(store, tag):
     layers = [{"blobSum": f"sha256:{store.layer(tag)}"}]
     return store.manifest({"schemaVersion": 1, "name": "a/b", "tag": tag, "fsLayers": layers, "history": []}, tag)
+
+
+def upload_path(response):
+    return "/v2/" + response.headers["Location"].partition("/v2/")[2]
 
 
 class Case(unittest.TestCase):
@@ -163,6 +168,21 @@ class Upgrades(Case):
         self.assertIn("a/b:old", admin("import", source)["legacy"])
 
 
+class MixedVersions(Case):
+    def test_upload_continues_on_the_other_version(self):
+        """During an upgrade, the requests of one push reach both versions."""
+        store = self.enterContext(real.stores_of("garage"))()
+        servers = [self.enterContext(real.Registry(version, store.yaml, "/run")) for version in (2, 3)]
+        for order in (servers, servers[::-1]):
+            turns, chunks = itertools.cycle(order), [os.urandom(size) for size in (100, 11 << 20, 6 << 20, 100)]
+            digest = real.digest_of(b"".join(chunks))
+            response = next(turns).request("POST", "/v2/a/b/blobs/uploads/", expect=202)
+            for chunk in chunks:
+                response = next(turns).request("PATCH", upload_path(response), chunk, expect=202)
+            next(turns).request("PUT", f"{upload_path(response)}&digest={digest}", expect=201)
+            self.assertTrue(all(server.has_blob("a/b", digest) for server in servers))
+
+
 class NewClusters(Case):
     def create(self, *words, **options):
         return setup(*words, *NEW_CLUSTER, "--directory", self.new_directory(), **options)
@@ -243,7 +263,9 @@ class Rebuilds(Case):
 if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
-    registry.program(3)  # The first call needs the network.
+    # The first calls need the network.
+    registry.program(3)
+    real.is_installed("garage")
     one_node.enter()
     make_programs_removable()
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
