@@ -236,9 +236,13 @@ static bool is_shared_publication(int arg_count, char **args)
 /* `registry upgrade restart` is for reghad, because a registry may have the name "upgrade". */
 static bool is_version_change(int arg_count, char **args)
 {
-    return arg_count > 1 && strcmp(args[0], "registry") == 0 &&
-           (strcmp(args[1], "upgrade") == 0 || strcmp(args[1], "downgrade") == 0) &&
-           (arg_count == 2 || args[2][0] == '-');
+    static const char *const changes[] = {"upgrade", "downgrade", NULL};
+    static const char *const actions[] = {"start",    "stop",      "restart",
+                                          "readonly", "readwrite", NULL};
+    const bool has_action = arg_count > 2 && (is_one_of(args[2], actions) || strchr(args[2], ';'));
+
+    return arg_count > 1 && strcmp(args[0], "registry") == 0 && is_one_of(args[1], changes) &&
+           !has_action;
 }
 
 /* Passes -s and -t on to a root program, and refuses -w. Returns 0 or the exit status. */

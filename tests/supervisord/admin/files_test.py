@@ -289,6 +289,7 @@ def wrong_arguments_and_help_change_nothing(stage):
             if not line.startswith("node remove n3 surplus"):  # It takes any number of names.
                 stage.sh(f"reghactl {line}", 2)
         expect(state() == before, f"{name} changed something")
+    stage.sh("reghactl registry upgrade restart", 3)  # For reghad, which is not running.
     for line, status in (("--help", 0), ("--dry-run", 3), ("surplus", 1)):
         stage.sh(f"reghactl bundle publish {line}", status)
     expect("regha.conf has no registry" in stage.sh("reghactl bundle publish surplus", 1).stderr, "the name")
