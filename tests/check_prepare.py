@@ -34,5 +34,6 @@ def start(is_full):
     statement = f"import garage; garage.prepare({'crate' if is_full else 'unoptimized'!r})"
     garage = Aside("Garage", lambda summary: run_all(summary, [("tests/lab/kit", statement)]))
     go_builds, downloads = (GO_BUILDS, DOWNLOADS) if is_full else (MAIN_GO_BUILDS, MAIN_DOWNLOADS)
-    return [garage, Aside("Go builds", lambda summary: run_all(summary, go_builds)),
+    # Garage takes longest, and its last crates compile one at a time. Go uses the processors that they leave.
+    return [garage, Aside("Go builds", lambda summary: run_all(summary, go_builds), niceness=0 if is_full else 19),
             Aside("downloads", lambda summary: run_all(summary, downloads))]
