@@ -61,6 +61,8 @@ def run_with_source(root, *argv):
 def build(root, *options):
     """Many warnings need the optimizer, and so do the exhaustive tests under emulation. Debug information is slow."""
     options += ("-DBUILD_TESTING=ON", "-DREGHA_WERROR=ON", "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O2")
+    # Another checkout may have filled it, and ninja would take those objects for current.
+    shutil.rmtree(root / "build", ignore_errors=True)
     run_with_source(root, "cmake", "-GNinja", "-S/source", "-B/build", *options)
     run_with_source(root, "ninja", "-C/build", "-k0", f"-j{JOBS}")
 
