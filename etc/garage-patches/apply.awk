@@ -36,5 +36,6 @@ FNR == NR {
 END {
     if (has_failed) exit 1
     if (lines_to_add > 0) fail("the last edit is incomplete")
+    if (line_count == 0) printf "%s", added[0]
     if (highest > line_count) fail(name " has no line " highest)
 }

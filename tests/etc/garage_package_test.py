@@ -179,7 +179,7 @@ class GaragePackage(unittest.TestCase):
         self.script = pathlib.Path(shutil.copy(SCRIPT, self.inputs))
         self.script.write_text(re.sub(r"(?<=\nCRATE_SHA256=)\w+", checksum, SCRIPT.read_text()))
         write_files(self.inputs, {f"garage-patches/{number}.edits": text for number, text in enumerate(patches)})
-        for name in ("apply.awk", "LICENSE"):
+        for name in ("apply", "apply.awk", "LICENSE"):
             shutil.copy(SCRIPT.with_name("garage-patches") / name, self.inputs / "garage-patches")
         files = {
             "config.toml": f'source.crates-io.replace-with = "company"\nsource.company.registry = "sparse+{url}"\n',
