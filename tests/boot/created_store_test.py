@@ -236,10 +236,12 @@ def change_garage(cluster, build, repository):
     return images
 
 
-def test_upgrade_garage(cluster):
-    """From the lab's Garage, which is 2.2 with micromamba, to the patched build, to plain 2.5 and back."""
+@pytest.mark.parametrize("other", ["former", "plain-crate"])
+def test_upgrade_garage(cluster, other):
+    """From the lab's Garage, which is 2.2 with micromamba, to the patched build, to another one and back."""
     images, versions = push_images(cluster, "upgrade"), [garage_version(cluster.members[0])]
-    for step, build in enumerate(("crate", "plain-crate", "crate")):
+    is_patched = garage.find() == garage.require("crate")
+    for step, build in enumerate((other, "crate") if is_patched else ("crate", other, "crate")):
         images += change_garage(cluster, build, f"upgrade{step}")
         versions.append(garage_version(cluster.members[0]))
         check_images(cluster, images)

@@ -140,6 +140,9 @@ def test_server_with_a_hung_disk_stops_and_returns(cluster):
     server = hung.pid("garage")
     with faults.hung_disk(hung):
         seconds = wait_for_issue(first, "n2.*storage disk.*does not finish")
+        # The peers cut the server off, so that their writes do not wait for it.
+        wait_for_issue(first, "storage-server-unresponsive|breaker-open")
+        assert hung.pid("garage") == server
         wait_for_issue(first, "Garage is stopped")
         push_images(cluster, "hung", 1)
     cluster.wait_healthy()

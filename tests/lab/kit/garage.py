@@ -39,7 +39,8 @@ sha2.opt-level = 3
 """
 # Name: the source for etc/garage-package, and Cargo's configuration.
 BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "plain-crate": ("plain-crate", ""),
-          "unoptimized": ("crate", UNOPTIMIZED_PROFILE)}
+          "unoptimized": ("crate", UNOPTIMIZED_PROFILE), "former": ("crate", "")}
+FORMER_COMMIT = "98571cfe"  # the latest release, whose patches make the build "former"
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
@@ -56,6 +57,8 @@ def block_files(directory, min_bytes=0):
 
 def cache_directory(build):
     """For a key of BUILDS. Another pin in etc/garage-package, or another patch, gets another directory."""
+    if build == "former":
+        return golang.FOLDER / f"garage-{FORMER_COMMIT}"
     source, _ = BUILDS[build]
     sha256 = re.search(rf"^{source.removeprefix('plain-').upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
     if source == "crate":
@@ -66,6 +69,12 @@ def cache_directory(build):
 
 def find_cached(build):
     return shutil.which("garage", path=cache_directory(build) / "bin")
+
+
+def export_former_script(directory):
+    archive = subprocess.check_output(["git", "archive", FORMER_COMMIT, "etc"], cwd=PACKAGE_SCRIPT.parents[1])
+    subprocess.run(["tar", "-x"], input=archive, cwd=directory, check=True)
+    return pathlib.Path(directory, "etc/garage-package")
 
 
 def fill_cache(build):
@@ -79,7 +88,8 @@ def fill_cache(build):
         say(f"packaging Garage with --{source}, once")
         pathlib.Path(work, ".cargo").mkdir()
         pathlib.Path(work, ".cargo/config.toml").write_text(cargo_config)
-        done = subprocess.run([PACKAGE_SCRIPT, f"--{source}"], cwd=work, capture_output=True, text=True)
+        script = export_former_script(work) if build == "former" else PACKAGE_SCRIPT
+        done = subprocess.run([script, f"--{source}"], cwd=work, capture_output=True, text=True)
         if done.returncode != 0:
             say(done.stderr.strip()[-400:])
             return

@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+import garage
 from lab import say
 from ledger import FAILURES, Client, Image
 from machine import wait_for
@@ -185,6 +186,15 @@ def test_garage_at_random_moments(cluster, repeat, file_system):
 def test_garage_with_synchronous_metadata(cluster, repeat):
     for node in cluster.nodes:
         node.shell(inline("An existing Garage", "chattr"))
+    return check_rounds(cluster, [AT_ACKNOWLEDGEMENT] * repeat)
+
+
+@pytest.mark.long
+@pytest.mark.default_repeat(10)
+@on(GarageRecipe)
+def test_patched_garage_at_the_acknowledgement(cluster, repeat):
+    if "+regha" not in cluster.nodes[0].run(garage.find(), "--version").stdout:
+        pytest.skip("needs REGHA_GARAGE=crate")
     return check_rounds(cluster, [AT_ACKNOWLEDGEMENT] * repeat)
 
 
