@@ -14,6 +14,7 @@ class NoDelay(unittest.TestCase):
                 with listener.accept()[0] as accepted:
                     self.assertTrue(client.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
                     self.assertTrue(accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+                    self.assertTrue(accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT))
 
     def test_other_sockets_keep_their_type_and_flags(self):
         for family, kind in ((socket.AF_UNIX, socket.SOCK_STREAM), (socket.AF_INET, socket.SOCK_DGRAM)):
