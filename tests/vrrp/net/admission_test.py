@@ -126,6 +126,15 @@ def is_active_for_seconds(client):
     return bool(re.search(element, nft(f"list set inet regha_admit active_{family}")))
 
 
+def new_connection_keeps_its_place_for_the_handshake(connections):
+    def is_kept():
+        client = connections.send_syn()
+        connections.accept()
+        return is_active_for_seconds(client)
+
+    expect("a place for the handshake", is_kept)
+
+
 def handshake_keeps_its_place_until_the_first_request(connections):
     client = connections.send_syn()
     server = connections.accept()
@@ -280,6 +289,7 @@ def main():
     for vip, case in (
         (ipv4, unanswered_request_is_charged),
         (ipv4, node_proxy_is_not_charged_again),
+        (ipv4, new_connection_keeps_its_place_for_the_handshake),
         (ipv4, handshake_keeps_its_place_until_the_first_request),
         (ipv6, handshake_keeps_its_place_until_the_first_request),
         (ipv4, saved_table_can_be_loaded),

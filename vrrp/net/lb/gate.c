@@ -20,7 +20,6 @@
 #define RESPONSE_BYTES_MIN 68U
 
 /* How long a connection stays active after each kind of packet. */
-#define SYN_TIMEOUT       "1s"
 #define REQUEST_TIMEOUT   "30s"
 #define RESPONSE_TIMEOUT  "100ms"
 #define HANDSHAKE_TIMEOUT "5s"
@@ -112,7 +111,7 @@ static void write_request_rules(FILE *file, const struct family *family)
     fprintf(file, RULE "request %s != @active_%s %s != @transfers_%s jump limited\n", key, name,
             key, name);
     fprintf(file, RULE "request tcp flags & syn != 0");
-    write_activation(file, family, key, SYN_TIMEOUT);
+    write_activation(file, family, key, HANDSHAKE_TIMEOUT);
     write_tls_record_rules(file, family, TLS_HANDSHAKE, "update");
     write_tls_record_rules(file, family, TLS_APPLICATION_DATA, "delete");
     /* A TLS 1.3 client may send the end of its handshake and its request in one segment. */

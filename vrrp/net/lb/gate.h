@@ -16,8 +16,8 @@
  * They still count as busy. The node proxy's connections to the registry do not, because each one
  * continues a connection that counts on the proxy's port.
  *
- * A connection stays active between its TLS handshake and its first request. That request must not
- * wait, because Distribution 3.1.4 and later close a new connection that sends none for 5 s.
+ * A connection stays active from its SYN to its first request. Neither its TLS handshake nor that
+ * request may wait, because Distribution 3.1.4 and later allow each of them only 5 s.
  *
  * The table has `flags owner`, so it cannot outlive this process and lock the clients out.
  */
