@@ -76,8 +76,9 @@ struct world_lb_port {
     bool is_finishing_connections;
     /* This node is drained, and its clients may not have received all of their responses yet. */
     bool is_delivering_responses;
-    struct monotime registry_exited_at; /* During a drain; 0 while the registry has a process. */
-    struct monotime status_received_at; /* When `status` arrived; 0 means never. */
+    struct monotime registry_exited_at;    /* During a drain; 0 while the registry has a process. */
+    struct monotime status_received_at;    /* When `status` arrived; 0 means never. */
+    struct monotime last_bulk_transfer_at; /* See LB_BULK_THRESHOLD_BYTES_PER_S; 0 means never. */
     size_t node_count;
     struct world_lb_node nodes[SETTINGS_NODES_MAX]; /* In the order of the configured node list. */
     struct net_lb_desired_state last_desired_state;

@@ -133,6 +133,18 @@ bool world_readiness_is_registry_slow(const struct world *world,
     return registry->hang.verdict == HANG_VERDICT_SLOW && probe && probe->health != PROBE_HEALTH_UP;
 }
 
+bool world_readiness_is_registry_overloaded(const struct world *world,
+                                            const struct world_registry *registry,
+                                            struct monotime now)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    if (!probe || registry->hang.verdict == HANG_VERDICT_NO_TIMEOUT)
+        return false;
+    return (probe->health != PROBE_HEALTH_UP || probe->streak_length > 1) &&
+           world_vip_health_is_registry_busy(world, registry, now);
+}
+
 bool world_readiness_is_registry_unstartable(const struct world *world,
                                              const struct world_registry *registry,
                                              struct monotime now)

@@ -71,4 +71,9 @@ int64_t world_readiness_get_certificate_expiry(const struct world *world,
 bool world_readiness_is_registry_slow(const struct world *world,
                                       const struct world_registry *registry);
 
+/* Whether the local registry's readiness probe keeps timing out while the registry is busy. */
+bool world_readiness_is_registry_overloaded(const struct world *world,
+                                            const struct world_registry *registry,
+                                            struct monotime now);
+
 #endif

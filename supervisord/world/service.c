@@ -24,13 +24,14 @@ static bool is_active_here(const struct world_registry *registry)
 
 /* Without another node that probes the VIP, only the local registry can be evaluated. */
 static enum world_service_state evaluate_local_pulls(const struct world *world,
-                                                     const struct world_registry *registry)
+                                                     const struct world_registry *registry,
+                                                     struct monotime now)
 {
     const struct probe_state *probe = world_readiness_find_probe(world, registry);
 
     if (!is_active_here(registry))
         return world->node_count > 1 ? WORLD_SERVICE_UNKNOWN : WORLD_SERVICE_FAILS;
-    if (world_readiness_is_registry_slow(world, registry))
+    if (world_readiness_is_registry_overloaded(world, registry, now))
         return WORLD_SERVICE_UNRELIABLE;
     if (!world_readiness_is_registry_alive(registry) ||
         is_probe_down(world, registry->settings.readiness_probe) ||
@@ -62,7 +63,7 @@ static enum world_service_state evaluate_pulls(const struct world *world,
     case WORLD_VIP_HEALTH_UNKNOWN:
         break;
     }
-    return evaluate_local_pulls(world, registry);
+    return evaluate_local_pulls(world, registry, now);
 }
 
 /* The Active node's mode applies to all clients of the VIP. */

@@ -8,6 +8,42 @@
 #include "supervisord/world/client_ports.h"
 
 #define NODE_NAMES_BYTES 128
+/* Spans two probes of the VIP, which need that long to notice the end of the load. */
+#define TRANSFER_EVIDENCE_NS (10 * NS_PER_S)
+
+static bool is_transferring_layers(const struct world *world, const struct world_registry *registry,
+                                   struct monotime now)
+{
+    for (size_t i = 0; i < world->lb_port_count; i++) {
+        const struct world_lb_port *port = &world->lb_ports[i];
+
+        if (port->registry == registry && port->last_bulk_transfer_at.ns != 0 &&
+            monotime_since(port->last_bulk_transfer_at, now) < TRANSFER_EVIDENCE_NS)
+            return true;
+    }
+    return false;
+}
+
+bool world_vip_health_is_registry_busy(const struct world *world,
+                                       const struct world_registry *registry, struct monotime now)
+{
+    if (registry->hang.verdict == HANG_VERDICT_HUNG)
+        return false;
+    return registry->hang.verdict == HANG_VERDICT_SLOW ||
+           is_transferring_layers(world, registry, now);
+}
+
+/* Nodes do not report why their probe of the VIP is down. */
+static bool is_failure_caused_by_load(const struct world *world,
+                                      const struct world_registry *registry,
+                                      const struct peer_status_probe *result, struct monotime now)
+{
+    const bool is_recent = result->failure_streak_age_ns == PEER_STATUS_AGE_NEVER ||
+                           result->failure_streak_age_ns < WORLD_VIP_HEALTH_BUSY_GRACE_NS;
+
+    return registry->hang.verdict == HANG_VERDICT_SLOW ||
+           (is_recent && world_vip_health_is_registry_busy(world, registry, now));
+}
 
 enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 const struct world_registry *registry,
@@ -17,8 +53,6 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
     char names[NODE_NAMES_BYTES] = "";
     struct strbuf list = strbuf_from_buffer(names, sizeof(names));
     size_t reachable_count = 0, unreachable_count = 0, pull_failure_count = 0;
-    /* The probes of the VIP have the timeout that a slow registry exceeds. */
-    const bool are_failures_expected = registry->hang.verdict == HANG_VERDICT_SLOW;
 
     for (size_t i = 0; i < world->node_count && registry->settings.vip_probe_name[0] != '\0'; i++) {
         const struct world_node *node = world->nodes[i];
@@ -27,7 +61,8 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                 ? peer_status_probe(&node->status, registry->settings.vip_probe_name)
                 : NULL;
 
-        if (are_failures_expected && result && result->health == PROBE_HEALTH_DOWN)
+        if (result && result->health == PROBE_HEALTH_DOWN &&
+            is_failure_caused_by_load(world, registry, result, now))
             continue;
         reachable_count += result && result->health == PROBE_HEALTH_UP;
         pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;

@@ -43,4 +43,14 @@ const struct world_registry *world_vip_health_find_probed_registry(const struct 
 /* Returns the name that is shown to users, for example "served" for WORLD_VIP_REACHABLE. */
 const char *world_vip_health_name(enum world_vip_health health);
 
+/* Running transfers can outlive a fault that stops new clients. containerd waits this long. */
+#define WORLD_VIP_HEALTH_BUSY_GRACE_NS (30 * NS_PER_S)
+
+/*
+ * Whether the local registry answers late, or is transferring layers and has not hung. The probes'
+ * timeouts are short, so a rollout can exceed them. Reports blame the load only with this evidence.
+ */
+bool world_vip_health_is_registry_busy(const struct world *world,
+                                       const struct world_registry *registry, struct monotime now);
+
 #endif

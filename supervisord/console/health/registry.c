@@ -73,6 +73,20 @@ static bool is_storage_only_slow(const struct world *world, const struct probe_s
     return false;
 }
 
+/* Pulls can go on while writes or another store hang, so they explain a timeout only for a while. */
+static bool is_storage_busy(const struct health_report *report, const struct probe_state *probe)
+{
+    const struct world *world = report->world;
+
+    if (probe->reason != PROBE_REASON_TIMEOUT ||
+        monotime_since(probe->health_changed_at, report->now) >= WORLD_VIP_HEALTH_BUSY_GRACE_NS)
+        return false;
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world_vip_health_is_registry_busy(world, world->registries[i], report->now))
+            return true;
+    return false;
+}
+
 /*
  * Returns true if this failed probe could not read the storage common to all nodes, and no peer can
  * read it either.
@@ -87,6 +101,7 @@ static bool is_storage_unreadable_on_all_nodes(struct health_report *report,
                   probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
     return read_failed && !is_storage_only_slow(report->world, probe) &&
+           !is_storage_busy(report, probe) &&
            probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
@@ -152,7 +167,7 @@ static void report_failed_probe(struct health_report *report, const struct probe
             "\"%s\": %s",
             duration.text, probe->params.name, probe->text);
     else if (probe->write_access == PROBE_STORAGE_ACCESS_FAILS &&
-             probe->read_access == PROBE_STORAGE_ACCESS_WORKS)
+             probe->read_access == PROBE_STORAGE_ACCESS_WORKS && !is_storage_busy(report, probe))
         health_report_add_issue(
             report, HEALTH_DEGRADED,
             probe->is_quota_reached ? HEALTH_CODE_STORAGE_QUOTA_REACHED
@@ -363,7 +378,7 @@ static void check_registry_that_should_run(struct health_report *report,
     const struct probe_state *readiness_probe = world_readiness_find_probe(report->world, registry);
     const char *name = registry->settings.params.name;
 
-    if (world_readiness_is_registry_slow(report->world, registry))
+    if (world_readiness_is_registry_overloaded(report->world, registry, report->now))
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_SLOW,
             "registry \"%s\" serves requests, but more slowly than the timeout of its probe", name);

@@ -548,9 +548,13 @@ void lb_ports_handle_kernel_status(struct core *core, const struct net_lb_status
         return;
     const struct net_lb_counters *previous_counters = &lb_port->status.counters;
     const uint64_t total_bytes = status->counters.sent_bytes + status->counters.received_bytes;
+    const uint64_t previous_bytes =
+        previous_counters->sent_bytes + previous_counters->received_bytes;
+    if (lb_port->status_received_at.ns != 0 &&
+        total_bytes >= previous_bytes + LB_BULK_THRESHOLD_BYTES_PER_S)
+        lb_port->last_bulk_transfer_at = now;
     if (status->unacked_connections > 0 ||
-        total_bytes - previous_counters->sent_bytes - previous_counters->received_bytes >=
-            LB_BUSY_THRESHOLD_BYTES_PER_S)
+        total_bytes - previous_bytes >= LB_BUSY_THRESHOLD_BYTES_PER_S)
         lb_drain_record_traffic(
             &lb_port->drain_state,
             status->counters.received_bytes -

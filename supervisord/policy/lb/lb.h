@@ -94,6 +94,8 @@ void lb_drain_record_traffic(struct lb_drain_state *drain, uint64_t received_byt
 
 /* Traffic below this many bytes per second comes from probes and idle clients. */
 #define LB_BUSY_THRESHOLD_BYTES_PER_S 16384
+/* Only layers cause this much traffic, so it shows that the registry and its storage work. */
+#define LB_BULK_THRESHOLD_BYTES_PER_S (UINT64_C(2) << 20)
 /*
  * A draining node is done after this long without traffic. The margin is needed because traffic
  * counters arrive once per second, and a client may pause between requests.

@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/world/vip_health.h"
 #include "tests/supervisord/world_fixture.h"
 
 #define DAY_S (24 * 3600)
@@ -408,6 +409,56 @@ static void test_slow_registry_is_not_down(void **state)
     expect_issue(2, "[storage-unreadable]");
     storage->reason = PROBE_REASON_TIMEOUT;
     expect_issue(1, "[registry-slow]");
+    storage->read_access = PROBE_STORAGE_ACCESS_WORKS;
+    storage->write_access = PROBE_STORAGE_ACCESS_FAILS;
+    storage->health_changed_at = fixture.now;
+    expect_issue(1, "probe \"minio-read\" (type");
+    storage->health_changed_at.ns -= WORLD_VIP_HEALTH_BUSY_GRACE_NS;
+    expect_issue(1, "[storage-unwritable]");
+}
+
+static void test_second_timeout_of_a_slow_registry_is_no_read_failure(void **state)
+{
+    struct probe_state *ready = &fixture.probes.states[3];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    ready->outcome = PROBE_OUTCOME_FAILURE;
+    ready->failure_origin = PROBE_FAILURE_ORIGIN_STORAGE_TIMEOUT;
+    ready->streak_length = 2;
+    fixture.registries[0].hang.verdict = HANG_VERDICT_SLOW;
+    expect_issue(1, "[registry-slow]");
+    fixture.registries[0].hang.verdict = HANG_VERDICT_PENDING;
+    expect_issue(2, "[registry-reads-failing]");
+}
+
+static void test_transfers_show_that_a_registry_is_only_busy(void **state)
+{
+    struct world_registry *registry = &fixture.registries[0];
+    struct world_lb_port *port = &fixture.world.lb_ports[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    registry->hang.verdict = HANG_VERDICT_PENDING;
+    fixture.probes.states[3].health = PROBE_HEALTH_DOWN;
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    expect_issue(2, "[vip-not-served]");
+
+    fixture.world.lb_port_count = 1;
+    *port = (struct world_lb_port){.registry = registry,
+                                   .router = registry->tracked_router,
+                                   .last_bulk_transfer_at = fixture.now};
+    expect_issue(1, "[registry-slow]");
+    fixture.peers[0].status.probes[0].failure_streak_age_ns = WORLD_VIP_HEALTH_BUSY_GRACE_NS;
+    expect_issue(2, "[vip-not-served]");
+    fixture.peers[0].status.probes[0].failure_streak_age_ns = 0;
+    port->last_bulk_transfer_at.ns -= 10 * NS_PER_S;
+    expect_issue(2, "[vip-not-served]");
+    port->last_bulk_transfer_at = fixture.now;
+    registry->hang.verdict = HANG_VERDICT_NO_TIMEOUT;
+    expect_issue(2, "[registry-unhealthy]");
+    registry->hang.verdict = HANG_VERDICT_HUNG;
+    expect_issue(2, "[vip-not-served]");
 }
 
 /* Only Backup nodes can check whether the virtual address answers. */
@@ -903,6 +954,8 @@ int main(void)
         cmocka_unit_test(test_reports_ineligible_router),
         cmocka_unit_test(test_down_if_readiness_probe_fails),
         cmocka_unit_test(test_slow_registry_is_not_down),
+        cmocka_unit_test(test_second_timeout_of_a_slow_registry_is_no_read_failure),
+        cmocka_unit_test(test_transfers_show_that_a_registry_is_only_busy),
         cmocka_unit_test(test_down_if_storage_reads_fail),
         cmocka_unit_test(test_degraded_if_storage_is_full),
         cmocka_unit_test(test_reports_disconnected_launcher),
