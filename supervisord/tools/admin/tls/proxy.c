@@ -64,10 +64,20 @@ static int update_upstreams(const struct admin_call *call, const struct registry
     const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
                              strcmp(info->host, "::") == 0;
     const char *host = is_wildcard ? NODE_PROXY_ADDRESS : info->host;
-    char text[256];
+    char text[1024];
 
+    /*
+     * Only reads share connections, because nginx cannot repeat another request if a stopping
+     * registry has just closed the connection.
+     */
     snprintf(text, sizeof(text),
-             "upstream registry { server %s; }\nupstream issuer { server 127.0.0.1:%u; }\n",
+             "upstream registry { server %s; }\n"
+             "upstream registry_pool { server %s; keepalive 16; keepalive_timeout 2s; }\n"
+             "upstream issuer { server 127.0.0.1:%u; }\n"
+             "map $request_method $regha_upstream {\n"
+             "    default registry; GET registry_pool; HEAD registry_pool;\n"
+             "}\n",
+             url_format_authority(host, info->port).text,
              url_format_authority(host, info->port).text, info->issuer_port);
     return update_file(call, PROXY_DIR "/upstreams.conf", text, err);
 }
