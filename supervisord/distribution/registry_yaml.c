@@ -424,6 +424,9 @@ static void extract_storage(struct extractor *extractor)
         registry_option_get_string(options, "multipartcopythresholdsize"), true);
     info->has_copy_threshold = threshold.kind == YAML_VALUE_INTEGER;
     info->copy_threshold_bytes = info->has_copy_threshold ? threshold.integer : 0;
+    const struct yaml_value part_size = yaml_value_parse_scalar(
+        registry_option_get_string(options, "multipartcopychunksize"), true);
+    info->copy_part_bytes = part_size.kind == YAML_VALUE_INTEGER ? part_size.integer : 0;
     for (size_t i = 0; i < ARRAY_SIZE(storage_endpoint_options); i++)
         if (strcmp(driver, storage_endpoint_options[i].driver) == 0)
             add_endpoint(extractor, yaml_tree_find(options, storage_endpoint_options[i].option),

@@ -83,6 +83,7 @@ struct registry_config_info {
     char bucket[64];
     bool has_copy_threshold; /* s3.multipartcopythresholdsize is set, to the next value. */
     int64_t copy_threshold_bytes;
+    int64_t copy_part_bytes; /* s3.multipartcopychunksize, or 0. */
     /* The storage endpoint, if clients are redirected there to download images. */
     struct registry_endpoint download_redirect_target;
     bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */

@@ -41,9 +41,14 @@
 #define MANAGED_STORE_RPC_TIMEOUT_MS 60000
 /*
  * The memory of a download with blocks of 1 MiB, and with the 10 MiB of regha 0.2.0. It includes the
- * buffers of finished downloads, which the registry and Garage free late.
+ * buffers of finished downloads, which the registry and Garage free late. Distribution 3 has
+ * smaller buffers than 2.8.
  */
 #define MANAGED_STORE_DOWNLOAD_MIB             14
 #define MANAGED_STORE_LARGE_BLOCK_DOWNLOAD_MIB 56
+#define MANAGED_STORE_VERSION_3_DOWNLOAD_MIB   8
+
+/* The registry's multipartcopychunksize. For each part, Garage reads the layer's list of blocks. */
+#define MANAGED_STORE_COPY_PART_BYTES 1073741824
 
 #endif

@@ -141,6 +141,12 @@ class OfflineCluster:
         status = cluster.terminals[0].run("sudo garage status")
         assert all(address in status for address in ADDRESSES), status
 
+    def test_large_transfers_are_tuned(self, cluster):
+        for node in cluster.nodes:
+            assert "copy_parts_without_reading = true" in node.run("cat", "/etc/garage.toml")
+            assert f"multipartcopychunksize: {1 << 30}" in node.run("cat", "/etc/docker/registry/config.yml")
+            assert "download_mib = 8;" in node.run("cat", "/etc/regha/regha.conf")
+
     def test_disks_are_watched(self, cluster):
         def show(node, subject):
             return json.loads(node.run("reghactl", "-j", "show", subject))

@@ -103,6 +103,7 @@ def test_upgrade(cluster):
     with under_load(cluster) as traffic:
         follow("Move to Distribution 3", cluster.members[0])
         wait_for_registry_version(cluster, 3)
+    assert "download_mib = 8;" in cluster.members[0].read("/etc/regha/regha.conf")
     wait_for("the end of the note", lambda: NOTE not in cluster.members[0].shell("reghactl show health"))
     return f"{traffic.count} images pushed and pulled without a failure"
 
@@ -124,6 +125,7 @@ def test_downgrade(cluster):
     with under_load(cluster) as traffic:
         follow("Return to Distribution 2.8", cluster.members[1])
         wait_for_registry_version(cluster, 2)
+    assert "download_mib = 14;" in cluster.members[0].read("/etc/regha/regha.conf")
     return f"{traffic.count} images pushed and pulled without a failure"
 
 

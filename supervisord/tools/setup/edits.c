@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "supervisord/distribution/yaml_edit.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
@@ -155,6 +156,25 @@ static int edit_copy_threshold(char **text, const struct setup_machine *machine,
                          : yaml_edit_remove(text, path, err);
 }
 
+/* A value of the operator stays. Setup's value suits only the created Garage. */
+static int edit_copy_part_size(char **text, const struct setup_machine *machine,
+                               const struct setup_answers *answers, struct err *err)
+{
+    const struct registry_config_info *info = &machine->registry;
+    char path[KEY_PATH_BYTES], value[24];
+
+    format_s3_path(string_has_prefix(info->storage_driver, "s3") ? info->storage_driver : "s3",
+                   "multipartcopychunksize", path);
+    snprintf(value, sizeof(value), "%d", MANAGED_STORE_COPY_PART_BYTES);
+    if (answers->store.managed_directory[0] != '\0')
+        return info->copy_part_bytes == 0 ? yaml_edit_set(text, path, value, err) : 0;
+    if (setup_machine_is_configured(machine) &&
+        admin_garage_files_get_directory(machine->settings) &&
+        info->copy_part_bytes == MANAGED_STORE_COPY_PART_BYTES)
+        return yaml_edit_remove(text, path, err);
+    return 0;
+}
+
 /* Tunes a new cluster or a new store. A file that cannot be edited still works, only slower. */
 static int tune_registry_config(char **text, const struct setup_machine *machine,
                                 const struct setup_answers *answers, struct err *err)
@@ -163,8 +183,11 @@ static int tune_registry_config(char **text, const struct setup_machine *machine
     int r = 0;
 
     if (answers->directory[0] == '\0' &&
-        (is_new_cluster || strcmp(answers->minio_url, machine->configured_values.minio_url) != 0))
+        (is_new_cluster || strcmp(answers->minio_url, machine->configured_values.minio_url) != 0)) {
         r = edit_copy_threshold(text, machine, answers, err);
+        if (r != -ENOMEM)
+            r = edit_copy_part_size(text, machine, answers, err);
+    }
     if (r != -ENOMEM && is_new_cluster && machine->registry.uses_tls &&
         !machine->registry.has_http2_setting)
         r = yaml_edit_set(text, "http.http2.disabled", "true", err);

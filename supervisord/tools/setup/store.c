@@ -11,6 +11,7 @@
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/http.h"
 
@@ -259,7 +260,7 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_choic
     return 0;
 }
 
-static void format_group(const struct settings_store *store, struct strbuf *text)
+static void format_group(const struct settings_store *store, int major_version, struct strbuf *text)
 {
     strbuf_format(text, "{\n        kind = \"%s\";\n", store_kind_names[store->kind]);
     if (store->is_consistent)
@@ -274,7 +275,8 @@ static void format_group(const struct settings_store *store, struct strbuf *text
         strbuf_format(text, "        peer_ports = ( %u );\n", store->peer_ports[0]);
     if (store->managed_directory[0] != '\0') {
         strbuf_format(text, "        managed_directory = \"%s\";\n", store->managed_directory);
-        strbuf_format(text, "        download_mib = %d;\n", MANAGED_STORE_DOWNLOAD_MIB);
+        strbuf_format(text, "        download_mib = %d;\n",
+                      admin_registry_program_get_download_mib(major_version));
     }
     strbuf_add(text, "    }");
 }
@@ -288,7 +290,13 @@ int setup_store_edit_config(char **text, const struct setup_machine *machine,
     if (find_configured_store(machine, answers))
         return 0;
     if (store_kind_get(answers->store.kind)->health_api != STORE_HEALTH_API_MINIO) {
-        format_group(&answers->store, &group);
+        /* A new cluster's version is chosen later, which adapts the group. */
+        const int major_version =
+            setup_machine_is_configured(machine)
+                ? admin_registry_program_get_version(&machine->settings->registries[0])
+                : 2;
+
+        format_group(&answers->store, major_version, &group);
         return settings_edit_set(text, STORE_GROUP_PATH, buffer, err);
     }
     if (setup_machine_is_configured(machine) &&

@@ -99,6 +99,13 @@ class Upgrades(Case):
         admin("registry", "downgrade")
         self.assertEqual(REGHA_CONF.read_text(), before)
 
+    def test_own_store_keeps_its_memory_per_download(self):
+        REGHA_CONF.write_text(
+            REGHA_CONF.read_text().replace(" config = ", " store = { download_mib = 14; }; config = ")
+        )
+        upgrade()
+        self.assertIn("download_mib = 14;", REGHA_CONF.read_text())
+
     def test_only_the_new_program_must_be_installed(self):
         install_only(2)
         self.check_refusal("regha-distribution", "--confirm", "--force")

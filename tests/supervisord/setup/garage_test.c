@@ -91,7 +91,9 @@ static void test_only_a_new_file_is_tuned(void **unused)
     (void)unused;
     assert_int_equal(update(""), 0);
     assert_true(toml_edit_has(&text, "block_size", "\"1MiB\""));
+    assert_true(toml_edit_has(&text, "s3_api.copy_parts_without_reading", "true"));
     assert_int_equal(update("block_size = \"10MiB\"\n"), 0);
+    assert_false(toml_edit_has(&text, "s3_api.copy_parts_without_reading", NULL));
     assert_false(toml_edit_has(&text, "rpc_timeout_msec", NULL));
     assert_true(toml_edit_has(&text, "block_size", "\"10MiB\""));
 }

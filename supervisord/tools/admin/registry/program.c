@@ -7,6 +7,7 @@
 
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
 
 #define VERSION_3_COMMAND                                                                          \
@@ -52,6 +53,25 @@ static int keep_path_style(struct admin_target *target, struct err *err)
     return admin_target_set_keys(target, keys, err);
 }
 
+int admin_registry_program_get_download_mib(int major_version)
+{
+    return major_version == 3 ? MANAGED_STORE_VERSION_3_DOWNLOAD_MIB : MANAGED_STORE_DOWNLOAD_MIB;
+}
+
+/* Replaces only the value that setup writes for the other version. */
+static int adapt_download_memory(const struct admin_target *target, int major_version,
+                                 struct err *err)
+{
+    const struct settings_store *store = &target->registry->store;
+    char value[16];
+
+    if (store->managed_directory[0] == '\0' ||
+        store->download_mib != admin_registry_program_get_download_mib(major_version == 3 ? 2 : 3))
+        return 0;
+    snprintf(value, sizeof(value), "%d", admin_registry_program_get_download_mib(major_version));
+    return admin_target_set_conf(target, "store.download_mib", value, err);
+}
+
 int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err)
 {
     char name[REGISTRY_NAME_BYTES];
@@ -59,6 +79,8 @@ int admin_registry_program_select(struct admin_target *target, int major_version
     int r = admin_target_set_conf(target, "command", major_version == 3 ? VERSION_3_COMMAND : NULL,
                                   err);
 
+    if (r >= 0)
+        r = adapt_download_memory(target, major_version, err);
     if (r < 0)
         return r;
     memcpy(name, target->registry->params.name, sizeof(name));

@@ -18,9 +18,13 @@ bool admin_registry_program_is_installed(int major_version);
  */
 int admin_registry_program_get_version(const struct settings_registry *registry);
 
+/* The value of store.download_mib for a Garage that setup creates. */
+int admin_registry_program_get_download_mib(int major_version);
+
 /*
- * Edits the registry's command, and whatever the new version needs to reach the same storage. The
- * target then describes the result, and earlier pointers into its settings are invalid.
+ * Edits the registry's command, its memory per download, and whatever the new version needs to reach
+ * the same storage. The target then describes the result, and earlier pointers into its settings
+ * are invalid.
  */
 int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err);
 

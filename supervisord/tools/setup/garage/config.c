@@ -10,7 +10,7 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/syntax/toml_edit.h"
 
-/* Garage holds at least four blocks in memory for each download. */
+/* Garage holds two to four blocks in memory for each download. */
 #define BLOCK_SIZE "\"1MiB\""
 
 enum rule { REQUIRED, DEFAULT };
@@ -113,6 +113,8 @@ int setup_garage_config_update(const struct setup_garage_config *config, struct 
     set(&editor, REQUIRED, "rpc_secret", "\"%s\"", config->rpc_secret);
     set(&editor, REQUIRED, "s3_api.s3_region", "\"" SETUP_GARAGE_REGION "\"");
     set(&editor, REQUIRED, "s3_api.api_bind_addr", "\"%s:%d\"", any, MANAGED_STORE_S3_PORT);
+    if (is_new) /* It changes ETags. Only a Garage with regha's patches reads it. */
+        set(&editor, DEFAULT, "s3_api.copy_parts_without_reading", "true");
     set(&editor, has_admin_port_on_all_addresses(text) ? DEFAULT : REQUIRED, "admin.api_bind_addr",
         "\"127.0.0.1:%d\"", MANAGED_STORE_ADMIN_PORT);
     set(&editor, REQUIRED, "admin.admin_token", "\"%s\"", config->admin_token);
