@@ -46,10 +46,10 @@ SKOPEO_LAYER_BYTES = (3 * MB, 2 * MB, 300_000, 100_000, 1000)
 MANIFEST_READS, NOBODY = 20, 65534
 
 
-def write_new_image(directory):
-    """Writes a small image in skopeo's format "dir". It shares no blob with another."""
+def write_new_image(directory, layer_bytes):
+    """Writes an image in skopeo's format "dir". It shares no blob with another."""
     config = json.dumps({"architecture": "amd64", "os": "linux", "author": os.urandom(8).hex()}).encode()
-    layers = [os.urandom(size) for size in SKOPEO_LAYER_BYTES]
+    layers = [os.urandom(size) for size in layer_bytes]
     manifest = {
         "schemaVersion": 2,
         "mediaType": MANIFEST_TYPE,
@@ -133,14 +133,14 @@ class Side:
 
         wait_for("quiet disks", is_quiet, 120, 1)
 
-    def skopeo_ms(self, is_push):
+    def skopeo_ms(self, is_push, layer_bytes=SKOPEO_LAYER_BYTES):
         """Each run is a new client without root, whose cache is empty. The certificate names only the VIP."""
         with tempfile.TemporaryDirectory(dir="/dev/shm") as home:
             os.chown(home, NOBODY, NOBODY)
             side, images = "src", [f"docker://{self.client.host}/skopeo:latest", f"dir:{home}/image"]
             if is_push:
                 side, images = "dest", images[::-1]
-                write_new_image(pathlib.Path(home, "image"))
+                write_new_image(pathlib.Path(home, "image"), layer_bytes)
             user = f"nsenter --net=/run/netns/{self.client.namespace} --setuid={NOBODY} --setgid={NOBODY}".split()
             skopeo = f"env -i HOME={home} XDG_RUNTIME_DIR={home} /usr/bin/skopeo copy --preserve-digests".split()
             options = f"--{side}-tls-verify=false", f"--{side}-creds={':'.join(self.client.login)}"

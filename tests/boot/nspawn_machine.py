@@ -264,6 +264,7 @@ class Machine:
         self.status("systemctl", "is-system-running", "--wait", seconds=BOOT_TIMEOUT_S)
         if self.memory_mib:
             limit = "memory.limit_in_bytes" if memory_v1 else "payload/memory.max"
+            self.memory_events = cgroups[-1] / ("memory.oom_control" if memory_v1 else "payload/memory.events")
             (cgroups[-1] / limit).write_text(f"{self.memory_mib}M")
 
     def _find_leader(self):

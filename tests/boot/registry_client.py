@@ -214,6 +214,14 @@ class Command:
             raise ContentError(f"{self._base}{kind}/{reference} has the digest {digest(data)}")
         return data
 
+    def read_ranges(self, blob_digest, starts, length):
+        """Returns the multipart body of one request for all ranges."""
+        self._headers["Range"] = "bytes=" + ",".join(f"{start}-{start + length - 1}" for start in starts)
+        try:
+            return self.request("GET", f"blobs/{blob_digest}", 206).body
+        finally:
+            del self._headers["Range"]
+
     def pull(self, reference):
         data = self.read("manifests", reference)
         manifest = json.loads(data)

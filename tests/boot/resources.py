@@ -24,6 +24,12 @@ def server_mib(node):
     return sizes
 
 
+def count_memory_kills(node):
+    """For a machine with `memory_mib`. With cgroup v1, a kill counts only in the victim's own group."""
+    files = node.memory_events.parent.rglob(node.memory_events.name)
+    return sum(int(re.search(r"^oom_kill (\d+)", file.read_text(), re.M)[1]) for file in files)
+
+
 def cpu_seconds(nodes):
     """By program. A process that has ended counts for its parent."""
     seconds = collections.Counter()

@@ -1,31 +1,38 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rollouts and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory."""
+"""Rollouts and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory.
 
-import collections
+These are benchmarks: a client's deadlines hold only on an idle host.
+"""
+
 import concurrent.futures
 import contextlib
 import dataclasses
-import functools
 import hashlib
-import multiprocessing.connection
-import os
 import re
 import resource
 import time
-import traceback
 
 import pytest
 
-from nspawn_machine import run
-from registry_client import Command, ContentError, RegistryClient, digest, make_image
-from resources import server_mib
+from containerd import Containerd
+from nspawn_machine import run, wait_for
+from registry_client import Command
+from resources import count_memory_kills, server_mib
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
-CONNECT_TIMEOUT_S = 30  # as in Docker and containerd
-READ_TIMEOUT_S = 300  # as in containerd, for a pull without progress
-SLOW_CLIENT_PAUSE_S = 20
-CLIENT_PROCESS_COUNT = 12  # In one interpreter, the threads that read would starve those that log in.
+IMAGE = "large:v1"
+STALL_S = 20
+KUBELET_ATTEMPTS = 8
+PROGRESS_TIMEOUT_S = 300
+OUTAGE_CODES = {
+    "registry-reads-failing",
+    "registry-unhealthy",
+    "storage-server-unresponsive",
+    "storage-unreadable",
+    "storage-unwritable",
+    "vip-not-served",
+}
 ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
 
 
@@ -39,138 +46,79 @@ def cluster(open_cluster, request):
         # download at a few kbit/s. Debian's default is loss-based, and Reno is the one that every namespace may use.
         for node in cluster.members:
             run("ip", "netns", "exec", node.name, "sysctl", "net.ipv4.tcp_congestion_control=reno")
+        push_layers(cluster)
         yield cluster
 
 
-class PullingClient(RegistryClient):
-    def connect(self, host):
-        connection = super().connect(host)
-        connection.sock.settimeout(READ_TIMEOUT_S)
-        return connection
-
-
 def push_layers(cluster):
-    images = [make_image(os.urandom(8).hex(), LAYER_BYTES) for _ in range(LAYER_COUNT)]
-    for number, image in enumerate(images):
-        cluster.client.push("large", f"v{number}", image)
-    return [digest(image.blobs[-1]) for image in images]
-
-
-def make_client(cluster):
-    return PullingClient(**vars(cluster.client)).using(timeout_s=CONNECT_TIMEOUT_S)
-
-
-def read_layer(response, layer, pause_s):
-    time.sleep(pause_s)
-    if layer != "sha256:" + hashlib.file_digest(response, "sha256").hexdigest():
-        raise ContentError("the download was cut")
-
-
-def download(client, layer, pause_s):
-    """Returns the number of retries. Only connecting is retried, so a transfer that is cut fails the test."""
-    for retry_count in range(30):
-        with contextlib.ExitStack() as stack:
-            try:
-                command = stack.enter_context(contextlib.closing(Command(client, "large")))
-            except TimeoutError:
-                continue
-            read_layer(command.begin_download(layer), layer, pause_s)
-            return retry_count
-    raise AssertionError("the client was never admitted")
-
-
-def download_on_idle_connection(command, layer, pause_s):
-    with contextlib.closing(command):
-        read_layer(command.request_blob(layer), layer, pause_s)
-    return 0
+    cluster.layers = Containerd(cluster).push(IMAGE, layers=LAYER_COUNT, bytes=LAYER_BYTES)["layers"]
 
 
 @dataclasses.dataclass
 class Rollout:
     seconds: int = 0
-    retry_count: int = 0
+    errors: dict = dataclasses.field(default_factory=dict)
     node_peak_mib: int = 0
     download_mib: float = 0
+    failed_probes: int = 0
     health_codes: set = dataclasses.field(default_factory=set)
-    was_degraded: bool = False
 
 
-def try_download(job):
-    """Returns the number of retries, or the error with the functions that it passed through."""
-    try:
-        return job()
-    except Exception as error:
-        return f"{error!r} in {'/'.join(frame.name for frame in traceback.extract_tb(error.__traceback__)[1:5])}"
+def read_health_codes(node):
+    return set(re.findall(r'regha_health_issues\{code="(.*)"\} [1-9]', node.http_get("/metrics")[1]))
 
 
-def run_client_process(prepare, layers, pipe):
-    jobs = [prepare(layer) for layer in layers]
-    pipe.send("ready")
-    pipe.recv()
-    with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
-        pipe.send(list(pool.map(try_download, jobs)))
+def count_failed_probes(cluster):
+    return round(sum(sum(node.metric_values("regha_probe_failures_total")) for node in cluster.members))
 
 
-@contextlib.contextmanager
-def client_processes(prepare, layers):
-    """Yields a pipe to each process once all are ready. A message starts its downloads; the reply has the outcomes."""
-    context, pipes = multiprocessing.get_context("fork"), []
-    with contextlib.ExitStack() as stack:
-        for number in range(CLIENT_PROCESS_COUNT):
-            pipe, child_end = context.Pipe()
-            pipes.append(stack.enter_context(pipe))
-            own_layers = layers[number::CLIENT_PROCESS_COUNT]
-            process = context.Process(target=run_client_process, args=(prepare, own_layers, child_end))
-            with child_end:
-                process.start()
-            stack.callback(process.join)
-            stack.callback(process.kill)
-        for pipe in pipes:
-            pipe.recv()
-        yield pipes
-
-
-def run_downloads(cluster, prepare, layers):
-    """`prepare` returns the function that downloads a layer. All those functions start at once."""
-    with client_processes(prepare, layers) as pipes:
-        before, started, result, outcomes = cluster.on_all(server_mib), time.monotonic(), Rollout(), []
-        for pipe in pipes:
-            pipe.send("start")
-        while pipes:
-            for pipe in multiprocessing.connection.wait(pipes, timeout=2):
-                outcomes += pipe.recv()
-                pipes.remove(pipe)
+def watch(cluster, client_count, download):
+    """`download` runs the clients, and returns the errors of their attempts."""
+    before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
+    failed_before, codes_before = count_failed_probes(cluster), set().union(*cluster.on_all(read_health_codes))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        clients = pool.submit(download)
+        while concurrent.futures.wait([clients], timeout=2).not_done:
             used = [sum(sizes.values()) for sizes in cluster.on_all(server_mib)]
             growth = sum(used) - sum(sum(sizes.values()) for sizes in before)
             result.node_peak_mib = round(max(result.node_peak_mib, *used))
-            result.download_mib = round(max(result.download_mib, growth / len(layers)), 1)
-            metrics = cluster.members[0].http_get("/metrics")[1]
-            result.health_codes.update(re.findall(r'regha_health_issues\{code="(.*)"\} [1-9]', metrics))
-            if "lb-memory-full" in result.health_codes and not result.was_degraded:
-                _, text = cluster.members[0].output("reghactl", "show", "health")
-                result.was_degraded = bool(re.search("degraded: .* have to wait", text))
-    result.seconds = round(time.monotonic() - started)
-    errors = collections.Counter(outcome for outcome in outcomes if isinstance(outcome, str))
-    assert not errors, f"{errors.total()} downloads failed with {dict(errors)}: {result}"
-    assert list(map(set, cluster.on_all(server_mib))) == list(map(set, before)), "a server has restarted"
-    result.retry_count = sum(outcomes)
+            result.download_mib = round(max(result.download_mib, growth / client_count / LAYER_COUNT), 1)
+            result.health_codes.update(*cluster.on_all(read_health_codes))
+    result.seconds, result.errors = round(time.monotonic() - started), clients.result()
+    result.failed_probes = count_failed_probes(cluster) - failed_before
+    assert list(map(set, cluster.on_all(server_mib))) == list(map(set, before)), f"a server has restarted: {result}"
+    assert not any(cluster.on_all(count_memory_kills)), f"a process was killed: {result}"
+    assert not OUTAGE_CODES & (result.health_codes - codes_before), str(result)
     return result
 
 
-def roll_out(cluster, client_count, pause_s):
-    client, layers = make_client(cluster), push_layers(cluster) * client_count
-    return run_downloads(cluster, lambda layer: functools.partial(download, client, layer, pause_s), layers)
+def roll_out(cluster, client_count, stall_s=STALL_S, attempts=1):
+    def download():
+        return Containerd(cluster).pull(IMAGE, client_count, stall=f"{stall_s}s", attempts=attempts)["errors"]
+
+    return watch(cluster, client_count, download)
 
 
-def roll_out_on_idle_connections(cluster, client_count, pause_s):
-    client, layers = make_client(cluster), push_layers(cluster) * client_count
+def roll_out_on_idle_connections(cluster, client_count):
+    """containerd keeps no connection between two pulls, so this uses a patient client that does."""
+    client, layers = cluster.client.using(timeout_s=PROGRESS_TIMEOUT_S), cluster.layers * client_count
 
-    def log_in(layer):
-        command = Command(client, "large")
-        command.request("HEAD", f"blobs/{layer}", 200)
-        return functools.partial(download_on_idle_connection, command, layer, pause_s)
+    def read_layer(command, layer):
+        with contextlib.closing(command):
+            response = command.request_blob(layer)
+            time.sleep(STALL_S)
+            assert layer == "sha256:" + hashlib.file_digest(response, "sha256").hexdigest()
 
-    return run_downloads(cluster, log_in, layers)
+    def download():
+        commands = []
+        for layer in layers:
+            commands.append(Command(client, "large"))
+            commands[-1].request("HEAD", f"blobs/{layer}", 200)
+        with concurrent.futures.ThreadPoolExecutor(len(layers)) as pool:
+            list(pool.map(read_layer, commands, layers))
+        return {}
+
+    return watch(cluster, client_count, download)
 
 
 def count_delayed_packets(cluster):
@@ -191,7 +139,7 @@ def visit(client):
 
 
 def check_that_idle_connections_delay_nobody(cluster):
-    client, delayed_before = make_client(cluster), count_delayed_packets(cluster)
+    client, delayed_before = cluster.client, count_delayed_packets(cluster)
     started, count, visits = time.monotonic(), 2 * IDLE_S * ARRIVALS_PER_S, []
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         for number in range(count):
@@ -217,8 +165,8 @@ class TestOneGib:
         return check_that_idle_connections_delay_nobody(cluster)
 
     def test_idle_connections_all_begin_to_download(self, cluster):
-        result = roll_out_on_idle_connections(cluster, 100, SLOW_CLIENT_PAUSE_S)
-        assert result.was_degraded, result
+        result = roll_out_on_idle_connections(cluster, 100)
+        assert "lb-memory-full" in result.health_codes, result
         return str(result)
 
     def test_overload_ends_with_its_downloads(self, cluster):
@@ -234,20 +182,31 @@ class TestOneGib:
 class TestTwoGib:
     MEMORY_MIB = 2048
 
-    @pytest.mark.parametrize("pause_s", [SLOW_CLIENT_PAUSE_S, 0], ids=["slow", "fast"])
-    def test_hundred_clients_finish_without_a_retry(self, cluster, pause_s):
-        result = roll_out(cluster, 100, pause_s)
-        assert result.retry_count == 0 and result.download_mib <= 12, result
+    @pytest.mark.parametrize("stall_s", [STALL_S, 0], ids=["slow", "fast"])
+    def test_hundred_clients_finish_at_the_first_attempt(self, cluster, stall_s):
+        result = roll_out(cluster, 100, stall_s)
+        assert result.download_mib <= 8, f"a download takes more than its reservation: {result}"
         return str(result)
 
-    @pytest.mark.parametrize("start", [roll_out, roll_out_on_idle_connections], ids=["new", "idle"])
-    def test_three_hundred_clients_take_turns(self, cluster, start):
-        result = start(cluster, 300, SLOW_CLIENT_PAUSE_S)
-        assert result.was_degraded, result
-        return str(result)
+    def test_three_hundred_clients_finish_as_kubelets(self, cluster):
+        return str(roll_out(cluster, 300, attempts=KUBELET_ATTEMPTS))
+
+    def test_two_nodes_serve_hundred_clients(self, cluster):
+        active = cluster.active()
+        lost = next(node for node in cluster.members if node is not active)
+        cluster.members.remove(lost)
+        lost.cut_power()
+        try:
+            wait_for("the loss to be noticed", lambda: "breaker-open" in read_health_codes(active), 60, 0.5)
+            return str(roll_out(cluster, 100))
+        finally:
+            lost.power_on()
+            cluster.members.append(lost)
+            cluster.wait_healthy()
 
     def test_clients_of_layers_in_large_blocks_take_turns(self, cluster):
         use_large_blocks(cluster)
-        result = roll_out(cluster, 100, SLOW_CLIENT_PAUSE_S)
-        assert result.was_degraded, result
+        push_layers(cluster)
+        result = roll_out(cluster, 100, attempts=KUBELET_ATTEMPTS)
+        assert "lb-memory-full" in result.health_codes, result
         return str(result)

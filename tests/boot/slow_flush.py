@@ -19,6 +19,7 @@ REQUEST_HEADER, REPLY_HEADER = struct.Struct("=IIQ24x"), struct.Struct("=IiQ")
 TRANSFER = struct.Struct("=8xQI20x")  # fuse_read_in and fuse_write_in
 BIG_WRITES, WRITEBACK_CACHE, MAX_PAGES = 1 << 5, 1 << 16, 1 << 22
 TRANSFER_BYTES_MAX = 1 << 20
+READ_AHEAD_BYTES = 128 << 10  # Without it, the kernel would send a request for each page.
 FILE_MODE = 0o100600
 
 
@@ -62,7 +63,7 @@ def answer(opcode, body, image_fd, delay_file):
         time.sleep(float(delay_file.read_text()) / 1000)
     if opcode == INIT:
         flags, pages = BIG_WRITES | WRITEBACK_CACHE | MAX_PAGES, TRANSFER_BYTES_MAX // 4096
-        return struct.pack("=4I4xI4xH34x", 7, 28, 0, flags, TRANSFER_BYTES_MAX, pages)
+        return struct.pack("=4I4xI4xH34x", 7, 28, READ_AHEAD_BYTES, flags, TRANSFER_BYTES_MAX, pages)
     if opcode in (GETATTR, SETATTR):
         return struct.pack("=Q8xQQ44xII20x", 3600, 1, os.fstat(image_fd).st_size, FILE_MODE, 1)
     return {OPEN: bytes(16), FSYNC: b"", FLUSH: b"", RELEASE: b""}.get(opcode)

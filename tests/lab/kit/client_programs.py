@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Today's releases of containerd, BuildKit, crane and the kubelet, built or fetched once into the lab's cache."""
+import hashlib
 import pathlib
+import shutil
 import tempfile
 import unittest
 
@@ -26,6 +28,23 @@ def build(module, version, programs, tags, parent="cmd"):
                           ("build", "-mod=mod", "-tags", tags, "-ldflags", "-s -w", "-o", f"{directory}/", *packages)):
                 golang.run(work, *words)
     return directory
+
+
+def build_containerd_client():
+    """The program of the directory containerd_client."""
+    sources = sorted(pathlib.Path(__file__).with_name("containerd_client").glob("*.go"))
+    checksum = hashlib.sha256(b"".join(source.read_bytes() for source in sources)).hexdigest()
+    program = golang.FOLDER / f"containerd_client-{CONTAINERD[1]}-{checksum[:12]}"
+    if not program.exists():
+        say("building containerd's registry client, once")
+        with tempfile.TemporaryDirectory() as work:
+            for source in sources:
+                shutil.copy(source, work)
+            golang.run(work, "mod", "init", "containerd_client")
+            golang.run(work, "get", "@".join(CONTAINERD[:2]))
+            golang.run(work, "vet", "-mod=mod")
+            golang.run(work, "build", "-mod=mod", "-o", program)
+    return program
 
 
 def find_crane():
