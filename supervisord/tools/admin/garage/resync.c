@@ -14,6 +14,7 @@
 
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
 #define TRANQUILITY          "resync-tranquility"
+#define TRANQUILITY_BYTES    16U
 #define DEFAULT_TRANQUILITY  "2"
 
 struct selection {
@@ -42,6 +43,32 @@ static int call_server(const struct admin_resync *resync, const struct admin_lay
                                  NULL, err);
 }
 
+static int get_tranquility(const struct admin_resync *resync, const struct admin_layout_role *role,
+                           char ret_value[TRANQUILITY_BYTES], struct err *err)
+{
+    const struct admin_api_server_call query = {"GetWorkerVariable", role->id,
+                                                "{\"variable\":\"" TRANQUILITY "\"}"};
+    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
+    const int r = admin_api_call_server(resync->api, query, &answer, err);
+
+    if (r < 0)
+        return r;
+    const char *value = admin_reader_get_text(answer, TRANQUILITY);
+    const size_t length = MIN(strspn(value, "0123456789"), TRANQUILITY_BYTES - 1);
+    memcpy(ret_value, value, length);
+    ret_value[length] = '\0';
+    return 0;
+}
+
+static int set_tranquility(const struct admin_resync *resync, const struct admin_layout_role *role,
+                           const char *value, struct err *err)
+{
+    char body[TRANQUILITY_BYTES + 64];
+
+    snprintf(body, sizeof(body), "{\"variable\":\"" TRANQUILITY "\",\"value\":\"%s\"}", value);
+    return call_server(resync, role, "SetWorkerVariable", body, err);
+}
+
 /*
  * By default the worker sleeps twice as long as each block took, so a busy server hardly catches
  * up. Garage stores the new value. An operator's other choice stays.
@@ -49,15 +76,26 @@ static int call_server(const struct admin_resync *resync, const struct admin_lay
 static int remove_default_pauses(const struct admin_resync *resync,
                                  const struct admin_layout_role *role, struct err *err)
 {
-    const struct admin_api_server_call query = {"GetWorkerVariable", role->id,
-                                                "{\"variable\":\"" TRANQUILITY "\"}"};
-    CLEANUP(admin_api_free_answer) struct json_object *answer = NULL;
-    const int r = admin_api_call_server(resync->api, query, &answer, err);
+    char value[TRANQUILITY_BYTES];
+    const int r = get_tranquility(resync, role, value, err);
 
-    if (r < 0 || strcmp(admin_reader_get_text(answer, TRANQUILITY), DEFAULT_TRANQUILITY) != 0)
+    if (r < 0 || strcmp(value, DEFAULT_TRANQUILITY) != 0)
         return r;
-    return call_server(resync, role, "SetWorkerVariable",
-                       "{\"variable\":\"" TRANQUILITY "\",\"value\":\"0\"}", err);
+    return set_tranquility(resync, role, "0", err);
+}
+
+/*
+ * Garage 2.5 forgets the errors of retried blocks, but lets its idle worker sleep on, so that lost
+ * blocks would look healed. Setting a variable wakes the worker. That fails on a full disk, which
+ * has a report of its own.
+ */
+static void wake_worker(const struct admin_resync *resync, const struct admin_layout_role *role)
+{
+    char value[TRANQUILITY_BYTES];
+    struct err ignored_err;
+
+    if (get_tranquility(resync, role, value, &ignored_err) == 0)
+        (void)set_tranquility(resync, role, value, &ignored_err);
 }
 
 static int list_workers(const struct admin_resync *resync, const struct admin_layout_role *role,
@@ -77,9 +115,13 @@ static int retry_failed_blocks(const struct admin_resync *resync,
                                const struct admin_layout_role *role, struct err *err)
 {
     struct admin_workers workers = {.error_count = 0};
-    const int r = list_workers(resync, role, &workers, err);
+    int r = list_workers(resync, role, &workers, err);
 
-    return r < 0 ? r : admin_block_errors_retry(resync->api, role->id, workers.error_count, err);
+    if (r == 0)
+        r = admin_block_errors_retry(resync->api, role->id, workers.error_count, err);
+    if (r == 0 && workers.error_count > 0)
+        wake_worker(resync, role);
+    return r;
 }
 
 static int count_failed_blocks(const struct admin_resync *resync,
