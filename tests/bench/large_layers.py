@@ -9,7 +9,7 @@ Steps:
   life    Only on the cluster: one layer is pushed, pulled, backed up and collected.
   commit  Only on the cluster: layers with the number of blocks of 2 and 20 GB are pushed and collected.
 
-The disks are files in $TMPDIR, and take four times the layer's size.
+The disks are in memory, and take up to four times the layer's size. The backup is in $TMPDIR.
 """
 
 import argparse
@@ -200,6 +200,8 @@ class Benchmark:
         self.first.shell("reghactl user enable-roles --node-proxy")
         self.cluster.wait_healthy()
         self.failed_before = count_failed_probes(self.cluster.members)
+        # This costs as much as the X25519 of Go's clients. Some hosts prefer P-384, which is several times slower.
+        self.cluster.client.tls.set_ecdh_curve("prime256v1")
         for port in 5000, 443:
             clients = self.cluster.client.using(host=f"{VIP}:{port}"), self.sides[1].client
             compare(clients, f"s for {HEAD_CLIENTS * HEADS_PER_CLIENT} HEADs on port {port}", ask_for_manifests, 5)
