@@ -25,6 +25,7 @@ endfunction()
 add_kept_tests(kept/node node 300 20 sanitized)
 add_kept_tests(kept/files n1 300 10 sanitized)
 add_kept_tests(kept/peers wire 300 5 sanitized)
+add_kept_tests(kept/lines lines 900 20 plain)
 # The prefix lab/ keeps the tests that are long or need a store out of the quick check.
 add_kept_tests(lab/kept/s3 s3 900 20 sanitized)
 add_kept_tests(lab/kept/garage garage 900 30 sanitized)

@@ -7,6 +7,7 @@ tests/boot/kept_store.py records the booted parts. All keys and passwords are ma
 
 Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, COMMAND-options.txt, node/routes.txt,
 s3/environment, each commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result.
+The files in lines begin as commands without facts; see lines_stage.py.
 Review these afterwards: in journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt
 what depends on how busy the machine is.
 """
@@ -22,6 +23,7 @@ import answers
 import formats_record
 import garage_stage
 import journal
+import lines_stage
 import members_stage
 import peers_test
 import programs
@@ -407,7 +409,8 @@ def write_lists(kept, tree):
 
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
-         "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record}
+         "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
+         "lines": lines_stage.record}
 
 
 def main(tree, parts):
