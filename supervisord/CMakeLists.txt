@@ -3,7 +3,7 @@
 regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bundle_step policy/bundle_trial
   cluster/join_frame cluster/peer_status cluster/request_frame cluster/tlv
   commands/line settings/derive/endpoint_rule
-  console/health/cause core/state/push_activity settings/model/protection
+  console/health/cause core/state/push_activity settings/model/cluster_state settings/model/protection
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
   distribution/registry_version tools/setup/registry/choice
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover

@@ -17,7 +17,8 @@
 
 static struct world_registry *find_registry_from_argument(struct command_call *call)
 {
-    return command_call_find_registry(call, call->argument_count > 0 ? call->arguments[0] : NULL);
+    return command_call_find_registry(call, call->line.argument_count > 0 ? call->line.arguments[0]
+                                                                          : NULL);
 }
 
 static int request_config_file_read(struct command_call *call, command_handler *on_files_read)
@@ -163,18 +164,19 @@ int command_bundle_publish(struct command_call *call)
 
 int command_bundle_rollback(struct command_call *call)
 {
-    if (call->argument_count == 1 && !command_call_imply_registry(call, 0))
+    if (call->line.argument_count == 1 && !command_call_imply_registry(call, 0))
         return WORLD_COMMAND_USAGE_ERROR;
     struct world_registry *registry = find_registry_from_argument(call);
     char *end;
-    const unsigned long long generation = strtoull(call->arguments[1], &end, 10);
+    const unsigned long long generation = strtoull(call->line.arguments[1], &end, 10);
 
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;
     if (*end != '\0' || generation == 0)
         return command_call_finish(
             call, WORLD_COMMAND_USAGE_ERROR,
-            "invalid generation number \"%.40s\"; see reghactl bundle history", call->arguments[1]);
+            "invalid generation number \"%.40s\"; see reghactl bundle history",
+            call->line.arguments[1]);
     return start_publishing_config(call, registry, generation);
 }
 

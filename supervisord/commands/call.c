@@ -91,33 +91,47 @@ struct world_registry *command_call_find_registry(struct command_call *call, con
     return NULL;
 }
 
-int command_call_report_usage(struct command_call *call)
+int command_call_report_usage(struct command_call *call, const char *format, ...)
 {
-    fputs("usage: ", call->out);
-    command_help_write_synopsis(command_help_find(call->definition->name), call->out);
-    fputc('\n', call->out);
-    return WORLD_COMMAND_USAGE_ERROR;
+    char synopsis[CLI_HELP_TEXT_BYTES];
+    va_list args;
+
+    va_start(args, format);
+    vfprintf(call->out, format, args);
+    va_end(args);
+    return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR, "\nusage: %s",
+                               cli_help_format_synopsis(call->line.command, synopsis));
 }
 
-static bool insert_argument(struct command_call *call, size_t index, const char *name)
+int command_call_report_unknown_node(struct command_call *call, const char *name)
 {
-    if (call->parsed_command.count == CONTROL_LINE_MAX_ARGS) {
-        fprintf(call->out, "%s\n", line_error_text(LINE_ERROR_TOO_MANY_ARGS));
-        return false;
-    }
-    memmove(&call->arguments[index + 1], &call->arguments[index],
-            (call->argument_count - index) * sizeof(call->arguments[0]));
+    const struct world *world = &call->context->core->world;
+    const char *nearest_name = NULL;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        nearest_name =
+            edit_distance_pick_closer(name, nearest_name, world->nodes[i]->settings.name);
+    return command_call_finish(
+        call, WORLD_COMMAND_USAGE_ERROR, "there is no node \"%.40s\"%s%s; see reghactl show nodes",
+        name, nearest_name ? "; the closest match is " : "", nearest_name ? nearest_name : "");
+}
+
+static void insert_argument(struct command_call *call, size_t index, const char *name)
+{
+    memmove(&call->line.arguments[index + 1], &call->line.arguments[index],
+            (call->line.argument_count - index) * sizeof(call->line.arguments[0]));
     snprintf(call->implied_name, sizeof(call->implied_name), "%s", name);
-    call->arguments[index] = call->implied_name;
-    call->argument_count++;
-    return true;
+    call->line.arguments[index] = call->implied_name;
+    call->line.argument_count++;
 }
 
 bool command_call_imply_registry(struct command_call *call, size_t index)
 {
     const struct world_registry *registry = command_call_find_registry(call, NULL);
 
-    return registry && insert_argument(call, index, registry->settings.params.name);
+    if (registry)
+        insert_argument(call, index, registry->settings.params.name);
+    return registry != NULL;
 }
 
 bool command_call_imply_router(struct command_call *call, size_t index)
@@ -131,5 +145,7 @@ bool command_call_imply_router(struct command_call *call, size_t index)
             name = NULL;
     if (!name)
         fputs("specify the name of a virtual router; see reghactl show routers\n", call->out);
-    return name && insert_argument(call, index, name);
+    else
+        insert_argument(call, index, name);
+    return name != NULL;
 }

@@ -15,9 +15,10 @@
 #ifndef SUPERVISORD_COMMANDS_CALL_H
 #define SUPERVISORD_COMMANDS_CALL_H
 
+#include "base/cli/help.h"
+#include "base/cli/line.h"
 #include "base/log.h"
 #include "base/macro.h"
-#include "base/text/command_help.h"
 #include "supervisord/commands/line.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/show.h"
@@ -64,20 +65,15 @@ enum command_target_node {
     COMMAND_RUNS_ON_ACTIVE_NODE,
 };
 
-/* How reghad runs a command. Each has an entry of the same name in base/text/command_help.c. */
+/* How reghad runs a command. Each has an entry of the same name in base/cli/table.c. */
 struct command_definition {
-    const char *name;          /* For example "show info". */
-    size_t min_args, max_args; /* Allowed number of arguments. */
+    const char *name; /* For example "show info". */
     enum command_permission_level required_permission;
-    /* The command changes state. Such commands are logged and may not be abbreviated. */
-    bool is_mutating;
     enum command_target_node target_node;
-    /*
-     * The command's handler. NULL for a `show` command, which prints `show_topic` and accepts -j
-     * for JSON.
-     */
+    /* NULL for a `show` command, which prints `show_topic`. */
     command_handler *handler;
     enum show_topic show_topic;
+    bool writes_json; /* Otherwise -j wraps the handler's text in a JSON object. */
 };
 
 struct command_pending_state {
@@ -103,8 +99,7 @@ struct command_call {
     const struct command_definition *definition;
     char line_text[COMMAND_LINE_TEXT_BYTES]; /* The whole command as one string, for the journal. */
     struct parsed_command parsed_command;
-    size_t argument_count; /* Number of arguments after the command's name. */
-    char **arguments;
+    struct cli_line line;
     char implied_name[MAX(REGISTRY_NAME_BYTES, VRRP_PARAMS_NAME_BYTES)]; /* An omitted argument. */
     bool wants_json;
     struct monotime started_at, now;
@@ -165,8 +160,12 @@ const char *command_call_format_elapsed(const struct command_call *call,
  */
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name);
 
-/* Writes the command's synopsis, and returns WORLD_COMMAND_USAGE_ERROR. */
-int command_call_report_usage(struct command_call *call);
+/* Writes the error and the command's synopsis, and returns WORLD_COMMAND_USAGE_ERROR. */
+__attribute__((format(printf, 2, 3))) int command_call_report_usage(struct command_call *call,
+                                                                    const char *format, ...);
+
+/* Writes the error with the closest name, and returns WORLD_COMMAND_USAGE_ERROR. */
+int command_call_report_unknown_node(struct command_call *call, const char *name);
 
 /*
  * These insert the name of the only registry or virtual router as the argument `index`, so that the

@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "supervisord/commands/remote.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/console/format/field_table.h"
 
 /* Looking up the command in the table. */
 
@@ -111,14 +113,14 @@ static const struct command_definition *find_command_by_abbreviation(struct comm
         strbuf_add_item(&list, ",", " %s", matching_command->name);
         count++;
     }
-    if (count == 1 && !matching_command->is_mutating)
+    if (count == 1 && cli_table_find(matching_command->name)->is_read_only)
         return matching_command;
     if (count == 1)
         fprintf(call->out, "a command that makes changes cannot be abbreviated:%s\n", names);
     else if (count > 1)
         fprintf(call->out, "ambiguous command; it matches:%s\n", names);
     else if (!list_subcommands(call))
-        command_help_write_unknown(call->line_text, call->out);
+        cli_help_write_unknown(call->line_text, call->out);
     return NULL;
 }
 
@@ -164,14 +166,14 @@ static int extract_node_argument(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
 
-    for (size_t i = 0; i < call->argument_count; i++) {
-        const int node = settings_find_node(world->settings, call->arguments[i]);
+    for (size_t i = 0; i < call->line.argument_count; i++) {
+        const int node = settings_find_node(world->settings, call->line.arguments[i]);
 
         if (node < 0)
             continue;
-        call->argument_count--;
-        memmove(&call->arguments[i], &call->arguments[i + 1],
-                (call->argument_count - i) * sizeof(call->arguments[0]));
+        call->line.argument_count--;
+        memmove(&call->line.arguments[i], &call->line.arguments[i + 1],
+                (call->line.argument_count - i + 1) * sizeof(call->line.arguments[0]));
         return node;
     }
     return -1;
@@ -179,10 +181,36 @@ static int extract_node_argument(struct command_call *call)
 
 static bool wants_help(const struct command_call *call)
 {
-    for (size_t i = 0; i < call->argument_count; i++)
-        if (strcmp(call->arguments[i], "--help") == 0)
+    for (size_t i = 0; i < call->parsed_command.count; i++)
+        if (strcmp(call->parsed_command.args[i], "--help") == 0)
             return true;
     return false;
+}
+
+static bool is_name(const void *owner, enum cli_type type, const char *word)
+{
+    const struct world *world = owner;
+    const bool is_any = type == CLI_OBJECT;
+
+    return ((is_any || type == CLI_NODE) && world_find_node(world, word)) ||
+           ((is_any || type == CLI_REGISTRY) && world_find_registry(world, word)) ||
+           ((is_any || type == CLI_ROUTER) && world_find_router(world, word, AF_UNSPEC)) ||
+           ((is_any || type == CLI_PROBE) && world->probes &&
+            probe_set_find_state(world->probes, word));
+}
+
+static int parse_arguments(struct command_call *call)
+{
+    const size_t name_word_count = count_words(call->definition->name);
+    const struct cli_line_input input = {
+        .words = call->parsed_command.args + name_word_count,
+        .count = call->parsed_command.count - name_word_count,
+        .command = cli_table_find(call->definition->name),
+        .is_name = is_name,
+        .owner = &call->context->core->world,
+    };
+
+    return cli_line_parse(&input, &call->line);
 }
 
 static int validate_and_dispatch_command(struct command_call *call)
@@ -190,30 +218,22 @@ static int validate_and_dispatch_command(struct command_call *call)
     const struct command_definition *definition = call->definition;
     const struct world *world = &call->context->core->world;
 
-    if (wants_help(call) && command_help_write_topic(definition->name, call->out))
+    if (wants_help(call) && cli_help_write_topic(definition->name, call->out))
         return WORLD_COMMAND_DONE;
     if (call->is_from_other_node && definition->target_node == COMMAND_RUNS_LOCALLY)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "this command cannot be run from another node");
     if (call->permission_level < definition->required_permission)
         return report_permission_denied(call);
+    if (parse_arguments(call) < 0)
+        return command_call_report_usage(call, "%s", call->line.err.text);
     const int node =
         definition->target_node == COMMAND_RUNS_ON_NAMED_NODE ? extract_node_argument(call) : -1;
     if (node >= 0 && !world->nodes[node]->is_local && !call->is_from_other_node)
         return command_remote_forward(call, node);
     if (definition->target_node == COMMAND_RUNS_ON_NAMED_NODE && node < 0 &&
-        call->argument_count > definition->max_args && call->arguments[0][0] != '-')
-        return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                   "there is no node \"%.40s\"; see reghactl show nodes",
-                                   call->arguments[0]);
-    if (call->argument_count < definition->min_args || call->argument_count > definition->max_args)
-        return command_call_report_usage(call);
-    if (call->wants_json && definition->handler && definition->handler != command_gc_run &&
-        definition->handler != command_gc_usage && definition->handler != command_gc_verify &&
-        definition->handler != command_gc_undelete && definition->handler != command_gc_images)
-        return command_call_finish(
-            call, WORLD_COMMAND_USAGE_ERROR,
-            "-j works only with the commands show, gc, images, usage, verify and undelete");
+        call->line.argument_count == cli_table_count_arguments(call->line.command))
+        return command_call_report_unknown_node(call, call->line.arguments[0]);
     return definition->handler ? definition->handler(call) : command_table_run_show_command(call);
 }
 
@@ -228,10 +248,38 @@ static void log_command(struct command_call *call, int result)
             LOG_LEVEL_WARNING, &call->context->denied_command_log_limit, NS_PER_S, call->now,
             "control command denied: the user lacks permission" LOG_ID("a command was denied"),
             "uid=%u command=\"%s\"", (unsigned)call->uid, quoted_line);
-    if (result != WORLD_COMMAND_DENIED && call->definition->is_mutating && !wants_help(call))
+    if (result != WORLD_COMMAND_DENIED && !cli_table_find(call->definition->name)->is_read_only &&
+        !wants_help(call))
         log_info("control command executed" LOG_ID("a command was given"),
                  "uid=%u command=\"%s\" result=%s", (unsigned)call->uid, quoted_line,
                  world_command_result_name((enum world_command_result)result));
+}
+
+static void close_output(struct command_call *call)
+{
+    if (fclose(call->out) != 0)
+        call->output_bytes = 0; /* Out of memory: discard the incomplete output. */
+    call->out = NULL;
+}
+
+/* The node of the client does this, so it also works for a command that an older node has run. */
+static void wrap_output_in_json(struct command_call *call, int result)
+{
+    CLEANUP(cleanup_free_string) char *text = call->output_text;
+    const char *separator = "";
+
+    call->output_text = NULL;
+    call->output_bytes = 0;
+    call->out = open_memstream(&call->output_text, &call->output_bytes);
+    if (!call->out)
+        return;
+    fprintf(call->out, "{\"status\":%d,\"lines\":[", result);
+    for (char *rest = text; rest && *rest != '\0'; separator = ",") {
+        fputs(separator, call->out);
+        field_table_write_json_string(strsep(&rest, "\n"), call->out);
+    }
+    fputs("]}\n", call->out);
+    close_output(call);
 }
 
 /* Finishes the command, unless it is still pending and has time left. */
@@ -248,13 +296,13 @@ static int finish_command_unless_pending(struct command_call *call, int result)
             command_call_format_elapsed(call, duration), call->pending_state.description);
     const int result_for_metrics = result == COMMAND_RESULT_NO_REPLY ? WORLD_COMMAND_DONE : result;
     call->pending_state.poll_handler = NULL;
-    if (fclose(call->out) != 0)
-        call->output_bytes = 0; /* Out of memory: discard the incomplete output. */
-    call->out = NULL;
+    close_output(call);
     if (!call->definition) {
         command_count_invalid_input(call->context);
         return result;
     }
+    if (call->wants_json && !call->definition->writes_json && result >= 0 && !wants_help(call))
+        wrap_output_in_json(call, result);
     count_command_result(call->context, (size_t)(call->definition - command_table_entries),
                          result_for_metrics);
     log_command(call, result_for_metrics);
@@ -262,7 +310,7 @@ static int finish_command_unless_pending(struct command_call *call, int result)
 }
 
 /*
- * Copies the command's words and extracts -j. The words are sanitized, because they are echoed to
+ * Copies the command's words and extracts -j, which may also precede the name. The words are sanitized, because they are echoed to
  * terminals.
  */
 static void copy_arguments(struct command_call *call, const struct parsed_command *command)
@@ -272,7 +320,7 @@ static void copy_arguments(struct command_call *call, const struct parsed_comman
     call->parsed_command.count = 0;
     call->wants_json = false;
     for (size_t i = 0; i < command->count; i++) {
-        if (strcmp(command->args[i], "-j") == 0)
+        if (strcmp(command->args[i], "-j") == 0 || strcmp(command->args[i], "--json") == 0)
             call->wants_json = true;
         else
             call->parsed_command.args[call->parsed_command.count++] =
@@ -296,9 +344,6 @@ int command_run(struct command_call *call, const struct parsed_command *command,
         call->definition = find_command_by_abbreviation(call);
     if (!call->definition)
         return finish_command_unless_pending(call, WORLD_COMMAND_USAGE_ERROR);
-    const size_t name_word_count = count_words(call->definition->name);
-    call->argument_count = call->parsed_command.count - name_word_count;
-    call->arguments = call->parsed_command.args + name_word_count;
     return finish_command_unless_pending(call, validate_and_dispatch_command(call));
 }
 

@@ -114,24 +114,17 @@ static const struct wait_condition {
     {"ready", "registry", "registries", check_registry_is_ready},
     {"up", "probe", "probes", check_probe_is_up},
     {"heard", "node", "nodes", check_node_is_reachable},
-    {NULL, NULL, NULL, NULL},
 };
 
 static int poll_wait_condition(struct command_call *call)
 {
-    const char *const keyword = call->arguments[1], *const name = call->arguments[2];
+    const char *const keyword = call->line.arguments[1], *const name = call->line.arguments[2];
     const struct wait_condition *condition = wait_conditions;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     bool is_met = false;
 
-    while (condition->keyword && strcmp(condition->keyword, keyword) != 0)
+    while (strcmp(condition->keyword, keyword) != 0)
         condition++;
-    if (!condition->keyword)
-        return command_call_finish(
-            call, WORLD_COMMAND_USAGE_ERROR,
-            "unknown condition \"%.40s\"; expected active, backup, ready, up, heard or "
-            "redundant",
-            keyword);
     const char *current_state = condition->check(&call->context->core->world, name, &is_met);
     if (!current_state)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
@@ -257,7 +250,7 @@ static int poll_redundancy(struct command_call *call)
 /* Returns false after an error message. */
 static bool imply_name(struct command_call *call)
 {
-    const char *keyword = call->arguments[1];
+    const char *keyword = call->line.arguments[1];
 
     if (strcmp(keyword, "active") == 0 || strcmp(keyword, "backup") == 0)
         return command_call_imply_router(call, 2);
@@ -266,16 +259,17 @@ static bool imply_name(struct command_call *call)
 
 int command_condition_wait(struct command_call *call)
 {
-    const char *const timeout_text = call->arguments[0];
-    const bool is_redundancy = strcmp(call->arguments[1], "redundant") == 0;
+    const char *const timeout_text = call->line.arguments[0];
+    const bool is_redundancy = strcmp(call->line.arguments[1], "redundant") == 0;
     command_handler *const poll = is_redundancy ? poll_redundancy : poll_wait_condition;
     const int minutes_max = is_redundancy ? REDUNDANCY_WAIT_MINUTES_MAX : WAIT_MINUTES_MAX;
     int64_t timeout_ns = 0;
 
-    if (call->argument_count == 2 && !imply_name(call))
+    if (call->line.argument_count == 2 && !imply_name(call))
         return WORLD_COMMAND_USAGE_ERROR;
-    if (call->argument_count != (is_redundancy ? 2 : 3))
-        return command_call_report_usage(call);
+    if (call->line.argument_count != (is_redundancy ? 2 : 3))
+        return command_call_report_usage(call, "%s %s NAME", call->line.arguments[1],
+                                         is_redundancy ? "takes no" : "needs a");
     if (duration_parse(timeout_text, &timeout_ns) < 0 || timeout_ns < 0 ||
         timeout_ns > minutes_max * NS_PER_MINUTE)
         return command_call_finish(

@@ -24,50 +24,16 @@ struct gc_options {
     int64_t keep_deleted_ns; /* Replaces gc.keep_deleted (--keep-deleted) unless it is negative. */
 };
 
-/* Returns the flag that `argument` sets for this task, or NULL. */
-static bool *find_flag(struct gc_options *options, const char *argument)
-{
-    struct gc_job *job = &options->job;
-    const bool is_gc = job->task == GC_TASK_COLLECT, is_verify = job->task == GC_TASK_VERIFY,
-               may_write = !gc_message_is_inventory(job);
-    const struct {
-        const char *name;
-        bool is_allowed, *flag;
-    } flags[] = {
-        {"--dry-run", may_write, &job->dry_run},
-        {"--readonly", is_gc || is_verify, &job->readonly},
-        {"--confirm", may_write, &job->is_confirmed},
-        {"--remove-dangling-tags", is_gc, &job->remove_dangling_tags},
-        {"--details", is_gc, &job->wants_details},
-        {"--preview", is_gc, &options->is_preview},
-        {"--stop", is_gc, &options->should_stop},
-        {"--deep", is_verify, &job->is_deep},
-        {"--repair", is_verify, &job->should_repair},
-        {"--remove-unreadable", is_verify, &job->should_remove_unreadable},
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(flags); i++)
-        if (flags[i].is_allowed && strcmp(flags[i].name, argument) == 0)
-            return flags[i].flag;
-    return NULL;
-}
-
-/* Parses REPOSITORY, or REPOSITORY:TAG if `has_tag` is set. A job has only one such target. */
+/* Parses REPOSITORY, or REPOSITORY:TAG if `has_tag` is set. */
 static bool parse_deletion_target(struct gc_job *job, const char *value, bool has_tag)
 {
     const char *colon = strchr(value, ':');
 
-    if (job->repository_to_delete[0] != '\0' || strchr("-:", value[0]) ||
-        strlen(value) >= sizeof(job->repository_to_delete) || has_tag != (colon != NULL) ||
-        (colon && colon[1] == '\0'))
+    if (strchr("-:", value[0]) || strlen(value) >= sizeof(job->repository_to_delete) ||
+        has_tag != (colon != NULL) || (colon && colon[1] == '\0'))
         return false;
     memcpy(job->repository_to_delete, value, strlen(value));
     return true;
-}
-
-static bool parse_age(const char *value, int64_t *ret_age_ns)
-{
-    return duration_parse(value, ret_age_ns) == 0 && *ret_age_ns >= NS_PER_S;
 }
 
 static bool parse_run(const char *value, int64_t *ret_run_s)
@@ -106,92 +72,74 @@ static bool parse_image(const char *rest, struct gc_restore_target *target)
            take_part(&rest, "", target->digest, sizeof(target->digest));
 }
 
-/* A single positional argument is the image, unless a registry has that name. */
-static void find_image_argument(const struct command_call *call, struct gc_options *options)
+static bool parse_image_pattern(const char *image, struct gc_job *job)
 {
-    if (!options->image && options->registry_name &&
-        !world_find_registry(&call->context->core->world, options->registry_name)) {
-        options->image = options->registry_name;
-        options->registry_name = NULL;
-    }
-}
-
-static bool complete_images_options(const struct command_call *call, struct gc_options *options)
-{
-    struct gc_job *job = &options->job;
     struct gc_restore_target filter = {.repository = ""};
 
-    find_image_argument(call, options);
-    if (!options->image)
-        return true;
-    if (!parse_image(options->image, &filter) || filter.digest[0] != '\0')
+    if (!parse_image(image, &filter) || filter.digest[0] != '\0')
         return false;
     memcpy(job->report_pattern, filter.repository, sizeof(job->report_pattern));
     memcpy(job->report_tag_pattern, filter.tag, sizeof(job->report_tag_pattern));
     return true;
 }
 
-static bool complete_undelete_options(const struct command_call *call, struct gc_options *options)
+static struct gc_options get_options(const struct command_call *call, enum gc_task task)
 {
-    struct gc_job *job = &options->job;
+    const struct cli_line *line = &call->line;
+    const bool begins_with_image =
+        cli_table_count_arguments(line->command) == 2 && line->argument_count == 1 &&
+        !world_find_registry(&call->context->core->world, line->arguments[0]);
 
-    find_image_argument(call, options);
-    if (options->image && !parse_image(options->image, &job->restore))
-        return false;
+    return (struct gc_options){
+        .registry_name = begins_with_image ? NULL : line->arguments[0],
+        .image = line->arguments[begins_with_image ? 0 : 1],
+        .job.task = (uint8_t)task,
+        .job.dry_run = cli_line_has(line, "--dry-run"),
+        .job.readonly = cli_line_has(line, "--readonly"),
+        .job.is_confirmed = cli_line_has(line, "--confirm"),
+        .job.remove_dangling_tags = cli_line_has(line, "--remove-dangling-tags"),
+        .job.wants_details = cli_line_has(line, "--details"),
+        .job.is_deep = cli_line_has(line, "--deep"),
+        .job.should_repair = cli_line_has(line, "--repair"),
+        .job.should_remove_unreadable = cli_line_has(line, "--remove-unreadable"),
+        .should_stop = cli_line_has(line, "--stop"),
+        .is_preview = cli_line_has(line, "--preview"),
+        .untagged_min_age_ns = cli_line_get_duration(line, "--untagged", 0),
+        .grace_ns = cli_line_get_duration(line, "--grace", 0),
+        .keep_deleted_ns = cli_line_get_duration(line, "--keep-deleted", -1),
+    };
+}
+
+/* Stores the repositories, tags and runs that the job concerns. Returns an enum world_command_result. */
+static int select_images(struct command_call *call, const char *image, struct gc_job *job)
+{
+    const char *pattern = cli_line_get(&call->line, "--repository");
+    const char *run = cli_line_get(&call->line, "--run");
+    const char *tag = cli_line_get(&call->line, "--delete-tag");
+    const char *deleted = tag ? tag : cli_line_get(&call->line, "--delete-repository");
+
+    if (pattern &&
+        (strchr("-", pattern[0]) ||
+         strbuf_format_exact(job->report_pattern, sizeof(job->report_pattern), "%s", pattern) < 0))
+        return command_call_report_usage(call, "invalid PATTERN \"%s\"", pattern);
+    if (run && !parse_run(run, &job->restore.run_s))
+        return command_call_report_usage(call, "invalid RUN \"%s\"", run);
+    if (deleted && !parse_deletion_target(job, deleted, tag != NULL))
+        return command_call_report_usage(call, "invalid REPOSITORY%s \"%s\"", tag ? ":TAG" : "",
+                                         deleted);
+    if (image && job->task == GC_TASK_IMAGES && !parse_image_pattern(image, job))
+        return command_call_report_usage(call, "invalid PATTERN \"%s\"", image);
+    if (job->task != GC_TASK_UNDELETE)
+        return WORLD_COMMAND_DONE;
+    if (image && !parse_image(image, &job->restore))
+        return command_call_report_usage(call, "invalid IMAGE \"%s\"", image);
+    if (gc_message_only_lists(job) && job->is_confirmed)
+        return command_call_report_usage(call, "--confirm needs IMAGE or --run");
+    if (!gc_message_only_lists(job) && pattern)
+        return command_call_report_usage(call,
+                                         "--repository cannot be combined with IMAGE or --run");
     job->dry_run |= gc_message_only_lists(job);
-    return gc_message_only_lists(job) ? !job->is_confirmed : job->report_pattern[0] == '\0';
-}
-
-static bool parse_option_with_value(struct gc_options *options, const char *name, const char *value)
-{
-    struct gc_job *job = &options->job;
-
-    if (strcmp(name, "--repository") == 0 && job->task != GC_TASK_VERIFY)
-        return job->report_pattern[0] == '\0' && !strchr("-", value[0]) &&
-               strbuf_format_exact(job->report_pattern, sizeof(job->report_pattern), "%s", value) ==
-                   0;
-    if (strcmp(name, "--run") == 0 && job->task == GC_TASK_UNDELETE)
-        return job->restore.run_s == 0 && parse_run(value, &job->restore.run_s);
-    if (job->task != GC_TASK_COLLECT)
-        return false;
-    if (strcmp(name, "--untagged") == 0)
-        return parse_age(value, &options->untagged_min_age_ns);
-    if (strcmp(name, "--grace") == 0)
-        return parse_age(value, &options->grace_ns);
-    if (strcmp(name, "--keep-deleted") == 0)
-        return duration_parse(strcmp(value, "0") == 0 ? "0s" : value, &options->keep_deleted_ns) ==
-               0;
-    if (strcmp(name, "--delete-tag") == 0)
-        return parse_deletion_target(job, value, true);
-    return strcmp(name, "--delete-repository") == 0 && parse_deletion_target(job, value, false);
-}
-
-static bool parse_options(const struct command_call *call, struct gc_options *options)
-{
-    const bool takes_image =
-        options->job.task == GC_TASK_UNDELETE || options->job.task == GC_TASK_IMAGES;
-
-    for (size_t i = 0; i < call->argument_count; i++) {
-        const char *argument = call->arguments[i];
-        bool *flag = find_flag(options, argument);
-
-        if (flag)
-            *flag = true;
-        else if (argument[0] != '-' && !options->registry_name)
-            options->registry_name = argument;
-        else if (argument[0] != '-' && !options->image && takes_image)
-            options->image = argument;
-        else if (++i == call->argument_count ||
-                 !parse_option_with_value(options, argument, call->arguments[i]))
-            return false;
-    }
-    if (options->job.task == GC_TASK_UNDELETE)
-        return complete_undelete_options(call, options);
-    if (options->job.task == GC_TASK_IMAGES)
-        return complete_images_options(call, options);
-    if (options->job.should_remove_unreadable && !options->job.should_repair)
-        return false;
-    return !options->should_stop || call->argument_count == (options->registry_name ? 2U : 1U);
+    return WORLD_COMMAND_DONE;
 }
 
 /* Writes the reply of a command that has no job to report on. */
@@ -316,14 +264,11 @@ static int start_preview(struct command_call *call, struct world_registry *regis
 
 static int run_task(struct command_call *call, enum gc_task task)
 {
-    struct gc_options options = {.job = {.task = (uint8_t)task}, .keep_deleted_ns = -1};
+    struct gc_options options = get_options(call, task);
     const struct gc_job *job = &options.job;
 
-    if (!parse_options(call, &options))
-        return command_call_finish(
-            call, WORLD_COMMAND_USAGE_ERROR, "usage: %s %s%s", call->definition->name,
-            command_help_find(call->definition->name)->synopsis,
-            task == GC_TASK_COLLECT ? "; AGE is a duration such as 720h, at least 1s" : "");
+    if (select_images(call, options.image, &options.job) != WORLD_COMMAND_DONE)
+        return WORLD_COMMAND_USAGE_ERROR;
     if (task == GC_TASK_COLLECT && job->report_pattern[0] != '\0' && !job->dry_run &&
         !options.is_preview)
         return command_call_finish(

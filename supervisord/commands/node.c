@@ -46,13 +46,13 @@ int command_node_pause(struct command_call *call)
     int64_t until_ns = OPERATOR_PAUSE_FOREVER, duration_ns = 0;
     char text[DISPLAY_TIME_TEXT_BYTES];
 
-    if (call->argument_count > 0 &&
-        (duration_parse(call->arguments[0], &duration_ns) < 0 || duration_ns <= 0))
+    if (call->line.argument_count > 0 &&
+        (duration_parse(call->line.arguments[0], &duration_ns) < 0 || duration_ns <= 0))
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "\"%.40s\" is neither a node name nor a duration such as 30m",
-                                   call->arguments[0]);
+                                   call->line.arguments[0]);
     /* A duration so long that its end time overflows is treated as a pause without a time limit. */
-    if (call->argument_count > 0 &&
+    if (call->line.argument_count > 0 &&
         __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
     core_operator_set_pause_deadline(call->context->core, until_ns, call->uid, call->now);
@@ -71,7 +71,7 @@ int command_node_resume(struct command_call *call)
 
 static int set_probe_enabled(struct command_call *call, bool should_enable, const char *message)
 {
-    const char *name = call->arguments[0];
+    const char *name = call->line.arguments[0];
     struct err err;
 
     if (core_operator_set_probe_enabled(call->context->core, name, should_enable, call->uid, &err) <
@@ -94,25 +94,10 @@ int command_node_disable_probe(struct command_call *call)
 
 /* The `drain` and `maint` (maintenance) commands, which move all virtual routers off this node. */
 
-static bool parse_drain_flags(struct command_call *call, unsigned *ret_flags)
+static unsigned get_drain_flags(const struct command_call *call)
 {
-    *ret_flags = 0;
-    for (size_t i = 0; i < call->argument_count; i++) {
-        if (strcmp(call->arguments[i], "--force") == 0)
-            *ret_flags |= CORE_OPERATOR_MODE_FORCED;
-        else if (strcmp(call->arguments[i], "--once") == 0)
-            *ret_flags |= CORE_OPERATOR_MODE_UNTIL_RESTART;
-        else if (call->arguments[i][0] != '-') {
-            fprintf(call->out, "there is no node \"%.40s\"; see reghactl show nodes\n",
-                    call->arguments[i]);
-            return false;
-        } else {
-            fprintf(call->out, "unknown option \"%.40s\"; ", call->arguments[i]);
-            (void)command_call_report_usage(call);
-            return false;
-        }
-    }
-    return true;
+    return (cli_line_has(&call->line, "--force") ? CORE_OPERATOR_MODE_FORCED : 0) |
+           (cli_line_has(&call->line, "--once") ? CORE_OPERATOR_MODE_UNTIL_RESTART : 0);
 }
 
 /*
@@ -265,10 +250,8 @@ int command_node_drain(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
     const enum operator_mode mode = world->overrides.mode;
-    unsigned flags;
+    const unsigned flags = get_drain_flags(call);
 
-    if (!parse_drain_flags(call, &flags))
-        return WORLD_COMMAND_USAGE_ERROR;
     if (!(flags & CORE_OPERATOR_MODE_UNTIL_RESTART) || mode == OPERATOR_MODE_READY)
         return start_draining_node(call, OPERATOR_MODE_DRAINED, flags);
     /*
@@ -321,10 +304,8 @@ static int poll_storage_maintenance_query(struct command_call *call)
 int command_node_enter_maintenance(struct command_call *call)
 {
     struct core *core = call->context->core;
-    unsigned flags;
+    const unsigned flags = get_drain_flags(call);
 
-    if (!parse_drain_flags(call, &flags))
-        return WORLD_COMMAND_USAGE_ERROR;
     /* Scripts may pass --once, which never had an effect here, so it is not an error. */
     if (flags & CORE_OPERATOR_MODE_UNTIL_RESTART)
         fputs("note: maint ignores --once; maintenance lasts until reghactl ready, even across "

@@ -30,7 +30,7 @@ static int update_progress_description(struct command_call *call,
 static int poll_restart_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const char *name = call->arguments[0];
+    const char *name = call->line.arguments[0];
     const struct world_registry *registry = world_find_registry(world, name);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
@@ -72,13 +72,13 @@ static int restart_registry(struct command_call *call, const struct world_regist
 static int poll_registry_state_change(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_registry *registry = world_find_registry(world, call->arguments[0]);
+    const struct world_registry *registry = world_find_registry(world, call->line.arguments[0]);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
     if (!registry)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "registry \"%s\" was removed from the configuration",
-                                   call->arguments[0]);
+                                   call->line.arguments[0]);
     const bool is_in_desired_state =
         registry->should_run ? registry->status.state == REGISTRY_RUNNING &&
                                    registry->status.readonly == registry->should_be_readonly &&
@@ -99,11 +99,9 @@ int command_registry_run_action(struct command_call *call)
     struct err err;
     int r;
 
-    if (call->argument_count == 1 && world_find_registry(&core->world, call->arguments[0]))
-        return command_call_report_usage(call);
-    if (call->argument_count == 1 && !command_call_imply_registry(call, 0))
+    if (call->line.argument_count == 1 && !command_call_imply_registry(call, 0))
         return WORLD_COMMAND_USAGE_ERROR;
-    const char *name = call->arguments[0], *action = call->arguments[1];
+    const char *name = call->line.arguments[0], *action = call->line.arguments[1];
     const struct world_registry *registry = command_call_find_registry(call, name);
     if (!registry)
         return WORLD_COMMAND_USAGE_ERROR;
@@ -118,14 +116,9 @@ int command_registry_run_action(struct command_call *call)
     else if (strcmp(action, "readonly") == 0)
         r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READONLY,
                                                 call->uid, &err);
-    else if (strcmp(action, "readwrite") == 0)
+    else
         r = core_operator_set_readonly_override(core, name, OPERATOR_WRITE_OVERRIDE_READWRITE,
                                                 call->uid, &err);
-    else
-        return command_call_finish(
-            call, WORLD_COMMAND_USAGE_ERROR,
-            "unknown action \"%.40s\"; expected start, stop, restart, readonly or readwrite",
-            action);
     if (r < 0)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "%s", err.text);
     return wait_for_registry(call, registry, poll_registry_state_change,
@@ -135,7 +128,7 @@ int command_registry_run_action(struct command_call *call)
 int command_registry_clear_failures(struct command_call *call)
 {
     struct core *core = call->context->core;
-    const char *name = call->argument_count > 0 ? call->arguments[0] : NULL;
+    const char *name = call->line.argument_count > 0 ? call->line.arguments[0] : NULL;
 
     if (name && !command_call_find_registry(call, name))
         return WORLD_COMMAND_USAGE_ERROR;

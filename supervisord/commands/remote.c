@@ -15,15 +15,37 @@ struct forwarded_command {
     int result; /* An enum world_command_result, or a negative errno if there was no reply. */
 };
 
-/* Quotes the arguments, so that the other node parses them unchanged. */
+/* Quotes the word, so that the other node parses it unchanged. */
+static void add_word(struct strbuf *line, const char *word)
+{
+    strbuf_add(line, " \"");
+    for (const char *c = word; *c != '\0'; c++)
+        strbuf_format(line, strchr("\"\\", *c) ? "\\%c" : "%c", *c);
+    strbuf_add(line, "\"");
+}
+
+/* Older nodes need the table's order, and know neither "--name=value" nor the general options. */
 static void format_command_line(const struct command_call *call, struct strbuf *line)
 {
+    const struct cli_table_options accepted = cli_table_list_options(call->line.command);
+
     strbuf_add(line, call->definition->name);
-    for (size_t i = 0; i < call->argument_count; i++) {
-        strbuf_add(line, " \"");
-        for (const char *c = call->arguments[i]; *c != '\0'; c++)
-            strbuf_format(line, strchr("\"\\", *c) ? "\\%c" : "%c", *c);
-        strbuf_add(line, "\"");
+    for (size_t i = 0; i < call->line.argument_count; i++)
+        add_word(line, call->line.arguments[i]);
+    for (size_t i = 0; i < accepted.specific_count; i++) {
+        const struct cli_option *option = accepted.options[i];
+        const char *value = cli_line_get(&call->line, option->name);
+
+        if (!value)
+            continue;
+        add_word(line, option->name);
+        if (option->type == CLI_WORDS) {
+            for (size_t cursor = 0;
+                 (value = cli_line_get_next(&call->line, option->name, &cursor));)
+                add_word(line, value);
+        } else if (option->placeholder) {
+            add_word(line, value);
+        }
     }
 }
 

@@ -303,8 +303,8 @@ static int run_shared_config_action(struct command_call *call, const char *actio
 int command_shared_run(struct command_call *call)
 {
     struct bundle_replication *replication = call->context->core->bundles;
-    const char *action = call->arguments[0];
-    const char *argument = call->argument_count > 1 ? call->arguments[1] : "";
+    const char *action = call->line.arguments[0];
+    const char *argument = call->line.argument_count > 1 ? call->line.arguments[1] : "";
 
     if (strcmp(action, "outcome") == 0) {
         bundle_publish_write_outcome(replication->world, call->out);

@@ -19,58 +19,7 @@ struct switchover_options {
     const char *router_name;
     int target_node; /* Index of the target node, or HANDOVER_ANY_NODE. */
     bool is_dry_run, is_forced;
-    char **force_reason_args; /* The reason given for --force: all remaining arguments. */
 };
-
-static bool omits_router(const struct command_call *call)
-{
-    if (call->argument_count == 0)
-        return true;
-    const char *first = call->arguments[0];
-    return (first[0] == '-' || strcmp(first, "to") == 0) &&
-           !world_find_router(&call->context->core->world, first, AF_UNSPEC);
-}
-
-/* A misplaced --dry-run must not become part of the reason for a real failover. */
-static bool has_option_from(const struct command_call *call, size_t index)
-{
-    while (index < call->argument_count &&
-           !(string_has_prefix(call->arguments[index], "--") && call->arguments[index][2] != '\0'))
-        index++;
-    return index < call->argument_count;
-}
-
-static int parse_switchover_options(struct command_call *call, struct switchover_options *options)
-{
-    const struct world *world = &call->context->core->world;
-
-    if (omits_router(call) && !command_call_imply_router(call, 0))
-        return WORLD_COMMAND_USAGE_ERROR;
-    *options = (struct switchover_options){.router_name = call->arguments[0],
-                                           .target_node = HANDOVER_ANY_NODE};
-    for (size_t i = 1; i < call->argument_count; i++) {
-        const char *argument = call->arguments[i];
-        const bool has_next_argument = i + 1 < call->argument_count;
-
-        if (strcmp(argument, "--dry-run") == 0) {
-            options->is_dry_run = true;
-        } else if (strcmp(argument, "--force") == 0 && has_next_argument &&
-                   !has_option_from(call, i + 1)) {
-            options->is_forced = true;
-            options->force_reason_args = call->arguments + i + 1;
-            return WORLD_COMMAND_DONE; /* All remaining arguments are the reason. */
-        } else if (strcmp(argument, "to") == 0 && has_next_argument) {
-            options->target_node = settings_find_node(world->settings, call->arguments[++i]);
-            if (options->target_node < 0)
-                return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
-                                           "there is no node \"%.40s\"; see reghactl show nodes",
-                                           call->arguments[i]);
-        } else {
-            return command_call_report_usage(call);
-        }
-    }
-    return WORLD_COMMAND_DONE;
-}
 
 /*
  * Finds a virtual router by name. Virtual routers that fail over together form a sync group, and
@@ -202,10 +151,10 @@ static void log_forced_failover(const struct command_call *call,
 {
     char reason[256], quoted_reason[512];
     struct strbuf words = strbuf_from_buffer(reason, sizeof(reason));
+    const char *word;
 
-    for (char **argument = options->force_reason_args;
-         argument < call->arguments + call->argument_count; argument++)
-        strbuf_add_item(&words, " ", "%s", *argument);
+    for (size_t cursor = 0; (word = cli_line_get_next(&call->line, "--force", &cursor));)
+        strbuf_add_item(&words, " ", "%s", word);
     log_warning("an operator forced a failover" LOG_ID("a failover is forced"),
                 "vrouter=%s to=%s uid=%u reason=\"%s\"", options->router_name,
                 call->context->core->world.nodes[target]->settings.name, (unsigned)call->uid,
@@ -285,25 +234,25 @@ static int run_or_forward_switchover(struct command_call *call,
     return command_remote_forward(call, active_node);
 }
 
-int command_switch_run_switchover(struct command_call *call)
+int command_switch_run(struct command_call *call)
 {
-    struct switchover_options options;
-    const int result = parse_switchover_options(call, &options);
+    const char *target = cli_line_get(&call->line, "to");
+    const char *reason = cli_line_get_next(&call->line, "--force", &(size_t){0});
 
-    if (result == WORLD_COMMAND_DONE && options.is_forced)
-        return command_call_report_usage(call);
-    return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
-}
-
-int command_switch_force_failover(struct command_call *call)
-{
-    struct switchover_options options;
-    const int result = parse_switchover_options(call, &options);
-
-    if (result == WORLD_COMMAND_DONE &&
-        (!options.is_forced || options.force_reason_args[0][0] == '\0' || options.is_dry_run))
-        return command_call_report_usage(call);
-    return result == WORLD_COMMAND_DONE ? run_or_forward_switchover(call, &options) : result;
+    if (reason && reason[0] == '\0')
+        return command_call_report_usage(call, "the reason for --force is empty");
+    if (call->line.argument_count == 0 && !command_call_imply_router(call, 0))
+        return WORLD_COMMAND_USAGE_ERROR;
+    const struct switchover_options options = {
+        .router_name = call->line.arguments[0],
+        .target_node = target ? settings_find_node(call->context->core->world.settings, target)
+                              : HANDOVER_ANY_NODE,
+        .is_dry_run = cli_line_has(&call->line, "--dry-run"),
+        .is_forced = reason != NULL,
+    };
+    if (target && options.target_node < 0)
+        return command_call_report_unknown_node(call, target);
+    return run_or_forward_switchover(call, &options);
 }
 
 /*
@@ -330,7 +279,7 @@ static int report_handover_failure(struct command_call *call, const struct world
         target_node >= 0 ? " to " : "",
         target_node >= 0 ? call->context->core->world.nodes[target_node]->settings.name : "",
         was_rolled_back ? "was rolled back" : "failed", router->handover.failure_reason,
-        call->arguments[0],
+        call->line.arguments[0],
         was_rolled_back ? "still Active on the original node"
                         : "no longer Active on the original node");
 }
@@ -348,10 +297,11 @@ static int report_handover_done(struct command_call *call, const struct world_ro
             call, WORLD_COMMAND_FAILED,
             "the handover of virtual router \"%s\" began %s ago, but node %s has not "
             "reported that it is serving; see reghactl show cluster",
-            call->arguments[0], duration, target_name);
+            call->line.arguments[0], duration, target_name);
     return command_call_finish(
         call, WORLD_COMMAND_DONE, "virtual router \"%s\"%s is Active on %s after %s (%s)",
-        call->arguments[0], format_sync_group_suffix(world, router, group), target_name, duration,
+        call->line.arguments[0], format_sync_group_suffix(world, router, group), target_name,
+        duration,
         router->handover.is_successor_verified
             ? "verified by a request through the VIP"
             : "reported by the target node, not verified through the VIP");
@@ -360,12 +310,12 @@ static int report_handover_done(struct command_call *call, const struct world_ro
 static int poll_handover_progress(struct command_call *call)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_router *router = find_sync_group_leader(world, call->arguments[0]);
+    const struct world_router *router = find_sync_group_leader(world, call->line.arguments[0]);
 
     if (!router || router->handover.started_at.ns < call->started_at.ns)
         return command_call_finish(call, WORLD_COMMAND_FAILED,
                                    "virtual router \"%s\" was removed from the configuration",
-                                   call->arguments[0]);
+                                   call->line.arguments[0]);
     if (router->handover.phase == HANDOVER_FAILED)
         return report_handover_failure(call, router);
     if (router->handover.phase == HANDOVER_DONE && router->handover.successor_node >= 0) {

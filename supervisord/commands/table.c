@@ -13,7 +13,7 @@ int command_table_run_show_command(struct command_call *call)
     const struct show_request show = {
         .world = &call->context->core->world,
         .now = call->now,
-        .argument = call->argument_count > 0 ? call->arguments[0] : NULL,
+        .argument = call->line.argument_count > 0 ? call->line.arguments[0] : NULL,
         .may_show_secrets = call->permission_level == COMMAND_PERMISSION_ADMIN,
         .error_counts_at_last_clear = call->context->error_counts_at_last_clear,
     };
@@ -40,15 +40,15 @@ static int run_help(struct command_call *call)
         const struct command_definition *command = &command_table_entries[i];
 
         if (command->required_permission > call->permission_level ||
-            !command_help_starts_with(command->name, topic))
+            !cli_help_starts_with(command->name, topic))
             continue;
         count++;
-        command_help_write_line(command_help_find(command->name), call->out);
+        cli_help_write_line(cli_table_find(command->name), call->out);
     }
     if (count == 0)
         return command_call_finish(call, WORLD_COMMAND_USAGE_ERROR,
                                    "no such command; see reghactl help");
-    if (call->argument_count > 0)
+    if (call->line.argument_count > 0)
         return WORLD_COMMAND_DONE;
     return command_call_finish(
         call, WORLD_COMMAND_DONE,
@@ -69,11 +69,7 @@ static int run_quit(struct command_call *call)
 
 static int run_set_exit_status_option(struct command_call *call)
 {
-    const bool is_enabled = strcmp(call->arguments[0], "on") == 0;
-
-    if (!is_enabled && strcmp(call->arguments[0], "off") != 0)
-        return command_call_report_usage(call);
-    call->prints_exit_status = is_enabled;
+    call->prints_exit_status = strcmp(call->line.arguments[0], "on") == 0;
     return COMMAND_RESULT_NO_REPLY;
 }
 
@@ -146,87 +142,68 @@ static int run_reload(struct command_call *call)
                                "reload refused; the previous configuration stays active");
 }
 
-/*
- * Each macro fills in the members of a struct command_definition after its name, for one kind
- * of command. The synopsis and the help text are in base/text/command_help.c.
- */
-#define SHOW_COMMAND_ENTRY(topic)                                                                  \
-    0, 0, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
-#define SHOW_COMMAND_ENTRY_WITH_ARG(topic)                                                         \
-    0, 1, COMMAND_PERMISSION_USER, false, COMMAND_RUNS_LOCALLY, NULL, topic
-#define READ_ONLY_COMMAND(min_args, max_args, level, run)                                          \
-    min_args, max_args, level, false, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
-#define MUTATING_COMMAND(min_args, max_args, level, run)                                           \
-    min_args, max_args, level, true, COMMAND_RUNS_LOCALLY, run, SHOW_TOPIC_NODE_INFO
-#define COMMAND_ON_NAMED_NODE(max_args, run)                                                       \
-    0, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_NAMED_NODE, run,               \
-        SHOW_TOPIC_NODE_INFO
-#define COMMAND_ON_ACTIVE_NODE(min_args, max_args, run)                                            \
-    min_args, max_args, COMMAND_PERMISSION_OPERATOR, true, COMMAND_RUNS_ON_ACTIVE_NODE, run,       \
-        SHOW_TOPIC_NODE_INFO
+/* Each macro fills in the members of a struct command_definition after its name. */
+#define SHOWS(level, topic) COMMAND_PERMISSION_##level, .show_topic = (topic), .writes_json = true
+#define RUNS(level, run)    COMMAND_PERMISSION_##level, .handler = (run)
+#define RUNS_ON(node, run)  COMMAND_PERMISSION_OPERATOR, COMMAND_RUNS_ON_##node, .handler = (run)
 
 const struct command_definition command_table_entries[] = {
-    {"show info", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODE_INFO)},
-    {"show health", SHOW_COMMAND_ENTRY(SHOW_TOPIC_HEALTH)},
-    {"show cluster", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CLUSTER)},
-    {"show nodes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_NODES)},
-    {"show routers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ROUTERS)},
-    {"show vips", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VIPS)},
-    {"show shares", SHOW_COMMAND_ENTRY(SHOW_TOPIC_LB_PORTS)},
-    {"show guard", SHOW_COMMAND_ENTRY(SHOW_TOPIC_SELF_FENCING)},
-    {"show timers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_TIMERS)},
-    {"show probes", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_PROBES)},
-    {"show breakers", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CIRCUIT_BREAKERS)},
-    {"show bundle", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE)},
-    {"bundle show", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG_BUNDLE)},
-    {"bundle history", SHOW_COMMAND_ENTRY(SHOW_TOPIC_BUNDLE_HISTORY)},
-    {"bundle diff", READ_ONLY_COMMAND(0, 1, COMMAND_PERMISSION_OPERATOR, command_bundle_diff)},
-    {"bundle publish", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish)},
-    {"bundle retry", MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_publish)},
-    {"bundle rollback", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_ADMIN, command_bundle_rollback)},
-    {"bundle forget",
-     MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_ADMIN, command_bundle_resume_voting)},
-    {"bundle admin", READ_ONLY_COMMAND(1, 2, COMMAND_PERMISSION_ADMIN, command_shared_run)},
-    {"show registries", SHOW_COMMAND_ENTRY(SHOW_TOPIC_REGISTRIES)},
-    {"show gc", SHOW_COMMAND_ENTRY(SHOW_TOPIC_GC)},
-    {"show processes", SHOW_COMMAND_ENTRY(SHOW_TOPIC_PROCESSES)},
-    {"show history", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_STATE_CHANGES)},
-    {"show events", SHOW_COMMAND_ENTRY_WITH_ARG(SHOW_TOPIC_EVENTS)},
-    {"show errors", SHOW_COMMAND_ENTRY(SHOW_TOPIC_ERROR_COUNTERS)},
-    {"show config", SHOW_COMMAND_ENTRY(SHOW_TOPIC_CONFIG)},
-    {"show env", 0, 0, COMMAND_PERMISSION_OPERATOR, false, COMMAND_RUNS_LOCALLY, NULL,
-     SHOW_TOPIC_ENVIRONMENT},
-    {"show version", SHOW_COMMAND_ENTRY(SHOW_TOPIC_VERSION)},
-    {"reload", MUTATING_COMMAND(0, 0, COMMAND_PERMISSION_ADMIN, run_reload)},
-    {"dump support", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, command_support_dump)},
-    {"configcheck", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_config_check)},
-    {"registry", MUTATING_COMMAND(1, 2, COMMAND_PERMISSION_OPERATOR, command_registry_run_action)},
-    {"gc", MUTATING_COMMAND(0, 15, COMMAND_PERMISSION_ADMIN, command_gc_run)},
-    {"images", READ_ONLY_COMMAND(0, 2, COMMAND_PERMISSION_OPERATOR, command_gc_images)},
-    {"usage", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_OPERATOR, command_gc_usage)},
-    {"verify", MUTATING_COMMAND(0, 7, COMMAND_PERMISSION_OPERATOR, command_gc_verify)},
-    {"undelete", MUTATING_COMMAND(0, 6, COMMAND_PERMISSION_OPERATOR, command_gc_undelete)},
-    {"switchover", COMMAND_ON_ACTIVE_NODE(0, 4, command_switch_run_switchover)},
-    {"failover", COMMAND_ON_ACTIVE_NODE(2, CONTROL_LINE_MAX_ARGS, command_switch_force_failover)},
-    {"drain", COMMAND_ON_NAMED_NODE(2, command_node_drain)},
-    {"maint", COMMAND_ON_NAMED_NODE(1, command_node_enter_maintenance)},
-    {"ready", COMMAND_ON_NAMED_NODE(0, command_node_return_to_service)},
-    {"pause", COMMAND_ON_NAMED_NODE(1, command_node_pause)},
-    {"resume", COMMAND_ON_NAMED_NODE(0, command_node_resume)},
-    {"disable probe",
-     MUTATING_COMMAND(1, 1, COMMAND_PERMISSION_OPERATOR, command_node_disable_probe)},
-    {"enable probe",
-     MUTATING_COMMAND(1, 1, COMMAND_PERMISSION_OPERATOR, command_node_enable_probe)},
-    {"clear counters", MUTATING_COMMAND(0, 0, COMMAND_PERMISSION_OPERATOR, run_clear_counters)},
-    {"clear failures",
-     MUTATING_COMMAND(0, 1, COMMAND_PERMISSION_OPERATOR, command_registry_clear_failures)},
-    {"wait", READ_ONLY_COMMAND(2, 3, COMMAND_PERMISSION_USER, command_condition_wait)},
-    {"nagios", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_USER, run_nagios_check)},
-    {"help", READ_ONLY_COMMAND(0, 3, COMMAND_PERMISSION_NONE, run_help)},
-    {"prompt", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_NONE, enable_interactive_mode)},
-    {"quit", READ_ONLY_COMMAND(0, 0, COMMAND_PERMISSION_NONE, run_quit)},
-    {"set exit-status",
-     READ_ONLY_COMMAND(1, 1, COMMAND_PERMISSION_NONE, run_set_exit_status_option)},
+    {"show info", SHOWS(USER, SHOW_TOPIC_NODE_INFO)},
+    {"show health", SHOWS(USER, SHOW_TOPIC_HEALTH)},
+    {"show cluster", SHOWS(USER, SHOW_TOPIC_CLUSTER)},
+    {"show nodes", SHOWS(USER, SHOW_TOPIC_NODES)},
+    {"node list", SHOWS(USER, SHOW_TOPIC_NODES)},
+    {"show routers", SHOWS(USER, SHOW_TOPIC_ROUTERS)},
+    {"show vips", SHOWS(USER, SHOW_TOPIC_VIPS)},
+    {"show shares", SHOWS(USER, SHOW_TOPIC_LB_PORTS)},
+    {"show guard", SHOWS(USER, SHOW_TOPIC_SELF_FENCING)},
+    {"show timers", SHOWS(USER, SHOW_TOPIC_TIMERS)},
+    {"show probes", SHOWS(USER, SHOW_TOPIC_PROBES)},
+    {"show breakers", SHOWS(USER, SHOW_TOPIC_CIRCUIT_BREAKERS)},
+    {"show bundle", SHOWS(USER, SHOW_TOPIC_CONFIG_BUNDLE)},
+    {"bundle show", SHOWS(USER, SHOW_TOPIC_CONFIG_BUNDLE)},
+    {"bundle history", SHOWS(USER, SHOW_TOPIC_BUNDLE_HISTORY)},
+    {"bundle diff", RUNS(OPERATOR, command_bundle_diff)},
+    {"bundle publish", RUNS(ADMIN, command_bundle_publish)},
+    {"bundle retry", RUNS(ADMIN, command_bundle_publish)},
+    {"bundle rollback", RUNS(ADMIN, command_bundle_rollback)},
+    {"bundle forget", RUNS(ADMIN, command_bundle_resume_voting)},
+    {"bundle admin", RUNS(ADMIN, command_shared_run)},
+    {"show registries", SHOWS(USER, SHOW_TOPIC_REGISTRIES)},
+    {"show gc", SHOWS(USER, SHOW_TOPIC_GC)},
+    {"show processes", SHOWS(USER, SHOW_TOPIC_PROCESSES)},
+    {"show history", SHOWS(USER, SHOW_TOPIC_STATE_CHANGES)},
+    {"show events", SHOWS(USER, SHOW_TOPIC_EVENTS)},
+    {"show errors", SHOWS(USER, SHOW_TOPIC_ERROR_COUNTERS)},
+    {"show config", SHOWS(USER, SHOW_TOPIC_CONFIG)},
+    {"show env", SHOWS(OPERATOR, SHOW_TOPIC_ENVIRONMENT)},
+    {"show version", SHOWS(USER, SHOW_TOPIC_VERSION)},
+    {"reload", RUNS(ADMIN, run_reload)},
+    {"dump support", RUNS(OPERATOR, command_support_dump)},
+    {"configcheck", RUNS(OPERATOR, run_config_check)},
+    {"registry", RUNS(OPERATOR, command_registry_run_action)},
+    {"gc", RUNS(ADMIN, command_gc_run), .writes_json = true},
+    {"images", RUNS(OPERATOR, command_gc_images), .writes_json = true},
+    {"usage", RUNS(OPERATOR, command_gc_usage), .writes_json = true},
+    {"verify", RUNS(OPERATOR, command_gc_verify), .writes_json = true},
+    {"undelete", RUNS(OPERATOR, command_gc_undelete), .writes_json = true},
+    {"switchover", RUNS_ON(ACTIVE_NODE, command_switch_run)},
+    {"failover", RUNS_ON(ACTIVE_NODE, command_switch_run)},
+    {"drain", RUNS_ON(NAMED_NODE, command_node_drain)},
+    {"maint", RUNS_ON(NAMED_NODE, command_node_enter_maintenance)},
+    {"ready", RUNS_ON(NAMED_NODE, command_node_return_to_service)},
+    {"pause", RUNS_ON(NAMED_NODE, command_node_pause)},
+    {"resume", RUNS_ON(NAMED_NODE, command_node_resume)},
+    {"disable probe", RUNS(OPERATOR, command_node_disable_probe)},
+    {"enable probe", RUNS(OPERATOR, command_node_enable_probe)},
+    {"clear counters", RUNS(OPERATOR, run_clear_counters)},
+    {"clear failures", RUNS(OPERATOR, command_registry_clear_failures)},
+    {"wait", RUNS(USER, command_condition_wait)},
+    {"nagios", RUNS(USER, run_nagios_check)},
+    {"help", RUNS(NONE, run_help)},
+    {"prompt", RUNS(NONE, enable_interactive_mode)},
+    {"quit", RUNS(NONE, run_quit)},
+    {"set exit-status", RUNS(NONE, run_set_exit_status_option)},
 };
 
 const size_t command_table_entry_count = ARRAY_SIZE(command_table_entries);

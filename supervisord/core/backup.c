@@ -7,6 +7,7 @@
 #include "base/macro.h"
 #include "base/os/process.h"
 #include "supervisord/settings/backup_report.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/world/readiness.h"
 
 /* A time in the future would hide the lag of all later snapshots. */
@@ -20,7 +21,7 @@ static void collect_results(const struct world *world, struct world_registry *re
 {
     const char *name = registry->settings.params.name;
     const struct backup_report report =
-        backup_report_load(name, registry->settings.backup.is_followed);
+        backup_report_load(name, cluster_state_is(&registry->settings, CLI_STATE_SECOND_SITE));
     int64_t followed_ns = MAX(ignore_if_future(world, registry->followed_wall_ns),
                               ignore_if_future(world, report.followed_wall_ns));
 
@@ -35,7 +36,8 @@ static void collect_results(const struct world *world, struct world_registry *re
                                        world->wall_ns);
         followed_ns = MAX(followed_ns, ignore_if_future(world, status->followed_s * NS_PER_S));
     }
-    registry->followed_wall_ns = registry->settings.backup.is_followed ? followed_ns : 0;
+    registry->followed_wall_ns =
+        cluster_state_is(&registry->settings, CLI_STATE_SECOND_SITE) ? followed_ns : 0;
     /* The nodes exchange whole seconds, so a peer's success in the same second counts as later. */
     const bool is_superseded = registry->backup.success_wall_ns > report.success_wall_ns &&
                                registry->backup.success_wall_ns + NS_PER_S > report.failure_wall_ns;

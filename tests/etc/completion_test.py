@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The completion of bash offers what a stand-in for reghactl answers.
 
-completion_test.py ROOT
+REGHA_BIN=PROGRAMS completion_test.py ROOT
 """
 import os, pathlib, subprocess, sys, tempfile
 
-# What reghactl help and show print, from the golden files.
+# What reghactl show prints, from the golden files.
 STAND_IN = """#!/bin/sh
 case "$*" in
-"help --all") cat "$GOLDEN/help_all.txt" ;;
+complete*) exec "$REGHA_BIN/reghactl" "$@" ;;
 *probes) cat "$GOLDEN/show_probes.txt" ;;
 *registries) cat "$GOLDEN/show_registries.txt" ;;
 *routers) cat "$GOLDEN/show_routers.txt" ;;
@@ -32,6 +32,15 @@ ROWS = (
     ("reghactl setup --d", {"--dry-run", "--dns-name", "--directory", "--drill"}),
     ("reghactl store ", {"move"}),
     ("reghactl store move --e", {"--end"}),
+    ("reghactl user add ci --r", {"--role", "--repository", "--registry"}),
+    ("reghactl user add ci --role pu", {"pull", "push"}),
+    ("reghactl user add ci --role = a", {"admin"}),
+    ("reghactl user add ci --role =", {"pull", "push", "admin"}),
+    ("reghactl user add ci --so", set()),
+    ("reghactl backup p", {"prune", "promote"}),
+    ("reghactl help backup p", {"prune", "promote"}),
+    ("reghactl node remove n3 n", {"n1", "n2", "n3", "n4"}),
+    ("reghactl wait 1h red", {"redundant"}),
     ("reghactl qui", set()),
     ("reghactl sta", {"status", "start"}),
     ("reghactl clear ", {"counters", "failures"}),

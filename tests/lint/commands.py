@@ -4,10 +4,11 @@
 
 commands.py ROOT BIN prints path:line: message, one per finding; exit status 1 if any. BIN has the built programs.
 
-Each command and its options must exist in `reghactl help --all`, or in the usage text of the program that reghactl runs
-for it. In reghactl(1), the output of "show TOPIC" must be an excerpt of
+Each command and its options must exist in `reghactl help --json`, like each option that the sources read.
+In reghactl(1), the output of "show TOPIC" must be an excerpt of
 tests/golden/show_TOPIC.txt: some of its lines or, for a table, some of its rows and columns.
 """
+import json
 import pathlib
 import re
 import subprocess
@@ -15,7 +16,6 @@ import sys
 
 OPTION = re.compile(r"(?<![\w-])--?[a-zA-Z][\w-]*")
 OPTIONS_WITH_VALUE = ("-s", "--socket", "-t", "--timeout", "-w", "--watch")
-ADMIN_COMMANDS = ("apply", "node", "user", "certificate", "key", "backup", "restore", "import")
 HOST_DEPENDENT_TOPICS = ("version", "env")  # these have no golden file
 # A command line in a code block or code span, up to a shell operator or a comment.
 COMMAND_LINE = re.compile(r"(?:^\s*(?:[#$] )?|`|sudo |[|&] )reghactl ([^`|&<>#]*)")
@@ -26,24 +26,20 @@ def usage_of(program, *words):
     return subprocess.run([program, *words, "--help"], capture_output=True, text=True, check=True).stdout
 
 
-def name_of(synopsis):
-    """Returns the leading lowercase words: ("node", "add") for "node add NAME ADDRESS"."""
-    return tuple(re.match(r"(?:[a-z][a-z-]*(?: |$))*", synopsis)[0].split())
-
-
 def load_commands(programs):
     """Returns {words of a command: its options}."""
-    commands = {}
-    admin_options = {"--registry", *OPTION.findall(usage_of(programs / "regha-admin").partition("\n\n")[2])}
-    listing = subprocess.run([programs / "reghactl", "help", "--all"], capture_output=True, text=True, check=True)
-    for line in re.findall("(?m)^[a-z].*", listing.stdout):
-        synopsis = line.split("  ")[0]
-        name = name_of(synopsis)
-        commands[name] = {"-j", "--help", *OPTION.findall(synopsis), *(admin_options if name[0] in ADMIN_COMMANDS else ())}
-    commands["setup",] = set(OPTION.findall(usage_of(programs / "regha-setup")))
-    for name in ("join",), ("adopt",), ("store", "move"):
-        commands[name] = set(OPTION.findall(usage_of(programs / "regha-setup", *name)))
-    return commands
+    table = json.loads(subprocess.check_output([programs / "reghactl", "help", "--json"]))
+    return {tuple(command["name"].split()): {"--help", *OPTION.findall(" ".join(o["synopsis"] for o in command["options"]))}
+            for command in table}
+
+
+def check_sources(root):
+    """A handler that reads a misspelled option would ignore the real one."""
+    table = "".join((root / "supervisord/base/cli" / name).read_text() for name in ("table.c", "groups.c"))
+    for source in (root / "supervisord").rglob("*.c"):
+        for name in re.findall(r'cli_line_(?:has|get\w*)\([^,]*,\s*("[^"]*")', source.read_text()):
+            if "{" + name not in table:
+                yield f"{source}: no command has the option {name}"
 
 
 def command_errors(line, commands, global_options):
@@ -110,6 +106,7 @@ def main(root, programs):
                 for page in (root / "README.md", *sorted((root / "man").glob("*.md")))
                 for number, line in command_lines(page)
                 for error in command_errors(line, commands, global_options)]
+    findings += check_sources(root)
     findings += check_samples(root / "man/reghactl.1.md", root / "tests/golden")
     print("\n".join(findings))
     return 1 if findings else 0

@@ -31,48 +31,21 @@ static int store_option(const char *program, const struct options_entry *entry)
         *entry->mode = entry->mode_value;
     else if (entry->value)
         *entry->value = optarg;
-    else if (entry->list && *entry->count < entry->size)
+    else if (*entry->count < entry->size)
         entry->list[(*entry->count)++] = optarg;
-    else if (entry->list)
+    else
         return options_report_error(program, "--%s is given more than %zu times", entry->name,
                                     entry->size);
-    else if (optarg[0] == '\0' || strbuf_format_exact(entry->buffer, entry->size, "%s", optarg) < 0)
-        return options_report_error(program, "the value of --%s is %s", entry->name,
-                                    optarg[0] ? "too long" : "empty");
     return 0;
-}
-
-/* Appends each abbreviation as an option, because getopt_long() prefers an exact match. */
-static void add_abbreviations(struct option *options,
-                              const struct options_abbreviation *abbreviations)
-{
-    size_t count = 0;
-
-    while (options[count].name)
-        count++;
-    struct option *next = options + count;
-    for (size_t i = 0; abbreviations && abbreviations[i].prefix; i++) {
-        size_t index = 0;
-
-        assert(i < OPTIONS_ABBREVIATIONS_MAX);
-        while (index < count && strcmp(options[index].name, abbreviations[i].name) != 0)
-            index++;
-        if (index == count)
-            continue;
-        *next = options[index];
-        next->name = abbreviations[i].prefix;
-        next++;
-    }
 }
 
 int options_read(int argc, char **argv, const struct options_table *table)
 {
-    struct option options[OPTIONS_ENTRIES_MAX + OPTIONS_ABBREVIATIONS_MAX + 3] = {
-        {"help", .val = 'h'}, {"version", .val = 'V'}};
+    struct option options[OPTIONS_ENTRIES_MAX + 3] = {{"help", .val = 'h'},
+                                                      {"version", .val = 'V'}};
     struct option *const own_options = options + 2;
     char letters[2 * OPTIONS_ENTRIES_MAX + sizeof("+hV")];
     struct strbuf buf = strbuf_from_buffer(letters, sizeof(letters));
-    const char *command = table->command ? table->command : table->program;
     int code, r = 0;
 
     strbuf_add(&buf, table->operands == OPTIONS_OPERANDS_END_OPTIONS ? "+hV" : "hV");
@@ -86,12 +59,11 @@ int options_read(int argc, char **argv, const struct options_table *table)
         if (entry->letter)
             strbuf_format(&buf, "%c%s", entry->letter, own_options[i].has_arg ? ":" : "");
     }
-    add_abbreviations(options, table->abbreviations);
     while (r == 0 && (code = getopt_long(argc, argv, letters, options, NULL)) != -1) {
         size_t i = 0;
 
         if (code == '?')
-            return options_report_error(command, "unknown option or missing value");
+            return options_report_error(table->program, "unknown option or missing value");
         if (code == 'h')
             fputs(table->help, stdout);
         if (code == 'h' && table->write_more_help)
@@ -102,10 +74,10 @@ int options_read(int argc, char **argv, const struct options_table *table)
             return OPTIONS_EXIT_SUCCESSFULLY;
         while (own_options[i].val != code)
             i++;
-        r = store_option(command, &table->entries[i]);
+        r = store_option(table->program, &table->entries[i]);
     }
     if (r == 0 && optind < argc && table->operands == OPTIONS_NO_OPERANDS)
-        return options_report_error(command, "unexpected argument \"%s\"", argv[optind]);
+        return options_report_error(table->program, "unexpected argument \"%s\"", argv[optind]);
     return r;
 }
 

@@ -12,10 +12,9 @@
 #define OPTIONS_EXIT_SUCCESSFULLY 1 /* --help or --version was handled; exit successfully. */
 #define OPTIONS_USAGE_ERROR       2 /* Exit status for an invalid command line. */
 
-#define OPTIONS_ENTRIES_MAX       48
-#define OPTIONS_ABBREVIATIONS_MAX 32
+#define OPTIONS_ENTRIES_MAX 48
 
-/* One option. Exactly one of `flag`, `mode`, `value`, `buffer` and `list` is set. */
+/* One option. Exactly one of `flag`, `mode`, `value` and `list` is set. */
 struct options_entry {
     const char *name;
     char letter; /* The short option, or 0. */
@@ -23,18 +22,10 @@ struct options_entry {
     int *mode; /* Is set to `mode_value`; the last of several such options applies. */
     int mode_value;
     const char **value; /* Is pointed at the argument. */
-    char *buffer;       /* Receives a copy of the argument, which must not be empty. */
     const char *
         *list; /* Collects the arguments of a repeated option, and counts them in `count`. */
     size_t *count;
-    size_t size; /* Number of elements of `buffer` or `list`. */
-};
-
-#define OPTIONS_BUFFER(array) .buffer = (array), .size = sizeof(array)
-
-/* A prefix of the option `name` that scripts may use, although a newer option has made it ambiguous. */
-struct options_abbreviation {
-    const char *prefix, *name;
+    size_t size; /* Number of elements of `list`. */
 };
 
 enum options_operands {
@@ -45,11 +36,9 @@ enum options_operands {
 
 struct options_table {
     const char *program, *help;
-    const char *command;            /* What users type, if that is not `program`; otherwise NULL. */
-    enum options_operands operands; /* They start at argv[optind]. */
-    const struct options_entry *entries;              /* Ends with a NULL name. */
-    void (*write_more_help)(FILE *out);               /* Optional. */
-    const struct options_abbreviation *abbreviations; /* Optional. Ends with a NULL prefix. */
+    enum options_operands operands;      /* They start at argv[optind]. */
+    const struct options_entry *entries; /* Ends with a NULL name. */
+    void (*write_more_help)(FILE *out);  /* Optional. */
 };
 
 /* Returns 0 to continue, OPTIONS_EXIT_SUCCESSFULLY, or OPTIONS_USAGE_ERROR after printing the error. */

@@ -2,6 +2,7 @@
 #include "supervisord/console/health/backup.h"
 
 #include "base/macro.h"
+#include "supervisord/settings/model/cluster_state.h"
 
 #define NOTICE_NS (7 * 24 * NS_PER_HOUR)
 
@@ -69,21 +70,56 @@ static void report_adoption(struct health_report *report, const char *adopting_n
                             next_step);
 }
 
+static void report_state(struct health_report *report, const struct world_registry *registry,
+                         enum cli_state state)
+{
+    const struct settings_registry *settings = &registry->settings;
+
+    switch (state) {
+    case CLI_STATE_ADOPTION:
+        report_adoption(report, settings->adopting_node);
+        break;
+    case CLI_STATE_TAKEOVER:
+        health_report_set_hint_detail(report, "%s", settings->takeover_node);
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_TAKEOVER_UNFINISHED,
+                                "the images are still in the old registry's storage");
+        break;
+    case CLI_STATE_MOVE:
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MOVE_UNFINISHED,
+                                "pushes are refused until the move to another store ends");
+        break;
+    case CLI_STATE_REBUILD:
+        /* Without scheduled backups, a cluster may have served well in this state for long. */
+        health_report_add_issue(
+            report, settings->backup.interval_ns > 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
+            HEALTH_CODE_REBUILD_UNFINISHED,
+            "the rebuild is unfinished: images may be missing, and no backup runs");
+        break;
+    case CLI_STATE_DRILL:
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_DRILL_UNFINISHED,
+                                "this machine only tests a backup");
+        break;
+    case CLI_STATE_SECOND_SITE:
+        report_lag(report, registry);
+        break;
+    case CLI_STATE_COUNT:
+        break;
+    }
+}
+
 void health_backup_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
         const struct world_registry *registry = report->world->registries[i];
         const struct world_router *router = registry->tracked_router;
-        const char *job = registry->settings.backup.is_followed ? "copy from the backup" : "backup";
+        const char *job = cluster_state_is(&registry->settings, CLI_STATE_SECOND_SITE)
+                              ? "copy from the backup"
+                              : "backup";
 
         health_report_set_current_object(report, "registry", registry->settings.params.name);
-        if (registry->settings.is_readonly_for_move)
-            health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MOVE_UNFINISHED,
-                                    "pushes are refused until the move to another store ends");
-        if (registry->settings.adopting_node[0] != '\0')
-            report_adoption(report, registry->settings.adopting_node);
-        if (registry->settings.backup.is_followed)
-            report_lag(report, registry);
+        for (enum cli_state state = 0; state < CLI_STATE_COUNT; state++)
+            if (cluster_state_is(&registry->settings, state))
+                report_state(report, registry, state);
         report_findings(report, &registry->backup_findings);
         if (registry->backup_failure.text[0] != '\0')
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_FAILED,

@@ -333,6 +333,12 @@
     CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl store move, or repeat it")         \
     CODE(ADOPTION_UNFINISHED, "adoption-unfinished",                                               \
          "wait for reghactl adopt on {detail}, or repeat it there")                                \
+    CODE(TAKEOVER_UNFINISHED, "takeover-unfinished",                                               \
+         "join all nodes, then repeat reghactl setup --adopt on {detail}")                         \
+    CODE(REBUILD_UNFINISHED, "rebuild-unfinished",                                                 \
+         "run reghactl restore, then reghactl backup init")                                        \
+    CODE(DRILL_UNFINISHED, "drill-unfinished",                                                     \
+         "run reghactl restore and reghactl verify --deep, then reghactl reset")                   \
     /* Garbage collection */                                                                       \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \

@@ -14,6 +14,7 @@
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/gc/stamps.h"
 #include "supervisord/core/state/launcher.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/world/journal.h"
 
 /*
@@ -512,13 +513,14 @@ static void merge_success_times(const struct world *world, struct world_registry
     }
 }
 
-/* The store may still be in use by the former cluster, whose retention rules can be newer. */
-static bool is_being_rebuilt(const struct world *world)
+/* A rebuild concerns all registries, but only those with a backup have its mark. */
+static int check_cluster_state(const struct world *world, const struct world_registry *registry,
+                               struct err *err)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world->registries[i]->settings.backup.rebuild_location[0] != '\0')
-            return true;
-    return false;
+        if (cluster_state_is(&world->registries[i]->settings, CLI_STATE_REBUILD))
+            registry = world->registries[i];
+    return cluster_state_check(&registry->settings, &cli_state_for_scheduled_gc, err);
 }
 
 static int start_scheduled_gc(struct core *core, struct world_registry *registry,
@@ -528,10 +530,8 @@ static int start_scheduled_gc(struct core *core, struct world_registry *registry
     const struct gc_voter *voter = &core->gc_coordinator->voter;
     const struct gc_job job = {.settings = registry->settings.gc, .is_scheduled = true};
 
-    if (is_being_rebuilt(world))
-        return err_set(err, EAGAIN, "the rebuild is not finished; reghactl backup init ends it");
-    if (registry->settings.adopting_node[0] != '\0')
-        return err_set(err, EAGAIN, "reghactl adopt is not finished");
+    if (check_cluster_state(world, registry, err) < 0)
+        return -EAGAIN;
     if (gc_lease_is_granted(&voter->grant, now))
         return err_set(err, EBUSY, "garbage collection is already running on node %s",
                        voter->holder_name);

@@ -9,6 +9,7 @@
 
 #include "base/net/url.h"
 #include "base/strbuf.h"
+#include "supervisord/settings/model/cluster_state.h"
 
 #define PROXY_PROBE_INTERVAL_NS  NS_PER_S
 #define PUBLIC_PROBE_INTERVAL_NS (10 * NS_PER_S)
@@ -126,7 +127,9 @@ void settings_client_path_derive(struct defaults_context *defaults,
     if (registry->has_node_proxy && !settings_is_local_node_witness(defaults->settings))
         add_proxy_probe(defaults, registry);
     /* Their name may be that of another cluster, or of the registry that is being adopted. */
-    if (registry->backup.is_drill || registry->backup.is_followed || info->adoption.node[0] != '\0')
+    if (cluster_state_is(registry, CLI_STATE_DRILL) ||
+        cluster_state_is(registry, CLI_STATE_SECOND_SITE) ||
+        cluster_state_is(registry, CLI_STATE_ADOPTION))
         return;
     if (registry->is_behind_proxy || registry->public_name[0] != '\0')
         add_public_probes(defaults, registry, info);

@@ -10,6 +10,7 @@
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_version.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/syntax/value_origin.h"
 
 #define SECRET_HEX_BYTES          (2 * CLUSTER_SECRET_KEY_BYTES + 1)
@@ -436,8 +437,7 @@ static void apply_registry_info(struct defaults_context *defaults,
     check_login(defaults, registry, info);
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
-    registry->is_readonly_for_move = info->is_readonly_for_move;
-    snprintf(registry->adopting_node, sizeof(registry->adopting_node), "%s", info->adoption.node);
+    cluster_state_copy_marks(registry, info);
     registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&
                                   (strcmp(info->storage_driver, "s3") == 0 ||
                                    strcmp(info->storage_driver, "filesystem") == 0);
@@ -518,6 +518,8 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);
+    if (registry == defaults->settings->registries && defaults->host->read_takeover_node)
+        defaults->host->read_takeover_node(defaults->host->owner, registry);
     const struct registry_config_info *info = load_registry_info(defaults, registry);
     set_default_drain_timeout(defaults, registry, info);
     set_default_overlapping_restart(defaults, registry, info);

@@ -245,8 +245,10 @@ struct settings_registry {
     int major_version;
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
+    /* The marks from which cluster_state.h derives the state, together with `backup`. */
     bool is_readonly_for_move;
     char adopting_node[SETTINGS_NAME_BYTES]; /* "" unless `reghactl adopt` is unfinished there. */
+    char takeover_node[SETTINGS_NAME_BYTES]; /* The same for `reghactl setup --adopt`. */
     bool is_open;        /* Clients need neither a login nor a client certificate. */
     bool requires_login; /* Files with which the registry would be open are refused. */
     bool may_be_open;    /* The operator has set `requires_login` to false. */

@@ -6,12 +6,14 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "base/cli/line.h"
 #include "base/err.h"
 
 struct admin_invite;
 struct json_object;
 
 struct admin_call {
+    const struct cli_line *line; /* For the handler. NULL in a call that other code has set up. */
     bool is_dry_run;
     bool is_forced;    /* --force was given. */
     bool is_read_only; /* The command only prints, so it waits for no other change. */
@@ -28,12 +30,11 @@ struct admin_call {
 };
 
 /*
- * Runs a command. `argv` holds the arguments after the command's name, without the common options.
- * Returns 0, or a negative errno with `err` set. The exit status is 2 for ADMIN_CALL_USAGE_ERROR, 5
+ * Runs a command. Returns 0, or a negative errno with `err` set. The exit status is 2 for -ADMIN_CALL_EUSAGE, 5
  * for -ETIMEDOUT, 6 for -EAGAIN and -EPERM, and otherwise 1.
  */
-typedef int admin_call_handler(struct admin_call *call, int argc, char **argv, struct err *err);
+typedef int admin_call_handler(struct admin_call *call, struct err *err);
 
-#define ADMIN_CALL_USAGE_ERROR (-1000) /* Prints the command's synopsis; `err` is not used. */
+#define ADMIN_CALL_EUSAGE 1000 /* For err_set(). The synopsis follows the message. */
 
 #endif

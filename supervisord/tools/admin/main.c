@@ -9,17 +9,19 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/cli/help.h"
 #include "base/macro.h"
 #include "base/os/secrets.h"
 #include "base/os/version.h"
 #include "base/strbuf.h"
-#include "base/text/command_help.h"
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/admin/backup/backup.h"
 #include "supervisord/tools/admin/backup/restore.h"
+#include "supervisord/tools/admin/certbot/command.h"
 #include "supervisord/tools/admin/change/apply.h"
+#include "supervisord/tools/admin/change/cluster_state.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/admin/garage/lmdb_snapshot.h"
@@ -40,21 +42,14 @@
 #define EXIT_TIMEOUT      5
 #define EXIT_PRECONDITION 6
 
-static int run_init(struct admin_call *call, int argc, char **argv, struct err *err)
-{
-    (void)argv;
-    return argc > 0 ? ADMIN_CALL_USAGE_ERROR : admin_shared_create(call, err);
-}
-
 /* Runs before reghad starts. A command that holds the lock may be waiting for that start. */
-static int run_prepare(struct admin_call *call, int argc, char **argv, struct err *err)
+static int run_prepare(struct admin_call *call, struct err *err)
 {
     CLEANUP(cleanup_close) const int lock_fd = admin_disk_lock_within(0, err);
     CLEANUP(admin_state_free) struct admin_state *state = NULL;
 
-    (void)argv;
-    if (argc > 0 || call->is_dry_run)
-        return ADMIN_CALL_USAGE_ERROR;
+    if (call->is_dry_run)
+        return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
     if (lock_fd < 0 && access(SETTINGS_APPLIED_PATH, F_OK) == 0)
         return 0;
     (void)unlink(SETTINGS_APPLIED_PATH);
@@ -65,14 +60,11 @@ static int run_prepare(struct admin_call *call, int argc, char **argv, struct er
                                      err);
 }
 
-static int run_store(struct admin_call *call, int argc, char **argv, struct err *err)
+static int run_store(struct admin_call *call, struct err *err)
 {
     struct garage_server garage;
     struct minio_server minio;
 
-    (void)argv;
-    if (argc > 0)
-        return ADMIN_CALL_USAGE_ERROR;
     (void)garage_server_inspect(NULL, &garage); /* reghad reports the saved error. */
     garage_server_replace_hidden_paths(&garage);
     int r = call->is_dry_run ? 0 : garage_server_save(&garage);
@@ -82,22 +74,41 @@ static int run_store(struct admin_call *call, int argc, char **argv, struct err 
     return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
-/* reghactl does not offer the last commands: setup, systemd, regha-init and a recipe run them. */
-#define INTERNAL_COMMAND_COUNT 7
-static const struct command {
+/* base/cli/table.c describes these commands. */
+static const struct {
     const char *name;
     admin_call_handler *run;
-} commands[] = {
+} handlers[] = {
     {"apply", admin_apply_run},
-    {"certificate", admin_certificate_command_run},
-    {"user", admin_user_run},
-    {"node", admin_node_run},
+    {"certificate show", admin_certificate_command_show},
+    {"certificate ca", admin_certificate_command_ca},
+    {"certificate renew", admin_certificate_command_renew},
+    {"certificate install", admin_certificate_command_install},
+    {"certificate replace-ca", admin_certificate_command_replace_ca},
+    {"certificate certbot", admin_certbot_command_run},
+    {"user add", admin_user_add},
+    {"user passwd", admin_user_passwd},
+    {"user remove", admin_user_remove},
+    {"user list", admin_user_list},
+    {"user enable-roles", admin_user_enable_roles},
+    {"user rotate-key", admin_user_rotate_key},
+    {"node add", admin_node_add},
+    {"node replace", admin_node_replace},
+    {"node remove", admin_node_remove},
     {"backup", admin_backup_run},
+    {"backup init", admin_backup_run_init},
+    {"backup list", admin_backup_run_list},
+    {"backup check", admin_backup_run_check},
+    {"backup prune", admin_backup_run_prune},
+    {"backup follow", admin_backup_run_follow},
+    {"backup promote", admin_backup_run_promote},
+    {"backup demote", admin_backup_run_demote},
     {"restore", admin_restore_run},
     {"import", admin_restore_run_import},
-    {"key", admin_key_run},
-    {"registry", admin_registry_command_run},
-    {"init", run_init},
+    {"key rotate", admin_key_run},
+    {"registry upgrade", admin_registry_command_upgrade},
+    {"registry downgrade", admin_registry_command_downgrade},
+    {"init", admin_shared_create},
     {"sync", admin_writer_run},
     {"store", run_store},
     {"prepare", run_prepare},
@@ -106,54 +117,42 @@ static const struct command {
     {"find-snapshot", admin_lmdb_snapshot_find},
 };
 
-static void print_usage(const struct command *only, FILE *out)
-{
-    for (const struct command_help *entry = command_help_entries; entry->summary; entry++) {
-        if (!only || !entry->name || !command_help_starts_with(entry->name, only->name))
-            continue;
-        fputs("usage: reghactl ", out);
-        command_help_write_synopsis(entry, out);
-        fputc('\n', out);
-    }
-    if (!only || only >= commands + ARRAY_SIZE(commands) - INTERNAL_COMMAND_COUNT)
-        fputs(
-            "usage: regha-admin init | sync [--offline] | store | prepare | monitor | proxy | find-snapshot DIRECTORY (internal; see reghactl help)\n",
-            out);
-    fputs(COMMAND_HELP_ADMIN_OPTIONS, out);
-}
-
 static bool is_option(const char *argument, const char *short_name, const char *long_name)
 {
     return strcmp(argument, short_name) == 0 || strcmp(argument, long_name) == 0;
 }
 
-/* Removes the common options from `argv` and returns the number of remaining arguments. */
-static int take_common_options(int argc, char **argv, struct admin_call *call, bool *ret_help)
+static bool wants_help(int argc, char **argv)
 {
-    int count = 0;
-
-    for (int i = 1; i < argc; i++) {
-        if (is_option(argv[i], "-j", "--json"))
-            call->out = stderr;
-        else if (is_option(argv[i], "-h", "--help"))
-            *ret_help = true;
-        else if (strcmp(argv[i], "--dry-run") == 0)
-            call->is_dry_run = true;
-        else if (strcmp(argv[i], "--force") == 0)
-            call->is_forced = true;
-        else
-            argv[count++] = argv[i];
-    }
-    argv[count] = NULL;
-    return count;
+    for (int i = 1; i < argc; i++)
+        if (is_option(argv[i], "-h", "--help"))
+            return true;
+    return false;
 }
 
-static const struct command *find_command(const char *name)
+/* `command` is NULL if the arguments name none. */
+static void print_help(const struct cli_command *command, FILE *out)
 {
-    for (size_t i = 0; name && i < ARRAY_SIZE(commands); i++)
-        if (strcmp(commands[i].name, name) == 0)
-            return &commands[i];
-    return NULL;
+    if (command) {
+        cli_help_write_command(command, out);
+        return;
+    }
+    fputs("usage: regha-admin COMMAND (internal; see reghactl help)\n\n", out);
+    CLI_TABLE_FOR_EACH (entry, CLI_SERVICE)
+        cli_help_write_line(entry, out);
+}
+
+static int run_handler(struct admin_call *call, struct err *err)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(handlers); i++)
+        if (strcmp(handlers[i].name, call->line->command->name) == 0)
+            return handlers[i].run(call, err);
+    return err_set(err, ENOSYS, "the command has no handler");
+}
+
+static void print_error(const struct cli_command *command, const char *text)
+{
+    fprintf(stderr, "reghactl %.*s: %s\n", (int)strcspn(command->name, " "), command->name, text);
 }
 
 static void print_json(const struct admin_call *call, const char *error)
@@ -173,24 +172,51 @@ static int get_exit_status(int r)
     return r < 0 || fflush(stdout) != 0 ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
-static int run_command(const struct command *command, struct admin_call *call, int argc,
-                       char **argv)
+static int run_command(struct admin_call *call)
 {
     struct err err = {""};
     int r = admin_session_check_socket(&err);
 
     if (r == 0)
-        r = command->run(call, argc, argv, &err);
+        r = admin_cluster_state_check_line(call->line, &err);
+    if (r == 0)
+        r = run_handler(call, &err);
     admin_session_finish(call, r);
-    if (r == ADMIN_CALL_USAGE_ERROR) {
-        print_usage(command, stderr);
+    if (r == -ADMIN_CALL_EUSAGE) {
+        cli_help_write_usage_error(call->line->command, err.text, stderr);
         return EXIT_USAGE;
     }
     if (call->json)
         print_json(call, r < 0 ? err.text : NULL);
     if (r < 0)
-        fprintf(stderr, "reghactl %s: %s\n", command->name, err.text);
+        print_error(call->line->command, err.text);
     return get_exit_status(r);
+}
+
+static int run_line(const struct cli_line *line, char **argv)
+{
+    const bool prints_json = cli_line_has(line, "--json");
+    struct admin_call call = {
+        .line = line,
+        .is_dry_run = cli_line_has(line, "--dry-run"),
+        .is_forced = cli_line_has(line, "--force"),
+        .is_read_only = line->command->is_read_only,
+        .out = prints_json ? stderr : stdout,
+        .json = prints_json ? json_object_new_object() : NULL,
+    };
+    struct strbuf text = strbuf_from_buffer(call.command, sizeof(call.command));
+
+    if (prints_json && !call.json) {
+        print_error(line->command, "out of memory");
+        return EXIT_FAILURE;
+    }
+    while (*++argv) /* No command takes a secret as an argument. */
+        strbuf_add_item(&text, " ", "%s", *argv);
+    umask(022);
+    setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
+    const int status = run_command(&call);
+    json_object_put(call.json);
+    return status;
 }
 
 int main(int argc, char **argv)
@@ -198,8 +224,9 @@ int main(int argc, char **argv)
     if (secrets_init() < 0)
         return EXIT_FAILURE;
 
-    struct admin_call call = {.out = stdout};
-    bool wants_help = false;
+    const struct cli_line_input input = {argv + 1, (size_t)argc - 1,
+                                         .programs = CLI_ADMIN | CLI_SERVICE};
+    struct cli_line line;
 
     if (argc == 2 && strcmp(argv[1], BACKUP_PARSER_COMMAND) == 0)
         _exit(backup_parser_serve()); /* LeakSanitizer cannot run without privileges. */
@@ -209,28 +236,22 @@ int main(int argc, char **argv)
         printf("regha-admin %s\n", version_get());
         return EXIT_SUCCESS;
     }
-    struct strbuf line = strbuf_from_buffer(call.command, sizeof(call.command));
-    for (int i = 1; i < argc; i++) /* No command takes a secret as an argument. */
-        strbuf_add_item(&line, " ", "%s", argv[i]);
-    const int count = take_common_options(argc, argv, &call, &wants_help);
-    const struct command *command = find_command(argv[0]);
-    if (wants_help || !command) {
-        print_usage(command, wants_help ? stdout : stderr);
-        return wants_help ? EXIT_SUCCESS : EXIT_USAGE;
+    const int r = cli_line_parse(&input, &line);
+    if (wants_help(argc, argv)) {
+        print_help(line.command, stdout);
+        return EXIT_SUCCESS;
+    }
+    if (!line.command) {
+        print_help(NULL, stderr);
+        return EXIT_USAGE;
     }
     if (geteuid() != 0) {
-        fprintf(stderr, "reghactl %s: this command must run as root\n", command->name);
+        print_error(line.command, "this command must run as root");
         return EXIT_DENIED;
     }
-    if (call.out == stderr && !(call.json = json_object_new_object())) {
-        fprintf(stderr, "reghactl %s: out of memory\n", command->name);
-        return EXIT_FAILURE;
+    if (r < 0) {
+        cli_help_write_usage_error(line.command, line.err.text, stderr);
+        return EXIT_USAGE;
     }
-    call.is_read_only = count > 1 && (strcmp(argv[1], "list") == 0 ||
-                                      strcmp(argv[1], "show") == 0 || strcmp(argv[1], "ca") == 0);
-    umask(022);
-    setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
-    const int status = run_command(command, &call, count - 1, argv + 1);
-    json_object_put(call.json);
-    return status;
+    return run_line(&line, argv);
 }

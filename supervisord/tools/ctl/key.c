@@ -25,7 +25,7 @@
 #define FINGERPRINT_BYTES  16
 #define KEY_FILE_BYTES_MAX 4096
 
-static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
+static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], bool as_json, FILE *out)
 {
     static const char hash_context[] = "regha cluster key fingerprint";
     uint8_t hash[FINGERPRINT_BYTES];
@@ -33,7 +33,8 @@ static void print_fingerprint(const uint8_t key[CLUSTER_KEY_BYTES], FILE *out)
 
     crypto_generichash(hash, sizeof(hash), (const uint8_t *)hash_context, sizeof(hash_context), key,
                        CLUSTER_KEY_BYTES);
-    fprintf(out, "fingerprint %s\n", sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
+    fprintf(out, as_json ? "{\"fingerprint\":\"%s\"}\n" : "fingerprint %s\n",
+            sodium_bin2hex(text, sizeof(text), hash, sizeof(hash)));
 }
 
 static int chown_to_daemon_user(int fd, struct err *err)
@@ -75,7 +76,7 @@ static int write_key_file(int fd, const uint8_t key[CLUSTER_KEY_BYTES], struct e
     return result;
 }
 
-int ctl_key_create(const char *path, FILE *out, struct err *err)
+int ctl_key_create(const char *path, bool as_json, FILE *out, struct err *err)
 {
     uint8_t key[CLUSTER_KEY_BYTES];
 
@@ -94,8 +95,9 @@ int ctl_key_create(const char *path, FILE *out, struct err *err)
         (void)unlink(path); /* Do not leave a partial key behind. */
         return result;
     }
-    fprintf(out, "created %s; copy it to every node\n", path);
-    print_fingerprint(key, out);
+    if (!as_json)
+        fprintf(out, "created %s; copy it to every node\n", path);
+    print_fingerprint(key, as_json, out);
     sodium_memzero(key, sizeof(key));
     return 0;
 }
@@ -139,7 +141,7 @@ static int decode_key(const char *path, const char *text, size_t bytes,
     return 0;
 }
 
-int ctl_key_check(const char *path, FILE *out, struct err *err)
+int ctl_key_check(const char *path, bool as_json, FILE *out, struct err *err)
 {
     char text[KEY_FILE_BYTES_MAX + 1];
     uint8_t key[CLUSTER_KEY_BYTES];
@@ -162,8 +164,9 @@ int ctl_key_check(const char *path, FILE *out, struct err *err)
     sodium_memzero(text, sizeof(text));
     if (result < 0)
         return result;
-    fprintf(out, "%s is a valid cluster key that only its owner can read\n", path);
-    print_fingerprint(key, out);
+    if (!as_json)
+        fprintf(out, "%s is a valid cluster key that only its owner can read\n", path);
+    print_fingerprint(key, as_json, out);
     sodium_memzero(key, sizeof(key));
     return 0;
 }

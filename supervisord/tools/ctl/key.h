@@ -7,6 +7,7 @@
 #ifndef SUPERVISORD_CTL_KEY_H
 #define SUPERVISORD_CTL_KEY_H
 
+#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/err.h"
@@ -15,9 +16,9 @@
  * Writes a new key to `path`, which must not exist, with mode 0600 and, if run as root, owner
  * regha. Prints a confirmation and the fingerprint to `out`. Returns 0 or a negative errno.
  */
-int ctl_key_create(const char *path, FILE *out, struct err *err);
+int ctl_key_create(const char *path, bool as_json, FILE *out, struct err *err);
 
 /* Checks that the file is a valid key that only its owner can read, and prints the fingerprint. */
-int ctl_key_check(const char *path, FILE *out, struct err *err);
+int ctl_key_check(const char *path, bool as_json, FILE *out, struct err *err);
 
 #endif

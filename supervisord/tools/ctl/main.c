@@ -6,13 +6,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cli/help.h"
 #include "base/duration.h"
 #include "base/monotime.h"
 #include "base/os/options.h"
 #include "base/os/process.h"
 #include "base/os/secrets.h"
 #include "base/strbuf.h"
-#include "base/text/command_help.h"
+#include "supervisord/tools/ctl/completion.h"
+#include "supervisord/tools/ctl/empty.h"
+#include "supervisord/tools/ctl/help.h"
 #include "supervisord/tools/ctl/key.h"
 #include "supervisord/tools/ctl/response.h"
 #include "supervisord/tools/ctl/session.h"
@@ -24,7 +27,7 @@
 static const char usage[] =
     "usage: reghactl [-j] [-s SOCKET] [-t TIME] [-w TIME] [COMMAND...]\n"
     "\n"
-    "  -j, --json          print JSON instead of text, where the command supports it\n"
+    "  -j, --json          print JSON instead of text\n"
     "  -s, --socket PATH   reghad's control socket (default " DEFAULT_SOCKET_PATH ")\n"
     "  -t, --timeout TIME  give up if reghad sends nothing for TIME (default 10s)\n"
     "  -w, --watch TIME    repeat the command every TIME, such as 500ms, 2s or 2\n"
@@ -34,12 +37,6 @@ static const char usage[] =
     "Without a command, reghactl reads commands from standard input.\n"
     "Exit status: 0 success, 1 failure, 2 usage error, 3 reghad is not running,\n"
     "4 permission denied, 5 timeout, 6 precondition not met.\n\n";
-
-static const char *const systemctl_verbs[] = {"status", "start", "stop", "restart", NULL};
-static const char *const admin_commands[] = {"apply",  "node",    "user",   "certificate",
-                                             "backup", "restore", "import", NULL};
-/* regha-setup gets these names as arguments, and runs `setup` without one. */
-static const char *const setup_commands[] = {"join", "adopt", "store", "reset", NULL};
 
 struct options {
     struct ctl_session session;
@@ -80,7 +77,7 @@ static int parse_options(int argc, char **argv, struct options *options)
         {.name = NULL},
     };
     const struct options_table table = {"reghactl", usage, .operands = OPTIONS_OPERANDS_END_OPTIONS,
-                                        entries, command_help_write_overview};
+                                        entries, cli_help_write_overview};
     const int r = options_read(argc, argv, &table);
 
     if (r != 0)
@@ -95,32 +92,18 @@ static int parse_options(int argc, char **argv, struct options *options)
     return -1;
 }
 
-static int run_key_command(int arg_count, char **args)
+static int run_key_command(const struct cli_line *line)
 {
-    const bool has_file = arg_count == 3 && args[2][0] != '-';
+    const bool as_json = cli_line_has(line, "--json");
     struct err err;
-    int result;
+    const int result = strcmp(line->command->name, "key create") == 0
+                           ? ctl_key_create(line->arguments[0], as_json, stdout, &err)
+                           : ctl_key_check(line->arguments[0], as_json, stdout, &err);
 
-    if (has_file && strcmp(args[1], "create") == 0)
-        result = ctl_key_create(args[2], stdout, &err);
-    else if (has_file && strcmp(args[1], "check") == 0)
-        result = ctl_key_check(args[2], stdout, &err);
-    else {
-        fprintf(stderr, "usage: reghactl key create FILE | key check FILE | key rotate\n");
-        return CTL_RESPONSE_USAGE_ERROR;
-    }
     if (result == 0)
         return CTL_RESPONSE_SUCCESS;
     fprintf(stderr, "reghactl: %s\n", err.text);
     return result == -EACCES ? CTL_RESPONSE_DENIED : CTL_RESPONSE_FAILED;
-}
-
-static bool is_one_of(const char *word, const char *const *words)
-{
-    for (; *words; words++)
-        if (strcmp(word, *words) == 0)
-            return true;
-    return false;
 }
 
 /*
@@ -159,90 +142,63 @@ static int exec_root_program(const char *program, char **args, int arg_count, bo
     return CTL_RESPONSE_FAILED;
 }
 
-/* Handles `help` and --help. Returns the exit status, or -1 for any other command line. */
-static int run_help(int arg_count, char **args)
+/* reghad resolves abbreviations, and splits a line that is given as one argument. */
+static bool may_be_for_reghad(const char *first_word)
 {
-    const bool is_help_command = strcmp(args[0], "help") == 0;
-    bool wants_help = is_help_command;
-    char help[] = "--help", join[] = "join", adopt[] = "adopt", store[] = "store", move[] = "move";
-    char topic[LINE_MAX];
-    struct strbuf words = strbuf_from_buffer(topic, sizeof(topic));
+    bool is_abbreviation = false;
 
-    for (int i = is_help_command; i < arg_count; i++) {
-        if (strcmp(args[i], "--help") == 0 || strcmp(args[i], "-h") == 0)
-            wants_help = true;
-        else
-            strbuf_add_item(&words, " ", "%s", args[i]);
+    if (strpbrk(first_word, " \t\r\n;\"\\") || first_word[0] == '-')
+        return true;
+    CLI_TABLE_FOR_EACH (command, CLI_PROGRAMS_OF_REGHACTL) {
+        if (command->program == CLI_REGHAD)
+            is_abbreviation |= string_has_prefix(command->name, first_word);
+        else if (first_word[0] != '\0' && cli_help_starts_with(command->name, first_word))
+            return false;
     }
-    if (!wants_help || (is_help_command && strchr(topic, ';')))
-        return -1;
-    if (command_help_starts_with(topic, "setup"))
-        return exec_root_program("regha-setup", (char *[]){help}, 1, false);
-    if (command_help_starts_with(topic, "join"))
-        return exec_root_program("regha-setup", (char *[]){join, help}, 2, false);
-    if (command_help_starts_with(topic, "adopt"))
-        return exec_root_program("regha-setup", (char *[]){adopt, help}, 2, false);
-    if (command_help_starts_with(topic, "store move"))
-        return exec_root_program("regha-setup", (char *[]){store, move, help}, 3, false);
-    if (arg_count == 1 && is_help_command) {
-        command_help_write_overview(stdout);
-        return CTL_RESPONSE_SUCCESS;
-    }
-    if (strcmp(topic, "--all") == 0) {
-        command_help_write_all(stdout);
-        return CTL_RESPONSE_SUCCESS;
-    }
-    if (topic[0] == '\0')
-        strbuf_add(&words, "help");
-    if (!command_help_write_topic(topic, stdout)) {
-        command_help_write_unknown(topic, stderr);
-        return CTL_RESPONSE_USAGE_ERROR;
-    }
-    if (is_one_of(args[is_help_command], admin_commands))
-        fputs(COMMAND_HELP_ADMIN_OPTIONS, stdout);
-    return CTL_RESPONSE_SUCCESS;
+    return is_abbreviation;
 }
 
-/*
- * Reports a mistyped command that reghad need not see, because it may not be running. reghad
- * resolves abbreviations and splits a line that is given as one argument.
- */
-static bool report_mistyped_command(int arg_count, char **args)
+static int report_unknown_command(int arg_count, char **args)
 {
     const bool has_verb = arg_count > 1 && args[1][0] != '-';
-    const bool is_root_command = is_one_of(args[0], admin_commands) || strcmp(args[0], "key") == 0;
     char line[LINE_MAX];
 
     strbuf_format_message(line, sizeof(line), "%s%s%s", args[0], has_verb ? " " : "",
                           has_verb ? args[1] : "");
-    if (strpbrk(args[0], " \t\r\n;\"\\") || args[0][0] == '-' || command_help_find(line))
-        return false;
-    for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
-        if (entry->name && string_has_prefix(entry->name, args[0]) &&
-            !(is_root_command && has_verb))
-            return false;
-    command_help_write_unknown(line, stderr);
-    return true;
+    cli_help_write_unknown(line, stderr);
+    if (!has_verb)
+        (void)cli_help_write_topic(args[0], stderr);
+    return CTL_RESPONSE_USAGE_ERROR;
 }
 
 /* With a shared configuration, only root can publish, because it must sign the files. */
-static bool is_shared_publication(int arg_count, char **args)
+static bool is_shared_publication(const struct cli_line *line)
 {
-    return (arg_count == 2 || (arg_count == 3 && args[2][0] != '-')) &&
-           strcmp(args[0], "bundle") == 0 && strcmp(args[1], "publish") == 0 &&
+    return strcmp(line->command->name, "bundle publish") == 0 && line->err.text[0] == '\0' &&
            access(PROCESS_SHARED_CONFIG_DIR, F_OK) == 0;
 }
 
-/* `registry upgrade restart` is for reghad, because a registry may have the name "upgrade". */
-static bool is_version_change(int arg_count, char **args)
+static int exec_publication(const struct cli_line *line, bool use_json)
 {
-    static const char *const changes[] = {"upgrade", "downgrade", NULL};
-    static const char *const actions[] = {"start",    "stop",      "restart",
-                                          "readonly", "readwrite", NULL};
-    const bool has_action = arg_count > 2 && (is_one_of(args[2], actions) || strchr(args[2], ';'));
+    char apply[] = "apply", option[LINE_MAX] = "";
 
-    return arg_count > 1 && strcmp(args[0], "registry") == 0 && is_one_of(args[1], changes) &&
-           !has_action;
+    if (line->argument_count > 0)
+        strbuf_format_message(option, sizeof(option), "--registry=%s", line->arguments[0]);
+    return exec_root_program("regha-admin", (char *[]){apply, option},
+                             1 + (int)line->argument_count,
+                             use_json || cli_line_has(line, "--json"));
+}
+
+static bool is_for_reghad(const struct cli_line *line)
+{
+    const char *word = line->surplus_word;
+
+    /* As in `registry upgrade restart`, because a registry may have the name "upgrade". */
+    if (word && cli_help_starts_with(line->command->name, "registry") &&
+        cli_line_is_listed(cli_table_find("registry")->arguments[1].placeholder, word,
+                           strcspn(word, " ;")))
+        return true;
+    return line->command->program == CLI_REGHAD && !is_shared_publication(line);
 }
 
 /* Passes -s and -t on to a root program, and refuses -w. Returns 0 or the exit status. */
@@ -260,44 +216,55 @@ static int export_options(const struct options *options, const char *command)
     return 0;
 }
 
-/* Runs a command that reghad does not run. Returns its exit status, or -1 for any other command. */
-static int run_local_command(const struct options *options, int arg_count, char **args)
+/* Runs a command that reghad does not run, and returns its exit status. */
+static int run_local_command(const struct options *options, const struct cli_line *line,
+                             int arg_count, char **args)
 {
-    char apply[] = "apply", registry_option[] = "--registry";
-    const bool use_json = options->session.use_json, is_key = strcmp(args[0], "key") == 0;
-    const bool is_publication = is_shared_publication(arg_count, args);
-    const bool is_setup = strcmp(args[0], "setup") == 0;
-    const bool is_setup_command = is_one_of(args[0], setup_commands);
-    const bool is_admin = is_one_of(args[0], admin_commands) ||
-                          is_version_change(arg_count, args) ||
-                          (is_key && arg_count > 1 && strcmp(args[1], "rotate") == 0);
-
-    if (!is_publication && !is_admin && !is_setup && !is_setup_command && !is_key &&
-        !is_one_of(args[0], systemctl_verbs))
-        return -1;
+    const enum cli_program program = line->command->program;
+    const bool use_json = options->session.use_json;
     const int status = export_options(options, args[0]);
+
     if (status != 0)
         return status;
-    if (is_publication)
-        return exec_root_program("regha-admin", (char *[]){apply, registry_option, args[2]},
-                                 arg_count == 3 ? 3 : 1, use_json);
-    if (is_admin)
-        return exec_root_program("regha-admin", args, arg_count, use_json);
-    if (is_setup && arg_count > 1 && is_one_of(args[1], setup_commands))
-        return options_report_error("reghactl setup", "unexpected argument");
-    if (strcmp(args[0], "store") == 0 && (arg_count == 1 || strcmp(args[1], "move") != 0))
-        return options_report_error("reghactl store", "the command is `reghactl store move`");
-    if (is_setup_command)
-        return exec_root_program("regha-setup", args, arg_count, use_json);
-    if (is_setup)
-        return exec_root_program("regha-setup", args + 1, arg_count - 1, use_json);
-    if (is_key)
-        return run_key_command(arg_count, args);
+    if (is_shared_publication(line))
+        return exec_publication(line, use_json);
+    if (program == CLI_ADMIN || program == CLI_SETUP)
+        return exec_root_program(program == CLI_ADMIN ? "regha-admin" : "regha-setup", args,
+                                 arg_count, use_json);
+    if (line->err.text[0] != '\0') {
+        cli_help_write_usage_error(line->command, line->err.text, stderr);
+        return CTL_RESPONSE_USAGE_ERROR;
+    }
+    if (program == CLI_REGHACTL)
+        return run_key_command(line);
     if (strcmp(options->session.socket_path, DEFAULT_SOCKET_PATH) != 0)
         return options_report_error("reghactl", "%s runs systemctl, so --socket does not apply",
                                     args[0]);
-    return arg_count == 1 ? exec_systemctl(args[0])
-                          : options_report_error("reghactl", "%s takes no arguments", args[0]);
+    return exec_systemctl(args[0]);
+}
+
+static int run_command(const struct options *options, int arg_count, char **args)
+{
+    const struct cli_line_input input = {args, (size_t)arg_count,
+                                         .programs = args[0][0] == '-' ? CLI_REGHAD
+                                                                       : CLI_PROGRAMS_OF_REGHACTL};
+    struct cli_line line;
+
+    if (strcmp(args[0], "complete") == 0)
+        return ctl_completion_print(args + 1, input.count - 1);
+    (void)cli_line_parse(&input, &line); /* The program that runs the command reports an error. */
+    const int help_status = ctl_help_run(&line, arg_count, args);
+    if (help_status >= 0)
+        return help_status;
+    if (!line.command && !may_be_for_reghad(args[0]))
+        return report_unknown_command(arg_count, args);
+    ctl_empty_warn(&options->session, &line);
+    if (line.command && !is_for_reghad(&line))
+        return run_local_command(options, &line, arg_count, args);
+    if (options->watch_interval_ns > 0)
+        return ctl_session_repeat_command(&options->session, args, arg_count,
+                                          options->watch_interval_ns);
+    return ctl_session_run_command(&options->session, args, arg_count);
 }
 
 int main(int argc, char **argv)
@@ -317,16 +284,5 @@ int main(int argc, char **argv)
         return options_report_error("reghactl", "--watch needs a command");
     if (arg_count == 0)
         return ctl_session_run_stdin(&options.session);
-    const int help_status = run_help(arg_count, args);
-    if (help_status >= 0)
-        return help_status;
-    if (report_mistyped_command(arg_count, args))
-        return CTL_RESPONSE_USAGE_ERROR;
-    const int local_status = run_local_command(&options, arg_count, args);
-    if (local_status >= 0)
-        return local_status;
-    if (options.watch_interval_ns > 0)
-        return ctl_session_repeat_command(&options.session, args, arg_count,
-                                          options.watch_interval_ns);
-    return ctl_session_run_command(&options.session, args, arg_count);
+    return run_command(&options, arg_count, args);
 }

@@ -13,6 +13,7 @@
 #include "base/net/tcp_probe.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -36,7 +37,8 @@ bool setup_machine_is_being_rebuilt(const struct setup_machine *machine)
     if (!machine->settings || machine->join || machine->is_reghad_running)
         return false;
     for (size_t i = 0; i < machine->settings->registry_count; i++)
-        if (machine->settings->registries[i].backup.rebuild_location[0] != '\0')
+        if (cluster_state_is(&machine->settings->registries[i], CLI_STATE_REBUILD) ||
+            cluster_state_is(&machine->settings->registries[i], CLI_STATE_DRILL))
             return true;
     return false;
 }

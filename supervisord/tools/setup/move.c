@@ -7,6 +7,7 @@
 
 #include "base/net/tcp_probe.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/backup/move.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -31,10 +32,8 @@ int setup_move_check_options(const struct setup_machine *machine,
         return err_set(err, EINVAL, "--move can be combined only with the options for the storage");
     if (!setup_machine_is_configured(machine) || machine->needs_new_registry_config)
         return err_set(err, EINVAL, SETUP_MOVE_NO_REGISTRY_TEXT);
-    if (machine->settings->registries[0].backup.is_followed)
-        return err_set(
-            err, EPERM,
-            "a second site needs no move: change its storage with `reghactl setup`, and repeat `reghactl backup follow`");
+    if (cluster_state_check(&machine->settings->registries[0], &cli_state_for_move, err) < 0)
+        return -EPERM;
     if (settings_is_local_node_witness(machine->settings))
         return err_set(err, EPERM, "a witness has no storage; run this on another node");
     if (machine->settings->node_count > 1 && !admin_shared_is_enabled())

@@ -224,7 +224,7 @@ static bool joins_without_images(const struct setup_plan *plan)
     const char *directory = plan->machine->configured_values.directory;
     const bool awaits_move =
         join &&
-        (plan->garage.settings || admin_snapshot_find(&join->files, SETUP_TAKEOVER_FILES_MARKER));
+        (plan->garage.settings || admin_snapshot_find(&join->files, CLUSTER_STATE_TAKEOVER_PATH));
     char tree[PATH_MAX];
 
     snprintf(tree, sizeof(tree), "%s/docker/registry/v2/repositories/regha/any", directory);

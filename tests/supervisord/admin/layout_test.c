@@ -45,7 +45,7 @@ static void begin(size_t count, uint64_t version)
     }
 }
 
-static enum admin_layout_action decide_removal(char *name)
+static enum admin_layout_action decide_removal(const char *name)
 {
     inputs.leaving = &name;
     inputs.leaving_count = name != NULL;
@@ -106,7 +106,7 @@ static void test_a_new_layout_has_the_size_of_an_enlarged_disk(void **unused)
     assert_int_equal(step.claim.roles[0].capacity_bytes, 300 * GIB);
 }
 
-static bool is_removal_claimed(char *name)
+static bool is_removal_claimed(const char *name)
 {
     struct admin_layout_inputs removal = inputs;
 

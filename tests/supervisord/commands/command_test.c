@@ -114,8 +114,10 @@ static void test_resolves_abbreviations_and_typos(void **state)
     expect("\"\"", WORLD_COMMAND_USAGE_ERROR, "unknown command \"\"; see reghactl help\n");
     expect("show quorum", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"show quorum\"; see reghactl help\n");
-    expect("show info more", WORLD_COMMAND_USAGE_ERROR, "usage: show info\n");
+    expect("show info more", WORLD_COMMAND_USAGE_ERROR,
+           "unexpected argument \"more\"\nusage: show info\n");
     expect("registry registry", WORLD_COMMAND_USAGE_ERROR,
+           "unexpected argument \"registry\"\n"
            "usage: registry [NAME] start|stop|restart|readonly|readwrite\n");
     expect("gc --repository ci/*", WORLD_COMMAND_USAGE_ERROR,
            "--repository needs --dry-run, because it limits only the report and not the run\n");
@@ -123,8 +125,6 @@ static void test_resolves_abbreviations_and_typos(void **state)
     assert_int_equal(run_command("usage --repository a --repository b"), WORLD_COMMAND_USAGE_ERROR);
     assert_int_equal(run_command("usage --grace 1h"), WORLD_COMMAND_USAGE_ERROR);
     assert_int_equal(run_command("verify --repository a"), WORLD_COMMAND_USAGE_ERROR);
-    expect("-j reload", WORLD_COMMAND_USAGE_ERROR,
-           "-j works only with the commands show, gc, images, usage, verify and undelete\n");
     assert_int_equal(core_fixture.reloads, 0);
     expect("show probes minio-reed", WORLD_COMMAND_USAGE_ERROR,
            "there is no probe \"minio-reed\"; the closest match is minio-read\n");
@@ -150,15 +150,15 @@ static void test_rejects_unknown_node(void **state)
 {
     (void)state;
     expect("drain n9", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see reghactl show nodes\n");
+           "there is no node \"n9\"; the closest match is n1; see reghactl show nodes\n");
     expect("maint n9 --force", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see reghactl show nodes\n");
+           "there is no node \"n9\"; the closest match is n1; see reghactl show nodes\n");
     expect("ready n9", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see reghactl show nodes\n");
+           "there is no node \"n9\"; the closest match is n1; see reghactl show nodes\n");
     expect("pause n9 30m", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see reghactl show nodes\n");
+           "there is no node \"n9\"; the closest match is n1; see reghactl show nodes\n");
     expect("resume n9", WORLD_COMMAND_USAGE_ERROR,
-           "there is no node \"n9\"; see reghactl show nodes\n");
+           "there is no node \"n9\"; the closest match is n1; see reghactl show nodes\n");
 }
 
 static void test_denial_names_required_group(void **state)
@@ -200,12 +200,33 @@ static void test_every_command_enforces_its_level(void **state)
             "show info show health show nodes show routers show vips show shares show guard show timers "
             "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
             "show events show errors show config show version nagios "
-            "wait show gc images usage verify undelete show cluster "
+            "wait show gc images usage verify undelete show cluster node list "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe "
             "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",
             entry.name));
     }
+}
+
+static void test_json_has_the_status_and_the_lines_of_a_reply(void **state)
+{
+    (void)state;
+    expect("-j reload", WORLD_COMMAND_DONE,
+           "{\"status\":0,\"lines\":[\"the configuration was reloaded\"]}\n");
+    expect("reload now --json", WORLD_COMMAND_USAGE_ERROR,
+           "{\"status\":2,\"lines\":[\"unexpected argument \\\"now\\\"\",\"usage: reload\"]}\n");
+}
+
+static void test_each_command_of_the_table_has_a_handler(void **state)
+{
+    size_t count = 0;
+
+    (void)state;
+    for (size_t i = 0; i < command_table_entry_count; i++)
+        assert_int_equal(cli_table_find(command_table_entries[i].name)->program, CLI_REGHAD);
+    CLI_TABLE_FOR_EACH (command, CLI_REGHAD)
+        count++;
+    assert_int_equal(count, command_table_entry_count);
 }
 
 static void test_session_commands_set_flags(void **state)
@@ -218,7 +239,8 @@ static void test_session_commands_set_flags(void **state)
     assert_true(call.prints_exit_status);
     expect("set exit-status off", COMMAND_RESULT_NO_REPLY, "");
     assert_false(call.prints_exit_status);
-    expect("set exit-status maybe", WORLD_COMMAND_USAGE_ERROR, "usage: set exit-status on|off\n");
+    expect("set exit-status maybe", WORLD_COMMAND_USAGE_ERROR,
+           "unexpected argument \"maybe\"\nusage: set exit-status on|off\n");
     expect("quit", COMMAND_RESULT_NO_REPLY, "");
     assert_true(call.should_quit);
 }
@@ -246,7 +268,7 @@ static char *capture_help(void (*write_help)(FILE *out))
 
 static void test_overview_fits_one_screen(void **state)
 {
-    char *text = capture_help(command_help_write_overview);
+    char *text = capture_help(cli_help_write_overview);
     size_t line_count = 0;
 
     (void)state;
@@ -259,15 +281,14 @@ static void test_overview_fits_one_screen(void **state)
 
 static void test_each_command_has_its_own_help(void **state)
 {
-    char *text = capture_help(command_help_write_all);
+    char *text = capture_help(cli_help_write_all);
 
     (void)state;
     golden_check("help_all.txt", text);
     free(text);
-    for (const struct command_help *entry = command_help_entries; entry->summary; entry++)
+    for (const struct cli_command *entry = cli_table_entries; entry->summary; entry++)
         if (entry->example && !strstr(entry->example, entry->name))
             fail_msg("the example of %s shows another command", entry->name);
-    assert_string_equal(command_help_find("backup init /srv")->name, "backup init");
 }
 
 static void test_suggests_commands_of_all_programs(void **state)
@@ -308,7 +329,7 @@ static void test_wrong_arguments_and_help_change_nothing(void **state)
     (void)state;
     for (size_t i = 0; i < command_table_entry_count; i++) {
         const char *name = command_table_entries[i].name;
-        const struct command_help *help = command_help_find(name);
+        const struct cli_command *help = cli_table_find(name);
 
         assert_non_null(help);
         const char *starts[] = {name, help->example ? strstr(help->example, name) : name};
@@ -339,8 +360,6 @@ static void test_only_registry_or_router_needs_no_name(void **state)
     expect_same_output("switchover --dry-run", "switchover registry --dry-run");
     expect_same_output("switchover to n1 --dry-run", "switchover registry to n1 --dry-run");
     expect_same_output("wait 0s active", "wait 0s active registry");
-    expect("failover --force a b c d e f g h i j k l m n", WORLD_COMMAND_USAGE_ERROR,
-           "the command has too many arguments\n");
     expect("failover to n1 --force why", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
     expect("bundle rollback 5", COMMAND_RESULT_PENDING, "");
@@ -388,8 +407,8 @@ static void test_registry_command_checks_preconditions(void **state)
     expect("registry other restart", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"other\"; see reghactl show registries\n");
     expect("registry registry freeze", WORLD_COMMAND_USAGE_ERROR,
-           "unknown action \"freeze\"; expected start, stop, restart, readonly or "
-           "readwrite\n");
+           "unexpected argument \"freeze\"\n"
+           "usage: registry [NAME] start|stop|restart|readonly|readwrite\n");
     registry->should_run = false;
     snprintf(registry->run_decision_reason, sizeof(registry->run_decision_reason),
              "registry is Backup here");
@@ -598,7 +617,7 @@ static void test_drain_waits_for_handover_and_exit(void **state)
 {
     (void)state;
     expect("drain --hard", WORLD_COMMAND_USAGE_ERROR,
-           "unknown option \"--hard\"; usage: drain [NODE] [--force] [--once]\n");
+           "unknown option \"--hard\"\nusage: drain [NODE] [--force] [--once]\n");
     expect("drain", WORLD_COMMAND_PRECONDITION_UNMET,
            "no other node can take over virtual router \"registry\"; see reghactl show "
            "nodes, or use --force to release its VIPs anyway\n");
@@ -861,14 +880,14 @@ static void test_wait_rejects_invalid_arguments(void **state)
     expect("wait 11m active registry", WORLD_COMMAND_USAGE_ERROR,
            "invalid timeout \"11m\"; expected a duration such as 30s, at most 10m\n");
     expect("wait 30s great registry", WORLD_COMMAND_USAGE_ERROR,
-           "unknown condition \"great\"; expected active, backup, ready, up, heard or "
-           "redundant\n");
+           "unexpected argument \"great\"\n"
+           "usage: wait DELAY active|backup|ready|up|heard|redundant [NAME]\n");
     expect("wait 30s ready registri", WORLD_COMMAND_USAGE_ERROR,
            "there is no registry \"registri\"; see reghactl show registries\n");
     assert_null(call.pending_state.poll_handler);
-    expect(
-        "wait 30s up", WORLD_COMMAND_USAGE_ERROR,
-        "usage: wait DELAY active|backup|ready [NAME] | DELAY up|heard NAME | DELAY redundant\n");
+    expect("wait 30s up", WORLD_COMMAND_USAGE_ERROR,
+           "up needs a NAME\n"
+           "usage: wait DELAY active|backup|ready|up|heard|redundant [NAME]\n");
     assert_int_equal(run_command("wait 30s redundant n1"), WORLD_COMMAND_USAGE_ERROR);
 }
 
@@ -897,11 +916,11 @@ static void check_manual_entry(const char *manual, const struct command_definiti
 {
     static const char *const level_names[] = {"any", "user", "operator", "admin"};
     const char *const level_name = level_names[command->required_permission];
-    const struct command_help *help = command_help_find(command->name);
-    char beginning[512];
+    const struct cli_command *help = cli_table_find(command->name);
+    char beginning[1024], synopsis[CLI_HELP_TEXT_BYTES];
 
-    snprintf(beginning, sizeof(beginning), "\n#### `%s%s%s`\n\n%c%s.", command->name,
-             help->synopsis[0] ? " " : "", help->synopsis, help->summary[0] - 'a' + 'A',
+    snprintf(beginning, sizeof(beginning), "\n#### `%s`\n\n%c%s.",
+             cli_help_format_synopsis(help, synopsis), help->summary[0] - 'a' + 'A',
              help->summary + 1);
     const char *entry = strstr(manual, beginning);
     if (!entry) {
@@ -1072,6 +1091,8 @@ int main(void)
         TEST(test_denial_names_required_group),
         TEST(test_every_command_enforces_its_level),
         TEST(test_session_commands_set_flags),
+        TEST(test_json_has_the_status_and_the_lines_of_a_reply),
+        TEST(test_each_command_of_the_table_has_a_handler),
         TEST(test_help_lists_only_permitted_commands),
         TEST(test_overview_fits_one_screen),
         TEST(test_each_command_has_its_own_help),

@@ -174,7 +174,7 @@ static void command_runs_on_remote_node(void **unused)
     assert_int_equal(remote_overrides->mode, OPERATOR_MODE_READY);
     assert_int_equal(remote_overrides->mode_set_by_uid, 1000);
     assert_int_equal(fixture->nodes[0].core.world.event_count, 0);
-    expect(fixture, "drain n2 \"--hard\"", WORLD_COMMAND_USAGE_ERROR, "unknown option \"--hard\"");
+    expect(fixture, "pause n2 \"a while\"", WORLD_COMMAND_USAGE_ERROR, "\"a while\" is neither");
     fixture_free(fixture);
 }
 

@@ -607,6 +607,16 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_ADOPTION_UNFINISHED:
         snprintf(registry->settings.adopting_node, sizeof(registry->settings.adopting_node), "n1");
         return true;
+    case HEALTH_CODE_TAKEOVER_UNFINISHED:
+        snprintf(registry->settings.takeover_node, sizeof(registry->settings.takeover_node), "n1");
+        return true;
+    case HEALTH_CODE_REBUILD_UNFINISHED:
+        registry->settings.backup =
+            (struct settings_backup){.rebuild_location = "/srv/backup", .interval_ns = NS_PER_HOUR};
+        return true;
+    case HEALTH_CODE_DRILL_UNFINISHED:
+        registry->settings.backup.is_drill = true;
+        return true;
     case HEALTH_CODE_MOVE_UNFINISHED:
         registry->settings.is_readonly_for_move = true;
         return true;

@@ -31,14 +31,14 @@ static int remove_dir(void **state)
     return rmdir(dir);
 }
 
-static int run_command(int (*command)(const char *path, FILE *out, struct err *err),
+static int run_command(int (*command)(const char *path, bool as_json, FILE *out, struct err *err),
                        char output[512], struct err *err)
 {
     FILE *out = fmemopen(output, 512, "w");
     int result;
 
     err->text[0] = '\0';
-    result = command(path, out, err);
+    result = command(path, false, out, err);
     fclose(out);
     return result;
 }

@@ -98,7 +98,6 @@ static int parse(const char *line, struct setup_options *ret_options)
     snprintf(text, sizeof(text), "regha-setup %s", line);
     for (char *rest = text; rest;)
         argv[argc++] = strsep(&rest, " ");
-    optind = 0;
     return setup_arguments_parse(argc, argv, ret_options);
 }
 

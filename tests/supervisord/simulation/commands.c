@@ -82,25 +82,37 @@ static int execute(struct sim_machine *machine, struct command *command)
 
 /* The product's commands. */
 
+static admin_call_handler *find_handler(const char *name)
+{
+    if (strcmp(name, "init") == 0)
+        return admin_shared_create;
+    if (strcmp(name, "apply") == 0)
+        return admin_apply_run;
+    if (strcmp(name, "key rotate") == 0)
+        return admin_key_run;
+    if (strcmp(name, "node add") == 0)
+        return admin_node_add;
+    return strcmp(name, "node replace") == 0 ? admin_node_replace : admin_node_remove;
+}
+
 static int run_line(struct command *command, struct admin_call *call, struct err *err)
 {
     char words[sizeof(command->line)], *rest = words, *argv[16];
     int argc = 0;
+    struct cli_line line;
 
     memcpy(words, command->line, sizeof(words));
-    const char *name = strsep(&rest, " ");
-    for (char *word; (word = strsep(&rest, " "));) {
-        if (strcmp(word, "--force") == 0)
-            call->is_forced = true;
-        else
-            argv[argc++] = word;
-    }
-    argv[argc] = NULL;
-    if (strcmp(name, "init") == 0)
-        return admin_shared_create(call, err);
-    if (strcmp(name, "apply") == 0)
-        return admin_apply_run(call, argc, argv, err);
-    return (strcmp(name, "key") == 0 ? admin_key_run : admin_node_run)(call, argc, argv, err);
+    while (rest)
+        argv[argc++] = strsep(&rest, " ");
+    if (cli_line_parse(
+            &(struct cli_line_input){argv, (size_t)argc, .programs = CLI_ADMIN | CLI_SERVICE},
+            &line) < 0)
+        abort();
+    call->line = &line;
+    call->is_forced = cli_line_has(&line, "--force");
+    const int r = find_handler(line.command->name)(call, err);
+    call->line = NULL;
+    return r;
 }
 
 int sim_commands_run(struct sim_machine *machine, const char *format, ...)

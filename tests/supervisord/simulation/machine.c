@@ -59,11 +59,14 @@ const char *sim_machine_format_set(unsigned set)
 
 static void run_sync(char *option)
 {
-    struct admin_call call = {.out = sim_trace_stream()};
-    char *argv[] = {option, NULL};
+    const struct cli_line_input input = {&option, option ? 1 : 0,
+                                         .command = cli_table_find("sync")};
+    struct cli_line line;
+    struct admin_call call = {.line = &line, .out = sim_trace_stream()};
     struct err err;
 
-    if (admin_shared_is_enabled() && admin_writer_run(&call, option ? 1 : 0, argv, &err) < 0)
+    (void)cli_line_parse(&input, &line);
+    if (admin_shared_is_enabled() && admin_writer_run(&call, &err) < 0)
         sim_trace("regha-admin sync fails: %s", err.text);
 }
 

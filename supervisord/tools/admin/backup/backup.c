@@ -188,7 +188,8 @@ static int back_up(struct admin_backup_task *task)
 static int back_up_and_report(struct admin_backup_task *task)
 {
     const struct settings_registry *registry = task->store.registry;
-    const bool is_second_site = registry->backup.is_followed || task->begins_following;
+    const bool is_second_site =
+        cluster_state_is(registry, CLI_STATE_SECOND_SITE) || task->begins_following;
 
     task->findings = (struct backup_findings){.is_misdated = false};
     task->has_saved_snapshot = false;
@@ -235,8 +236,8 @@ static int back_up_all_due(struct admin_backup_task *task)
 
 static int follow(struct admin_backup_task *task)
 {
+    task->begins_following = true;
     const int r = admin_site_follow(task);
-
     return r < 0 ? r : back_up_and_report(task);
 }
 
@@ -249,7 +250,7 @@ static int save_and_release(struct admin_backup_task *task)
     task->job.longest_pause_ns = admin_trial_get_timeout_ns(task->settings);
     int r = admin_backup_task_lock_archive(task, &archive);
     if (r == -EPERM && backup_archive_is_released(&archive) &&
-        (task->store.registry->backup.is_followed || task->has_saved_snapshot))
+        (cluster_state_is(task->store.registry, CLI_STATE_SECOND_SITE) || task->has_saved_snapshot))
         return 0;
     if (r == 0)
         r = admin_backup_task_locate_store(task);
@@ -288,80 +289,78 @@ static int demote(struct admin_backup_task *task)
     return r;
 }
 
-static bool changes_backup(const char *verb)
+int admin_backup_save_now(struct admin_call *call, const char *registry_name, struct err *err)
 {
-    return strcmp(verb, "init") == 0 || strcmp(verb, "check") == 0 || strcmp(verb, "prune") == 0;
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = {.call = call, .err = err, .registry_name = registry_name};
+    const int r = admin_backup_task_load(&task);
+
+    return r < 0 ? r : back_up_and_report(&task);
 }
 
-static int run_verb(struct admin_backup_task *task, const char *verb)
+static int lock_and_prune(struct admin_backup_task *task)
 {
-    const bool is_list = strcmp(verb, "list") == 0;
-    const bool is_check = strcmp(verb, "check") == 0;
+    return admin_backup_task_run(task, "backup", prune);
+}
+
+typedef int backup_command(struct admin_backup_task *task);
+
+static int run_command(struct admin_call *call, backup_command *command, struct err *err)
+{
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = admin_backup_task_from_call(call, err);
     /* A bare machine has no configuration, and must list and check a backup too. */
-    const bool is_standalone = (is_list || is_check) && task->from;
-    const int r = is_standalone ? 0 : admin_backup_task_load(task);
+    const int r = task.from ? 0 : admin_backup_task_load(&task);
 
-    if (r < 0)
-        return r;
-    if (!is_list && !is_check && !task->is_scheduled && task->store.registry->backup.is_drill)
-        return err_set(task->err, EPERM, "a drill only reads the backup; reghactl reset ends it");
-    if (!is_standalone && changes_backup(verb) && task->store.registry->backup.is_followed)
-        return err_set(
-            task->err, EPERM,
-            "a second site only reads the backup; run this at the main site, or run reghactl backup promote first");
-    if (task->begins_following)
-        return follow(task);
-    if (strcmp(verb, "demote") == 0)
-        return demote(task);
-    if (strcmp(verb, "promote") == 0)
-        return admin_promote_run(task);
-    if (strcmp(verb, "init") == 0)
-        return admin_backup_init_run(task);
-    task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
-    if (is_list)
-        return admin_backup_list_run(task);
-    if (is_check)
-        return admin_backup_check_run(task);
-    if (strcmp(verb, "prune") == 0)
-        return admin_backup_task_run(task, "backup", prune);
-    return task->is_scheduled ? back_up_all_due(task) : back_up_and_report(task);
+    if (call->line->argument_count > 0)
+        task.from = call->line->arguments[0];
+    return r < 0 ? r : command(&task);
 }
 
-int admin_backup_run(struct admin_call *call, int argc, char **argv, struct err *err)
+/* The audit log is for changes of the configuration. */
+static int run_without_audit(struct admin_call *call, backup_command *command, struct err *err)
 {
-    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
-    bool is_valid;
+    call->command[0] = '\0';
+    return run_command(call, command, err);
+}
 
-    task.registry_name = admin_target_take_option(&argc, argv);
-    const char *verb = argc > 0 ? argv[0] : "";
-    task.begins_following = strcmp(verb, "follow") == 0;
-    if (strcmp(verb, "init") == 0) {
-        task.keeps_key = admin_target_take_flag(&argc, argv, "--keep-key");
-        task.reads_key = !task.keeps_key && admin_target_take_flag(&argc, argv, "--key-stdin");
-        is_valid = argc == 2 && argv[1][0] != '-';
-        task.from = argv[1];
-    } else if (task.begins_following) {
-        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
-        is_valid = argc == 2 && argv[1][0] != '-';
-        task.from = argv[1];
-    } else if (strcmp(verb, "list") == 0 || strcmp(verb, "check") == 0) {
-        task.reads_key =
-            strcmp(verb, "check") == 0 && admin_target_take_flag(&argc, argv, "--key-stdin");
-        task.from = admin_target_take_value(&argc, argv, "--from");
-        is_valid = argc == 1;
-    } else if (strcmp(verb, "promote") == 0) {
-        task.reads_key = admin_target_take_flag(&argc, argv, "--key-stdin");
-        task.is_confirmed = task.reads_key && admin_target_take_flag(&argc, argv, "--confirm");
-        is_valid = argc == 1;
-    } else if (strcmp(verb, "demote") == 0) {
-        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
-        is_valid = argc == 1;
-    } else if (strcmp(verb, "prune") == 0) {
-        is_valid = argc == 1;
-    } else {
-        task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
-        task.is_scheduled = !task.registry_name && admin_target_take_flag(&argc, argv, "--if-due");
-        is_valid = argc == 0;
-    }
-    return is_valid ? run_verb(&task, verb) : ADMIN_CALL_USAGE_ERROR;
+int admin_backup_run(struct admin_call *call, struct err *err)
+{
+    return run_without_audit(
+        call, cli_line_has(call->line, "--if-due") ? back_up_all_due : back_up_and_report, err);
+}
+
+int admin_backup_run_list(struct admin_call *call, struct err *err)
+{
+    return run_without_audit(call, admin_backup_list_run, err);
+}
+
+int admin_backup_run_check(struct admin_call *call, struct err *err)
+{
+    return run_without_audit(call, admin_backup_check_run, err);
+}
+
+int admin_backup_run_prune(struct admin_call *call, struct err *err)
+{
+    return run_without_audit(call, lock_and_prune, err);
+}
+
+int admin_backup_run_init(struct admin_call *call, struct err *err)
+{
+    return run_command(call, admin_backup_init_run, err);
+}
+
+int admin_backup_run_follow(struct admin_call *call, struct err *err)
+{
+    return run_command(call, follow, err);
+}
+
+int admin_backup_run_promote(struct admin_call *call, struct err *err)
+{
+    return run_command(call, admin_promote_run, err);
+}
+
+int admin_backup_run_demote(struct admin_call *call, struct err *err)
+{
+    return run_command(call, demote, err);
 }

@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/string_list.h"
+#include "supervisord/tools/admin/backup/adoption.h"
 #include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
@@ -24,6 +25,8 @@ int admin_identity_open(struct admin_identity *identity, const struct admin_save
 
     if (r == 0)
         r = admin_target_open(source->change, has_several ? registry_name : NULL, source, err);
+    if (r == 0)
+        r = admin_adoption_end_in_saved(source, err);
     if (r == 0)
         r = admin_certificate_load(source, &files, err);
     if (r < 0)

@@ -53,7 +53,7 @@ static int commit_freeze(struct admin_target *target, const void *argument, stru
 static int commit_thaw(struct admin_target *target, const void *argument, struct err *err)
 {
     (void)argument;
-    if (!target->info.is_readonly_for_move)
+    if (!cluster_state_is(target->registry, CLI_STATE_MOVE))
         return 0;
     const int r = admin_freeze_set(target, false, err);
     return r < 0 ? r : admin_change_commit(target->change, err);

@@ -58,7 +58,7 @@ static int commit_promotion(struct admin_target *target, const void *argument, s
 {
     int r = 0;
 
-    if (target->registry->backup.is_followed) {
+    if (cluster_state_is(target->registry, CLI_STATE_SECOND_SITE)) {
         r = admin_backup_config_remove(target, err);
         if (r == 0)
             r = admin_freeze_set(target, false, err);
@@ -104,7 +104,7 @@ int admin_promote_run(struct admin_backup_task *task)
 {
     CLEANUP(admin_saved_fini) struct admin_saved saved = {.config = NULL};
     CLEANUP(admin_identity_fini) struct admin_identity identity = {.name = ""};
-    const bool is_second_site = task->store.registry->backup.is_followed;
+    const bool is_second_site = cluster_state_is(task->store.registry, CLI_STATE_SECOND_SITE);
 
     /* A repeated command must not bring back users that were removed since the promotion. */
     if (!is_second_site && !(task->reads_key && task->is_confirmed)) {

@@ -82,7 +82,7 @@ static int restore_images(struct admin_backup_task *task)
         .snapshot = select_snapshot(task),
         .image = task->image,
         .accepts_altered_list = task->call->is_forced,
-        .is_source_read_only = task->store.registry->backup.is_drill,
+        .is_source_read_only = cluster_state_is(task->store.registry, CLI_STATE_DRILL),
         .was_promoted = task->store.registry->backup.location[0] == '\0',
         .checks_space_first =
             !task->call->is_forced && admin_backup_space_is_predictable(&task->store),
@@ -112,7 +112,7 @@ static int restore_images(struct admin_backup_task *task)
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return err_set(task->err, EIO, "the listed images are damaged in %s, and were left out",
                        task->backup.name);
-    if (job->inventory.damaged_count > 0 && task->store.registry->backup.is_drill)
+    if (job->inventory.damaged_count > 0 && cluster_state_is(task->store.registry, CLI_STATE_DRILL))
         return err_set(task->err, EIO, "the drill has failed, because the snapshot is incomplete");
     if (job->outcome_counts[BACKUP_OUTCOME_MOVED] > 0 && !job->is_dry_run)
         return err_set(task->err, EPERM,
@@ -133,15 +133,6 @@ static int run_task(struct admin_backup_task *task)
 {
     task->call->command[0] = '\0'; /* The audit log is for changes of the configuration. */
     int r = admin_backup_task_load(task);
-    if (r == 0 && task->store.registry->backup.is_followed)
-        return err_set(
-            task->err, EPERM,
-            "a second site would delete these images again; run reghactl backup promote first");
-    if (r == 0 && task->store.registry->adopting_node[0] != '\0')
-        return err_set(
-            task->err, EPERM,
-            "the adoption would delete these images again; finish reghactl adopt on %s first",
-            task->store.registry->adopting_node);
     if (r == 0)
         r = admin_backup_task_locate_store(task);
     if (r == 0)
@@ -150,34 +141,25 @@ static int run_task(struct admin_backup_task *task)
     return r < 0 ? r : admin_backup_task_run(task, "restore", restore_images);
 }
 
-int admin_restore_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_restore_run(struct admin_call *call, struct err *err)
 {
-    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = admin_backup_task_from_call(call, err);
 
-    task.registry_name = admin_target_take_option(&argc, argv);
-    task.from = admin_target_take_value(&argc, argv, "--from");
-    task.snapshot = admin_target_take_value(&argc, argv, "--snapshot");
-    task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
-    task.merges = admin_target_take_flag(&argc, argv, "--merge");
-    if (argc > 1 || (argc == 1 && argv[0][0] == '-'))
-        return ADMIN_CALL_USAGE_ERROR;
-    if (task.merges && (argc == 1 || task.snapshot || task.is_confirmed))
+    task.image = call->line->arguments[0];
+    if (task.merges && (task.image || task.snapshot || task.is_confirmed))
         return err_set(
             err, EINVAL,
             "--merge takes the whole newest snapshot; omit the image, --snapshot and --confirm");
-    task.image = argc == 1 ? argv[0] : NULL;
     return run_task(&task);
 }
 
-int admin_restore_run_import(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_restore_run_import(struct admin_call *call, struct err *err)
 {
-    CLEANUP(admin_backup_task_fini) struct admin_backup_task task = {.call = call, .err = err};
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = admin_backup_task_from_call(call, err);
 
-    task.registry_name = admin_target_take_option(&argc, argv);
-    task.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm");
-    if (argc < 1 || argc > 2 || argv[0][0] == '-' || argv[argc - 1][0] == '-')
-        return ADMIN_CALL_USAGE_ERROR;
-    task.from = argv[0];
-    task.image = argc == 2 ? argv[1] : NULL;
+    task.from = call->line->arguments[0];
+    task.image = call->line->arguments[1];
     return run_task(&task);
 }

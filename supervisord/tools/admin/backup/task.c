@@ -49,6 +49,22 @@ static int select_registry(struct admin_backup_task *task)
     return err_set(task->err, ENOENT, "regha.conf has no registry %s", name ? name : "at all");
 }
 
+struct admin_backup_task admin_backup_task_from_call(struct admin_call *call, struct err *err)
+{
+    return (struct admin_backup_task){
+        .call = call,
+        .err = err,
+        .registry_name = cli_line_get(call->line, "--registry"),
+        .from = cli_line_get(call->line, "--from"),
+        .snapshot = cli_line_get(call->line, "--snapshot"),
+        .is_confirmed = cli_line_has(call->line, "--confirm"),
+        .is_scheduled = cli_line_has(call->line, "--if-due"),
+        .reads_key = cli_line_has(call->line, "--key-stdin"),
+        .keeps_key = cli_line_has(call->line, "--keep-key"),
+        .merges = cli_line_has(call->line, "--merge"),
+    };
+}
+
 int admin_backup_task_load(struct admin_backup_task *task)
 {
     task->reading_call = (struct admin_call){.is_read_only = true, .out = stderr};
@@ -176,12 +192,10 @@ int admin_backup_task_load_key(struct admin_backup_task *task)
 
 int admin_backup_task_lock_archive(struct admin_backup_task *task, struct backup_archive *archive)
 {
-    if (task->store.registry->backup.rebuild_location[0] != '\0')
-        return err_set(
-            task->err, EPERM,
-            "the rebuild is not finished; after reghactl restore, run reghactl backup init");
-    int r = admin_backup_task_locate_backup(task);
+    int r = cluster_state_check(task->store.registry, &cli_state_for_backup, task->err);
 
+    if (r == 0)
+        r = admin_backup_task_locate_backup(task);
     if (r == 0)
         r = admin_backup_task_load_key(task);
     if (r == 0)

@@ -8,6 +8,7 @@
 #define SUPERVISORD_ADMIN_BACKUP_TASK_H
 
 #include "supervisord/settings/backup_report.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/backup/recovery.h"
 #include "supervisord/tools/admin/backup/space.h"
 #include "supervisord/tools/admin/change/change.h"
@@ -50,6 +51,9 @@ struct admin_backup_task {
     unsigned progress_count;
     bool has_progress_line, has_printed_outage;
 };
+
+/* Returns a task with the options of the command line. */
+struct admin_backup_task admin_backup_task_from_call(struct admin_call *call, struct err *err);
 
 /* Reads the configuration, and selects the registry unless the task is scheduled. */
 int admin_backup_task_load(struct admin_backup_task *task);

@@ -40,25 +40,23 @@ static int set_and_commit(struct admin_target *target, const void *settings, str
     return r;
 }
 
-int admin_certbot_command_run(struct admin_call *call, const char *registry, int argc, char **argv,
-                              struct err *err)
+int admin_certbot_command_run(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_certbot_free_settings)
     struct admin_certbot_settings settings = {.credentials = NULL};
-    struct admin_certbot_options options = {.names.count = 0};
+    struct admin_certbot_options options = {
+        .renewal_path = cli_line_get(call->line, "--from"),
+        .server = cli_line_get(call->line, "--server"),
+        .authenticator = cli_line_get(call->line, "--authenticator"),
+        .credentials_path = cli_line_get(call->line, "--credentials"),
+    };
     const char *name;
 
-    if (argc == 2 && admin_target_take_flag(&argc, argv, "--off"))
-        return admin_target_run(call, registry, set_and_commit, NULL, err);
-    options.renewal_path = admin_target_take_value(&argc, argv, "--from");
-    options.server = admin_target_take_value(&argc, argv, "--server");
-    options.authenticator = admin_target_take_value(&argc, argv, "--authenticator");
-    options.credentials_path = admin_target_take_value(&argc, argv, "--credentials");
-    while ((name = admin_target_take_value(&argc, argv, "--name")))
+    if (cli_line_has(call->line, "--off"))
+        return admin_target_run_selected(call, set_and_commit, NULL, err);
+    for (size_t cursor = 0; (name = cli_line_get_next(call->line, "--name", &cursor));)
         if (admin_ca_add_name(&options.names, name, err) < 0)
             return -EINVAL;
-    if (argc != 1)
-        return ADMIN_CALL_USAGE_ERROR;
     const int r = admin_certbot_load_settings(&options, &settings, err);
-    return r < 0 ? r : admin_target_run(call, registry, set_and_commit, &settings, err);
+    return r < 0 ? r : admin_target_run_selected(call, set_and_commit, &settings, err);
 }

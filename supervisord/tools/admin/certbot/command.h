@@ -5,8 +5,6 @@
 
 #include "supervisord/tools/admin/call.h"
 
-/* `argv` starts with the verb. `registry` is the value of --registry, or NULL. */
-int admin_certbot_command_run(struct admin_call *call, const char *registry, int argc, char **argv,
-                              struct err *err);
+admin_call_handler admin_certbot_command_run;
 
 #endif

@@ -66,14 +66,13 @@ static int apply_edits(struct admin_call *call, const char *registry, struct err
     return r;
 }
 
-int admin_apply_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_apply_run(struct admin_call *call, struct err *err)
 {
-    const char *registry = admin_target_take_option(&argc, argv);
-    int r = argc > 0 ? ADMIN_CALL_USAGE_ERROR : -EAGAIN;
+    int r = -EAGAIN;
 
-    if (argc == 1 && !registry && strcmp(argv[0], "--discard") == 0)
+    if (cli_line_has(call->line, "--discard"))
         return discard_edits(call, err);
     for (int attempt = 0; r == -EAGAIN && attempt < ATTEMPTS_MAX; attempt++)
-        r = apply_edits(call, registry, err);
+        r = apply_edits(call, cli_line_get(call->line, "--registry"), err);
     return r;
 }

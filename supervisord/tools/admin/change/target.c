@@ -13,42 +13,17 @@
 
 #define ATTEMPTS_MAX 5
 
-const char *admin_target_take_value(int *argc, char **argv, const char *option)
-{
-    for (int i = 0; i + 1 < *argc; i++) {
-        if (strcmp(argv[i], option) != 0)
-            continue;
-        const char *name = argv[i + 1];
-        *argc -= 2;
-        memmove(argv + i, argv + i + 2, (size_t)(*argc - i) * sizeof(*argv));
-        return name;
-    }
-    return NULL;
-}
-
-const char *admin_target_take_option(int *argc, char **argv)
-{
-    return admin_target_take_value(argc, argv, "--registry");
-}
-
-bool admin_target_take_flag(int *argc, char **argv, const char *flag)
-{
-    for (int i = 0; i < *argc; i++) {
-        if (strcmp(argv[i], flag) == 0) {
-            memmove(argv + i, argv + i + 1, (size_t)(--*argc - i) * sizeof(*argv));
-            return true;
-        }
-    }
-    return false;
-}
-
 static int parse_config(struct admin_target *target, struct err *err)
 {
     const struct registry_params *params = &target->registry->params;
+    struct settings_registry *registries = target->settings->registries;
     struct err cause;
     const int r = admin_stage_parse_registry(&target->change->files, params, &target->info, &cause);
 
-    return r < 0 ? err_set(err, EINVAL, "%s: %s", params->config_path, cause.text) : 0;
+    if (r < 0)
+        return err_set(err, EINVAL, "%s: %s", params->config_path, cause.text);
+    cluster_state_copy_marks(&registries[target->registry - registries], &target->info);
+    return 0;
 }
 
 int admin_target_open(struct admin_change *change, const char *name, struct admin_target *target,
@@ -101,6 +76,12 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
         admin_change_free(target.change);
     }
     return r;
+}
+
+int admin_target_run_selected(struct admin_call *call, admin_target_handler *handler,
+                              const void *argument, struct err *err)
+{
+    return admin_target_run(call, cli_line_get(call->line, "--registry"), handler, argument, err);
 }
 
 int admin_target_for_each(struct admin_change *change, admin_target_handler *handler,

@@ -6,6 +6,7 @@
 #include <limits.h>
 
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/change/change.h"
 
 struct admin_target {
@@ -14,15 +15,6 @@ struct admin_target {
     const struct settings_registry *registry;
     struct registry_config_info info; /* config.yml with the edits so far. */
 };
-
-/* Removes the first "OPTION VALUE" from a command's arguments. Returns VALUE, or NULL. */
-const char *admin_target_take_value(int *argc, char **argv, const char *option);
-
-/* Does that for "--registry NAME". */
-const char *admin_target_take_option(int *argc, char **argv);
-
-/* Removes `flag` from a command's arguments. Returns whether it was present. */
-bool admin_target_take_flag(int *argc, char **argv, const char *flag);
 
 /*
  * Selects the registry `name`, or the first one if `name` is NULL. Close the target even after an
@@ -41,6 +33,10 @@ typedef int admin_target_handler(struct admin_target *target, const void *argume
  */
 int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
                      const void *argument, struct err *err);
+
+/* Does that for the registry that --registry selects. */
+int admin_target_run_selected(struct admin_call *call, admin_target_handler *handler,
+                              const void *argument, struct err *err);
 
 /* Calls `handler` for each registry of a change. Returns the first error, or the largest result. */
 int admin_target_for_each(struct admin_change *change, admin_target_handler *handler,

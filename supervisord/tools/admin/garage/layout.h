@@ -76,7 +76,7 @@ struct admin_layout_inputs {
     struct admin_layout_node nodes[ADMIN_LAYOUT_ROLES_MAX];
     /* The nodes whose servers are to lose their roles. Without any, this node's is to get one. */
     size_t leaving_count;
-    char *const *leaving;
+    const char *const *leaving;
     bool has_waited; /* For long enough that all running servers have found each other. */
 };
 

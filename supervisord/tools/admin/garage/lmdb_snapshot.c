@@ -51,19 +51,18 @@ static const char *find_defect(const char *directory, const char *name, char ret
     return r < 0 ? strerror(-r) : NULL;
 }
 
-int admin_lmdb_snapshot_find(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_lmdb_snapshot_find(struct admin_call *call, struct err *err)
 {
+    const char *directory = call->line->arguments[0];
     struct dirent **entries;
     char path[PATH_MAX];
     bool is_found = false;
 
-    if (argc != 1)
-        return ADMIN_CALL_USAGE_ERROR;
-    const int count = scandir(argv[0], &entries, is_snapshot, alphasort);
+    const int count = scandir(directory, &entries, is_snapshot, alphasort);
     if (count < 0)
-        return err_set(err, errno, "cannot read %s: %s", argv[0], strerror(errno));
+        return err_set(err, errno, "cannot read %s: %s", directory, strerror(errno));
     for (int i = count - 1; i >= 0 && !is_found; i--) {
-        const char *defect = find_defect(argv[0], entries[i]->d_name, path);
+        const char *defect = find_defect(directory, entries[i]->d_name, path);
 
         if (defect)
             fprintf(stderr, "skipping the snapshot %s: %s\n", entries[i]->d_name, defect);
@@ -75,7 +74,7 @@ int admin_lmdb_snapshot_find(struct admin_call *call, int argc, char **argv, str
     if (!is_found)
         return err_set(err, ENOENT,
                        "%s has no usable snapshot; see \"Replace a disk\" in regha-operate(7)",
-                       argv[0]);
+                       directory);
     fprintf(call->out, "%s\n", path);
     return 0;
 }

@@ -6,7 +6,7 @@
 #include "supervisord/tools/admin/call.h"
 
 struct admin_garage_removal {
-    char *const *nodes;
+    const char *const *nodes;
     size_t node_count;
     /* Runs before the nodes lose their roles, because a server without one fails S3 requests. */
     int (*drain_nodes)(void *owner, struct err *err);

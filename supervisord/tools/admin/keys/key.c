@@ -324,17 +324,13 @@ static int resume_all(struct admin_call *call, struct err *err)
     return 0;
 }
 
-int admin_key_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_key_run(struct admin_call *call, struct err *err)
 {
-    const bool resumes = argc == 2 && strcmp(argv[1], "--resume") == 0;
-    const bool is_complete = argc == 2 && strcmp(argv[1], "--all") == 0;
-
-    if (argc != 1 + resumes + is_complete || strcmp(argv[0], "rotate") != 0)
-        return ADMIN_CALL_USAGE_ERROR;
     if (!admin_shared_is_enabled())
         return err_set(err, EPERM,
                        "this needs a shared configuration (reghactl setup --shared-config); "
                        "without one, see key_files in regha.conf(5)");
-    return resumes ? resume_all(call, err)
-                   : rotate(call, is_complete ? KEYS_REASON " --all" : NULL, err);
+    return cli_line_has(call->line, "--resume")
+               ? resume_all(call, err)
+               : rotate(call, cli_line_has(call->line, "--all") ? KEYS_REASON " --all" : NULL, err);
 }

@@ -504,13 +504,12 @@ static int run_loop(struct monitor *monitor, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot run the event loop: %s", strerror(-r)) : 0;
 }
 
-int admin_monitor_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_monitor_run(struct admin_call *call, struct err *err)
 {
     struct monitor monitor = {.loop = NULL};
 
-    (void)argv;
-    if (argc > 0 || call->is_dry_run)
-        return ADMIN_CALL_USAGE_ERROR;
+    if (call->is_dry_run)
+        return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
     CLEANUP(cleanup_close) const int lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     /* Not flock(), whose lock would stay with a child that hangs on the disk. */
     if (lock_fd < 0 || lockf(lock_fd, F_TLOCK, 0) < 0)

@@ -6,9 +6,6 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
-/* Exists until the images of an adopted registry have moved. */
-#define ADMIN_LOCAL_STORAGE_ADOPTION_MARKER ADMIN_REGHA_DIR "/adoption"
-
 /* Whether the directory is on this machine's own disk. An unknown file system may be shared. */
 bool admin_local_storage_is_on_own_disk(const char *directory);
 

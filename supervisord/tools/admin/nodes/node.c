@@ -343,11 +343,12 @@ static int check_local_storage(const struct node_change *change, struct err *err
     return 0;
 }
 
-static int add_node(struct node_change *change, const char *address, struct err *err)
+static int add_node(struct node_change *change, const char *const *arguments, struct err *err)
 {
-    const char *name = change->name;
+    const char *name = arguments[0], *address = arguments[1];
     const size_t length = strlen(name);
 
+    change->name = name;
     if (length == 0 || length >= SETTINGS_NAME_BYTES || strspn(name, NAME_CHARACTERS) != length)
         return err_set(err, EINVAL, "a node's name has 1 to %d letters, digits, '.', '_' and '-'",
                        SETTINGS_NAME_BYTES - 1);
@@ -364,11 +365,12 @@ static int add_node(struct node_change *change, const char *address, struct err 
     return r < 0 ? r : invite(change, err);
 }
 
-/* `address` is NULL if the new machine takes over the address of the old one. */
-static int replace_node(struct node_change *change, const char *address, struct err *err)
+static int replace_node(struct node_change *change, const char *const *arguments, struct err *err)
 {
-    const int node = settings_find_node(change->settings, change->name);
+    const int node = settings_find_node(change->settings, arguments[0]);
+    const char *address = arguments[1]; /* NULL if the new machine gets that of the old one. */
 
+    change->name = arguments[0];
     if (node == SETTINGS_NO_NODE)
         return err_set(err, ENOENT, "there is no node %s; use `reghactl node add`", change->name);
     int r = mark_leaving(change, node, err);
@@ -441,7 +443,8 @@ static int drain_before_moving_images(void *owner, struct err *err)
 }
 
 /* Runs before the nodes leave the list, so that regha watches their servers until they are empty. */
-static int move_images_away(struct node_change *change, int count, char **names, struct err *err)
+static int move_images_away(struct node_change *change, int count, const char *const *names,
+                            struct err *err)
 {
     const struct settings *settings = change->settings;
     struct err ignored_err;
@@ -474,8 +477,9 @@ static int move_images_away(struct node_change *change, int count, char **names,
                    err->text);
 }
 
-static int remove_nodes(struct node_change *change, int count, char **names, struct err *err)
+static int remove_nodes(struct node_change *change, const char *const *names, struct err *err)
 {
+    const int count = (int)change->call->line->argument_count;
     char text[LINE_BYTES];
     struct strbuf list = strbuf_from_buffer(text, sizeof(text));
     bool is_any_member = false;
@@ -502,19 +506,12 @@ static int remove_nodes(struct node_change *change, int count, char **names, str
     return r < 0 ? r : finish_removal(change, text, is_any_member, err);
 }
 
-int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *err)
+typedef int node_command(struct node_change *change, const char *const *arguments, struct err *err);
+
+static int run_command(struct admin_call *call, node_command *command, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
-    const bool is_add = argc == 3 && strcmp(argv[0], "add") == 0;
-    const bool is_replace = (argc == 2 || argc == 3) && strcmp(argv[0], "replace") == 0;
-    const bool is_remove = argc >= 2 && strcmp(argv[0], "remove") == 0;
 
-    if (!is_add && !is_replace && !is_remove)
-        return ADMIN_CALL_USAGE_ERROR;
-    /* A mistyped --dry-run must not count as the name of a node that is already gone. */
-    for (int i = 1; i < argc; i++)
-        if (argv[i][0] == '-')
-            return ADMIN_CALL_USAGE_ERROR;
     if (!admin_shared_is_enabled())
         return err_set(err, EPERM,
                        "this cluster has no shared configuration; run `reghactl setup "
@@ -529,8 +526,20 @@ int admin_node_run(struct admin_call *call, int argc, char **argv, struct err *e
     if (r < 0)
         return r;
     change.settings = settings;
-    if (is_remove)
-        return remove_nodes(&change, argc - 1, argv + 1, err);
-    change.name = argv[1];
-    return is_add ? add_node(&change, argv[2], err) : replace_node(&change, argv[2], err);
+    return command(&change, call->line->arguments, err);
+}
+
+int admin_node_add(struct admin_call *call, struct err *err)
+{
+    return run_command(call, add_node, err);
+}
+
+int admin_node_replace(struct admin_call *call, struct err *err)
+{
+    return run_command(call, replace_node, err);
+}
+
+int admin_node_remove(struct admin_call *call, struct err *err)
+{
+    return run_command(call, remove_nodes, err);
 }

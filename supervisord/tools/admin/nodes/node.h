@@ -5,6 +5,6 @@
 
 #include "supervisord/tools/admin/call.h"
 
-admin_call_handler admin_node_run;
+admin_call_handler admin_node_add, admin_node_replace, admin_node_remove;
 
 #endif

@@ -159,17 +159,21 @@ static int change_version(struct admin_target *target, const void *argument, str
     return r < 0 ? r : commit(target, version, err);
 }
 
-int admin_registry_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
+static int move_to_version(struct admin_call *call, int major, struct err *err)
 {
-    const char *name = admin_target_take_option(&argc, argv);
-    struct request request = {.is_confirmed = admin_target_take_flag(&argc, argv, "--confirm")};
+    struct request request = {.version = registry_version_get(major),
+                              .is_confirmed = cli_line_has(call->line, "--confirm")};
+    const int r = inspect(call, cli_line_get(call->line, "--registry"), &request, err);
 
-    if (argc == 1 && strcmp(argv[0], "upgrade") == 0)
-        request.version = registry_version_get(3);
-    else if (argc == 1 && strcmp(argv[0], "downgrade") == 0)
-        request.version = registry_version_get(2);
-    else
-        return ADMIN_CALL_USAGE_ERROR;
-    const int r = inspect(call, name, &request, err);
-    return r < 0 ? r : admin_target_run(call, name, change_version, &request, err);
+    return r < 0 ? r : admin_target_run_selected(call, change_version, &request, err);
+}
+
+int admin_registry_command_upgrade(struct admin_call *call, struct err *err)
+{
+    return move_to_version(call, 3, err);
+}
+
+int admin_registry_command_downgrade(struct admin_call *call, struct err *err)
+{
+    return move_to_version(call, 2, err);
 }

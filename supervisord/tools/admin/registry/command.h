@@ -5,6 +5,6 @@
 
 #include "supervisord/tools/admin/call.h"
 
-admin_call_handler admin_registry_command_run;
+admin_call_handler admin_registry_command_upgrade, admin_registry_command_downgrade;
 
 #endif

@@ -277,15 +277,15 @@ static enum progress run_locked_step(struct admin_writer *writer, FILE *out, boo
     return run_step(writer, state, ret_result, err);
 }
 
-int admin_writer_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_writer_run(struct admin_call *call, struct err *err)
 {
-    const bool is_offline = argc == 1 && strcmp(argv[0], "--offline") == 0;
+    const bool is_offline = cli_line_has(call->line, "--offline");
     CLEANUP(admin_writer_free) struct admin_writer writer = {.proposal = NULL};
     enum progress progress;
     int r;
 
-    if (argc > is_offline || call->is_dry_run)
-        return ADMIN_CALL_USAGE_ERROR;
+    if (call->is_dry_run)
+        return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
     admin_step_begin(&writer.step, ADMIN_STEP_WRITER, monotime_now());
     while ((progress = run_locked_step(&writer, call->out, is_offline, &r, err)) != HAS_ENDED) {
         const int pause_count = writer.cluster.has_majority ? 1 : ISOLATED_PAUSE_COUNT;

@@ -11,7 +11,6 @@
 
 #include "base/cleanup.h"
 #include "base/net/certificate.h"
-#include "supervisord/tools/admin/certbot/command.h"
 #include "supervisord/tools/admin/certbot/request.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/client.h"
@@ -247,50 +246,45 @@ static int replace_ca(struct admin_call *call, bool finishes,
     return r;
 }
 
-static int run_replace_ca(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_certificate_command_replace_ca(struct admin_call *call, struct err *err)
 {
-    const bool finishes = admin_target_take_flag(&argc, argv, "--finish");
     struct admin_ca_names permitted = {.count = 0};
     const char *name;
 
-    while (!finishes && (name = admin_target_take_value(&argc, argv, "--permit")))
+    for (size_t cursor = 0; (name = cli_line_get_next(call->line, "--permit", &cursor));)
         if (admin_ca_add_name(&permitted, name, err) < 0)
             return -EINVAL;
-    return argc == 1 ? replace_ca(call, finishes, &permitted, err) : ADMIN_CALL_USAGE_ERROR;
+    return replace_ca(call, cli_line_has(call->line, "--finish"), &permitted, err);
 }
 
-int admin_certificate_command_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_certificate_command_renew(struct admin_call *call, struct err *err)
 {
-    const char *registry = admin_target_take_option(&argc, argv);
-    const bool if_due = admin_target_take_flag(&argc, argv, "--if-due");
-    const bool if_active = if_due && admin_target_take_flag(&argc, argv, "--if-active");
-    const char *verb = argc > 0 ? argv[0] : "";
-    const bool is_install = strcmp(verb, "install") == 0;
-    const char *public_name =
-        is_install ? admin_target_take_value(&argc, argv, "--public-name") : NULL;
-    const bool is_renew = argc == 1 && strcmp(verb, "renew") == 0;
-    struct admin_certificate_options options = {.certificate_path = NULL};
+    if (cli_line_has(call->line, "--if-due"))
+        return renew_due(call, cli_line_has(call->line, "--if-active"), err);
+    return renew_now(call, cli_line_get(call->line, "--registry"), err);
+}
 
-    if (if_due)
-        return is_renew && !registry ? renew_due(call, if_active, err) : ADMIN_CALL_USAGE_ERROR;
-    if (is_renew)
-        return renew_now(call, registry, err);
-    if (strcmp(verb, "certbot") == 0)
-        return admin_certbot_command_run(call, registry, argc, argv, err);
-    if (strcmp(verb, "replace-ca") == 0)
-        return registry ? ADMIN_CALL_USAGE_ERROR : run_replace_ca(call, argc, argv, err);
-    if (argc == 1 && strcmp(verb, "show") == 0)
-        return admin_target_run(call, registry, show, NULL, err);
-    if (argc == 1 && strcmp(verb, "ca") == 0)
-        return admin_target_run(call, registry, print_ca, NULL, err);
-    if (is_install && argc == 2 && strcmp(argv[1], "--own-ca") == 0) {
-        options.replaces_user_certificate = true;
-    } else if (is_install && argc == 3 && argv[1][0] != '-' && argv[2][0] != '-') {
-        options.certificate_path = argv[1];
-        options.key_path = argv[2];
-    } else {
-        return ADMIN_CALL_USAGE_ERROR;
-    }
-    return admin_target_run(call, registry, set_and_commit,
-                            &(struct set_arguments){options, public_name}, err);
+int admin_certificate_command_show(struct admin_call *call, struct err *err)
+{
+    return admin_target_run_selected(call, show, NULL, err);
+}
+
+int admin_certificate_command_ca(struct admin_call *call, struct err *err)
+{
+    return admin_target_run_selected(call, print_ca, NULL, err);
+}
+
+int admin_certificate_command_install(struct admin_call *call, struct err *err)
+{
+    const bool uses_own_ca = cli_line_has(call->line, "--own-ca");
+    const struct set_arguments arguments = {
+        .options.replaces_user_certificate = uses_own_ca,
+        .options.certificate_path = call->line->arguments[0],
+        .options.key_path = call->line->arguments[1],
+        .public_name = cli_line_get(call->line, "--public-name"),
+    };
+
+    if (call->line->argument_count != (uses_own_ca ? 0 : 2))
+        return err_set(err, ADMIN_CALL_EUSAGE, "give either CERT and KEY, or --own-ca");
+    return admin_target_run_selected(call, set_and_commit, &arguments, err);
 }

@@ -5,6 +5,8 @@
 
 #include "supervisord/tools/admin/call.h"
 
-admin_call_handler admin_certificate_command_run;
+admin_call_handler admin_certificate_command_show, admin_certificate_command_ca,
+    admin_certificate_command_renew, admin_certificate_command_install,
+    admin_certificate_command_replace_ca;
 
 #endif

@@ -96,14 +96,13 @@ static int update_ipv6_listener(const struct admin_call *call, const struct sett
                        has_ipv6 ? "listen [::]:443 ssl backlog=4096;\n" : "\n", err);
 }
 
-int admin_proxy_run(struct admin_call *call, int argc, char **argv, struct err *err)
+int admin_proxy_run(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_state_free) struct admin_state *state = NULL;
     struct registry_config_info info;
 
-    (void)argv;
-    if (argc > 0 || call->is_dry_run)
-        return ADMIN_CALL_USAGE_ERROR;
+    if (call->is_dry_run)
+        return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
     int r = admin_state_load(stderr, &state, err);
     if (r < 0)
         return r;

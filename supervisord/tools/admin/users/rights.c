@@ -54,21 +54,19 @@ static int add_role(struct parser *parser, const char *name, struct err *err)
     return r;
 }
 
-static int take_roles_and_patterns(struct parser *parser, int *argc, char **argv, struct err *err)
+static int add_roles_and_patterns(struct parser *parser, const struct cli_line *line,
+                                  struct err *err)
 {
-    int kept_count = 0, r = 0;
+    int r = 0;
 
-    for (int i = 0; r == 0 && i < *argc; i++) {
-        const bool has_value = i + 1 < *argc;
+    for (size_t i = 0; r == 0 && i < line->option_count; i++) {
+        const struct cli_line_option *given = &line->options[i];
 
-        if (has_value && strcmp(argv[i], "--role") == 0)
-            r = add_role(parser, argv[++i], err);
-        else if (has_value && strcmp(argv[i], "--repository") == 0)
-            r = add_pattern(parser, argv[++i], err);
-        else
-            argv[kept_count++] = argv[i];
+        if (strcmp(given->option->name, "--role") == 0)
+            r = add_role(parser, given->value, err);
+        else if (strcmp(given->option->name, "--repository") == 0)
+            r = add_pattern(parser, given->value, err);
     }
-    *argc = kept_count;
     return r == 0 && parser->role_count > 1 ? check_role_has_own_patterns(parser, err) : r;
 }
 
@@ -80,16 +78,16 @@ static void add_catalog(struct parser *parser)
         strbuf_add(&parser->items, "*," HTPASSWD_CATALOG_ITEM);
 }
 
-int admin_rights_take_options(int *argc, char **argv, struct admin_rights *ret_rights,
+int admin_rights_read_options(const struct cli_line *line, struct admin_rights *ret_rights,
                               struct err *err)
 {
     struct parser parser = {
         .items = strbuf_from_buffer(ret_rights->patterns, sizeof(ret_rights->patterns))};
-    const int r = take_roles_and_patterns(&parser, argc, argv, err);
+    const int r = add_roles_and_patterns(&parser, line, err);
 
     if (r < 0)
         return r;
-    if (admin_target_take_flag(argc, argv, "--catalog"))
+    if (cli_line_has(line, "--catalog"))
         add_catalog(&parser);
     if (parser.items.is_truncated)
         return err_set(err, E2BIG, "a user's patterns must be shorter than %zu bytes together",

@@ -7,6 +7,7 @@
 
 #include <json.h>
 
+#include "base/cli/line.h"
 #include "base/err.h"
 #include "base/text/htpasswd.h"
 
@@ -16,8 +17,8 @@ struct admin_rights {
     char patterns[4096];
 };
 
-/* Removes --role, --repository and --catalog from the arguments. Returns 0 or a negative errno. */
-int admin_rights_take_options(int *argc, char **argv, struct admin_rights *ret_rights,
+/* Combines --role, --repository and --catalog. Returns 0 or a negative errno. */
+int admin_rights_read_options(const struct cli_line *line, struct admin_rights *ret_rights,
                               struct err *err);
 
 /* A host in a pattern is no error, because copies have names such as docker.io/library/debian. */

@@ -218,7 +218,8 @@ int admin_roles_set(struct admin_target *target, const struct admin_roles_realm 
 
     if (realm->port != 0 && realm->port != info->issuer_port && is_port_used(target, realm->port))
         return err_set(err, EINVAL, "port %u is in use", realm->port);
-    if (realm->uses_node_proxy && !info->has_node_proxy && admin_proxy_check_nodes(target, err) < 0)
+    if (realm->uses_node_proxy && !info->has_node_proxy && !realm->skips_node_checks &&
+        admin_proxy_check_nodes(target, err) < 0)
         return -EPERM;
     if (info->has_roles)
         return set_realm(target, realm, err);

@@ -18,10 +18,11 @@
 
 /* Where clients log in. NULL and 0 keep the present value, or select one. */
 struct admin_roles_realm {
-    const char *host;      /* Clients connect to the issuer itself. */
-    const char *proxy_url; /* Or they connect to this reverse proxy. */
-    bool uses_node_proxy;  /* Or they connect to the proxy on every node, at `host`. */
-    uint16_t port;         /* The issuer listens here. */
+    const char *host;       /* Clients connect to the issuer itself. */
+    const char *proxy_url;  /* Or they connect to this reverse proxy. */
+    bool uses_node_proxy;   /* Or they connect to the proxy on every node, at `host`. */
+    bool skips_node_checks; /* The files are those of a cluster that does not run. */
+    uint16_t port;          /* The issuer listens here. */
 };
 
 /* Turns the roles on, or changes the realm. Existing users become admins. */

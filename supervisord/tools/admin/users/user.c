@@ -23,7 +23,6 @@ struct user_arguments {
     bool resets_password;                    /* Generates a password for an existing user too. */
     bool reports_default_role;
     struct admin_rights rights;
-    struct admin_roles_realm realm;
 };
 
 static void print_default_role(const struct admin_target *target, const char *name)
@@ -318,12 +317,12 @@ static int run_list(struct admin_target *target, const void *unused, struct err 
     return 0;
 }
 
-static int run_enable_roles(struct admin_target *target, const void *argument, struct err *err)
+static int run_enable_roles(struct admin_target *target, const void *realm, struct err *err)
 {
     const struct admin_call *call = target->change->call;
     const struct registry_config_info *info = &target->info;
     const bool replaces_login = !info->has_roles && info->auth_backend[0] != '\0';
-    const int r = admin_roles_set(target, &((const struct user_arguments *)argument)->realm, err);
+    const int r = admin_roles_set(target, realm, err);
 
     if (r < 0)
         return r;
@@ -339,7 +338,7 @@ static int run_enable_roles(struct admin_target *target, const void *argument, s
     return admin_change_commit(target->change, err);
 }
 
-static int run_rotate_key(struct admin_call *call, struct err *err)
+int admin_user_rotate_key(struct admin_call *call, struct err *err)
 {
     const int r = admin_signing_key_rotate(call, err);
 
@@ -348,56 +347,53 @@ static int run_rotate_key(struct admin_call *call, struct err *err)
     return r;
 }
 
-static int take_realm(int *argc, char **argv, struct admin_roles_realm *realm, struct err *err)
+int admin_user_enable_roles(struct admin_call *call, struct err *err)
 {
-    const char *port = admin_target_take_value(argc, argv, "--port");
+    const char *port = cli_line_get(call->line, "--port");
+    const struct admin_roles_realm realm = {
+        .host = cli_line_get(call->line, "--host"),
+        .port = port ? url_parse_port(port, strlen(port)) : 0,
+        .proxy_url = cli_line_get(call->line, "--proxy"),
+        .uses_node_proxy = cli_line_has(call->line, "--node-proxy"),
+    };
 
-    realm->host = admin_target_take_value(argc, argv, "--host");
-    realm->port = port ? url_parse_port(port, strlen(port)) : 0;
-    realm->proxy_url = admin_target_take_value(argc, argv, "--proxy");
-    realm->uses_node_proxy = admin_target_take_flag(argc, argv, "--node-proxy");
-    if (realm->uses_node_proxy && realm->proxy_url)
-        return err_set(err, EINVAL, "--node-proxy cannot be combined with --proxy");
-    if (realm->host && realm->proxy_url)
-        return err_set(err, EINVAL, "--host cannot be combined with --proxy");
-    return !port || realm->port >= IPPORT_RESERVED
-               ? 0
-               : err_set(err, EINVAL,
-                         "--port must be from 1024 to 65535; for a reverse proxy, use --proxy URL");
+    if (realm.proxy_url && (realm.uses_node_proxy || realm.host))
+        return err_set(err, EINVAL, "%s cannot be combined with --proxy",
+                       realm.uses_node_proxy ? "--node-proxy" : "--host");
+    if (port && realm.port < IPPORT_RESERVED)
+        return err_set(err, EINVAL,
+                       "--port must be from 1024 to 65535; for a reverse proxy, use --proxy URL");
+    return admin_target_run_selected(call, run_enable_roles, &realm, err);
 }
 
-int admin_user_run(struct admin_call *call, int argc, char **argv, struct err *err)
+static int change_user(struct admin_call *call, admin_target_handler *handler, struct err *err)
 {
-    const char *registry = admin_target_take_option(&argc, argv);
-    const bool reads_password = admin_target_take_flag(&argc, argv, "--password-stdin");
-    const char *action = argc > 0 ? argv[0] : "";
-    struct user_arguments arguments = {.resets_password =
-                                           call->is_forced || strcmp(action, "passwd") == 0,
-                                       .reports_default_role = true};
-    admin_target_handler *handler = NULL;
-    int r = 0;
+    struct user_arguments user = {.name = call->line->arguments[0],
+                                  .resets_password = call->is_forced || handler == run_passwd,
+                                  .reports_default_role = true};
+    int r = admin_rights_read_options(call->line, &user.rights, err);
 
-    if (strcmp(action, "add") == 0)
-        r = admin_rights_take_options(&argc, argv, &arguments.rights, err);
-    else if (strcmp(action, "enable-roles") == 0)
-        r = take_realm(&argc, argv, &arguments.realm, err);
-    if (r < 0)
-        return r;
-    arguments.name = argc == 2 && argv[1][0] != '-' ? argv[1] : NULL;
-    if (arguments.name && strcmp(action, "add") == 0)
-        handler = run_add;
-    else if (arguments.name && strcmp(action, "passwd") == 0)
-        handler = run_passwd;
-    else if (arguments.name && strcmp(action, "remove") == 0)
-        handler = run_remove;
-    else if (argc == 1 && strcmp(action, "list") == 0)
-        handler = run_list;
-    else if (argc == 1 && strcmp(action, "enable-roles") == 0)
-        handler = run_enable_roles;
-    else if (argc == 1 && strcmp(action, "rotate-key") == 0 && !registry && !reads_password)
-        return run_rotate_key(call, err);
-    if (!handler || (reads_password && handler != run_add && handler != run_passwd))
-        return ADMIN_CALL_USAGE_ERROR;
-    r = reads_password ? read_password(&arguments.password, err) : 0;
-    return r < 0 ? r : admin_target_run(call, registry, handler, &arguments, err);
+    if (r == 0 && cli_line_has(call->line, "--password-stdin"))
+        r = read_password(&user.password, err);
+    return r < 0 ? r : admin_target_run_selected(call, handler, &user, err);
+}
+
+int admin_user_add(struct admin_call *call, struct err *err)
+{
+    return change_user(call, run_add, err);
+}
+
+int admin_user_passwd(struct admin_call *call, struct err *err)
+{
+    return change_user(call, run_passwd, err);
+}
+
+int admin_user_remove(struct admin_call *call, struct err *err)
+{
+    return change_user(call, run_remove, err);
+}
+
+int admin_user_list(struct admin_call *call, struct err *err)
+{
+    return admin_target_run_selected(call, run_list, NULL, err);
 }

@@ -12,7 +12,8 @@
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 
-admin_call_handler admin_user_run;
+admin_call_handler admin_user_add, admin_user_passwd, admin_user_remove, admin_user_list,
+    admin_user_enable_roles, admin_user_rotate_key;
 
 /*
  * Turns on the login of the first registry and adds the user `name`. `ret_password` receives a

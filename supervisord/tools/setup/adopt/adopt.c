@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/name_lookup.h"
+#include "supervisord/tools/admin/backup/backup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
@@ -134,18 +135,34 @@ static void guide_name_change(const struct setup_task *task,
            name);
 }
 
+/* The earlier snapshots lack the last images, and would be the newest until the next scheduled one. */
+static void save_snapshot(const struct settings_registry *registry)
+{
+    struct admin_call call = {.out = stdout};
+    struct err err;
+
+    if (registry->backup.location[0] == '\0')
+        return;
+    puts("\nWriting a snapshot. If you interrupt that, run `reghactl backup` later.");
+    if (admin_backup_save_now(&call, registry->params.name, &err) < 0)
+        fprintf(stderr, "Warning: the snapshot has failed; run `reghactl backup`: %s\n", err.text);
+}
+
 static int finish(struct setup_task *task, struct setup_adopt_record *record, struct err *err)
 {
     const struct setup_adopt_images images = {task->options, task->call, record};
+    const bool cuts_over = record->phase != SETUP_ADOPT_PHASE_FINISHED;
     int r = record->phase == SETUP_ADOPT_PHASE_IMPORTING ? prepare_cutover(task, &images, err) : 0;
 
-    if (r == 0 && record->phase != SETUP_ADOPT_PHASE_FINISHED)
+    if (r == 0 && cuts_over)
         r = setup_adopt_cutover_run(&images, &task->machine.registry, err);
     if (r != 0)
         return r;
     printf("\nThe cluster has replaced %s.\n", record->description);
     setup_adopt_report_way_back(record);
     guide_name_change(task, record);
+    if (cuts_over)
+        save_snapshot(&task->machine.settings->registries[0]);
     return 0;
 }
 

@@ -9,9 +9,9 @@
 #include "base/macro.h"
 #include "base/net/port_owner.h"
 #include "base/os/process.h"
+#include "supervisord/tools/admin/backup/adoption.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/daemon.h"
-#include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/probe_image.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
@@ -177,16 +177,9 @@ static int run_briefly(const struct setup_adopt_images *images, admin_target_han
 
 static int commit_port(struct admin_target *target, const void *unused, struct err *err)
 {
-    char address[sizeof(":65535")];
-    const struct admin_target_key keys[] = {{.path = "http.addr", .value = address},
-                                            {.path = NULL}};
+    const int r = admin_adoption_stage_client_port(target, true, err);
 
     (void)unused;
-    snprintf(address, sizeof(address), ":%u", target->info.adoption.port);
-    const int r =
-        target->info.adoption.uses_node_proxy
-            ? admin_roles_set(target, &(struct admin_roles_realm){.uses_node_proxy = true}, err)
-            : admin_target_set_keys(target, keys, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -214,7 +207,7 @@ static int commit_thaw(struct admin_target *target, const void *argument, struct
 {
     const struct setup_adopt_record *record = argument;
 
-    if (target->info.adoption.node[0] == '\0')
+    if (!cluster_state_is(target->registry, CLI_STATE_ADOPTION))
         return 0;
     int r = admin_freeze_set(target, false, err);
     if (r == 0 && record->stays_readonly)

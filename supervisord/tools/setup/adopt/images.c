@@ -251,7 +251,7 @@ static int import_once(const struct setup_adopt_images *images, struct err *err)
     CLEANUP(free_pass) struct pass pass = {.images = NULL};
     int r = init_pass_with_cluster(&pass, images, err);
 
-    if (r == 0 && pass.task.store.registry->adopting_node[0] == '\0')
+    if (r == 0 && !cluster_state_is(pass.task.store.registry, CLI_STATE_ADOPTION))
         return err_set(
             err, EPERM,
             "the cluster no longer refuses pushes, so an import could overwrite a newer tag");

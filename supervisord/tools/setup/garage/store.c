@@ -14,6 +14,7 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/prompt.h"
 
@@ -232,6 +233,15 @@ static int choose_for_takeover(const struct setup_machine *machine, struct setup
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
+/* The saved cluster was about to move to its Garage, so the images can be restored right there. */
+static bool rebuilds_into_prepared_garage(const struct setup_machine *machine,
+                                          const struct setup_choices *choices)
+{
+    return setup_machine_is_being_rebuilt(machine) && !uses_created_garage(machine) &&
+           choices->answers.directory[0] == '\0' &&
+           !setup_edits_changes_storage(machine, &choices->answers);
+}
+
 int setup_garage_store_choose(const struct setup_machine *machine, enum setup_step step,
                               struct setup_choices *choices, bool is_interactive, struct err *err)
 {
@@ -261,8 +271,11 @@ int setup_garage_store_choose(const struct setup_machine *machine, enum setup_st
     /* With this, a repeated setup also prints the join command again. */
     if (!machine->join && (directory[0] != '\0' || !admin_shared_is_enabled()))
         choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    const bool is_prepared = configured && rebuilds_into_prepared_garage(machine, choices);
+    if (is_prepared)
+        setup_answers_clear_storage(&choices->answers);
     /* An interrupted setup may have written only one of regha.conf and config.yml. */
-    if (configured && !machine->needs_new_registry_config)
+    if (configured && !machine->needs_new_registry_config && !is_prepared)
         return SETUP_GARAGE_STORE_MANAGED;
     if (configured)
         snprintf(directory, sizeof(choices->store_directory), "%s", configured);

@@ -5,7 +5,6 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
-#include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
@@ -14,26 +13,22 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/rebuild/destination.h"
 #include "supervisord/tools/setup/rebuild/source.h"
+#include "supervisord/tools/setup/rebuild/states.h"
 #include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/system/ports.h"
 
-static int record_source(const struct setup_rebuild_source *source,
+static int edit_registry(const struct setup_options *options,
+                         const struct setup_rebuild_source *source,
                          const struct settings_registry *registry, struct admin_change *change,
                          struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
     const char *location = registry->backup.location;
-
-    if (location[0] == '\0')
-        return 0;
     int r = admin_target_open(change, registry->params.name, &target, err);
-    /* A repeated demotion saves the files of a second site. */
-    if (r == 0 && registry == source->registry && registry->backup.is_followed) {
-        r = admin_target_set_conf(&target, "backup.follow", NULL, err);
-        if (r == 0)
-            r = admin_freeze_set(&target, false, err);
-    }
-    if (r < 0)
+
+    if (r == 0)
+        r = setup_rebuild_states_end(&target, &options->given, registry == source->registry, err);
+    if (r < 0 || location[0] == '\0')
         return r;
     if (registry == source->registry)
         return admin_backup_config_begin_rebuild(&target, source->path, source->saved.snapshot.name,
@@ -56,30 +51,6 @@ static int confirm_and_install(const struct setup_options *options, const struct
     return admin_join_install(files, call, err);
 }
 
-/* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
-static int edit_and_install(const struct setup_options *options,
-                            const struct setup_rebuild_source *source, struct admin_call *call,
-                            struct err *err)
-{
-    struct admin_join edited = *source->saved.config;
-    struct admin_change *change;
-    int r = admin_change_begin_in_memory(call, &edited.files, &change, err);
-
-    if (r < 0)
-        return r;
-    for (size_t i = 0; r == 0 && i < edited.settings->registry_count; i++) {
-        admin_saved_print_users(&source->saved, &edited.settings->registries[i], call);
-        r = record_source(source, &edited.settings->registries[i], change, err);
-        if (r == 0)
-            r = setup_registry_program_stage_saved(&edited.settings->registries[i], change, err);
-    }
-    edited.files = change->files;
-    if (r == 0)
-        r = confirm_and_install(options, &edited, call, err);
-    admin_change_free(change);
-    return r;
-}
-
 static int check_ports(const struct setup_options *options, const struct admin_join *files,
                        struct err *err)
 {
@@ -92,6 +63,38 @@ static int check_ports(const struct setup_options *options, const struct admin_j
     if (options->given.answers.port[0] != '\0') /* The plan checks a port that --port changes. */
         registry.port = 0;
     return r < 0 ? r : setup_ports_check_node(files->settings, &registry, err);
+}
+
+/* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
+static int edit_and_install(const struct setup_options *options,
+                            const struct setup_rebuild_source *source, struct admin_call *call,
+                            struct err *err)
+{
+    CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
+    struct admin_join edited = *source->saved.config;
+    struct admin_change *change;
+    int r = admin_change_begin_in_memory(call, &edited.files, &change, err);
+
+    if (r < 0)
+        return r;
+    for (size_t i = 0; r == 0 && i < edited.settings->registry_count; i++) {
+        admin_saved_print_users(&source->saved, &edited.settings->registries[i], call);
+        r = edit_registry(options, source, &edited.settings->registries[i], change, err);
+        if (r == 0)
+            r = setup_registry_program_stage_saved(&edited.settings->registries[i], change, err);
+    }
+    if (r == 0)
+        r = admin_stage_parse(&change->files, stderr, &settings, err);
+    edited.files = change->files;
+    edited.settings = settings;
+    if (r == 0)
+        r = check_ports(options, &edited, err);
+    if (r == 0)
+        r = setup_destination_confirm(options, &edited, err);
+    if (r == 0)
+        r = confirm_and_install(options, &edited, call, err);
+    admin_change_free(change);
+    return r;
 }
 
 int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
@@ -112,9 +115,5 @@ int setup_rebuild_install_files(const struct setup_options *options, struct admi
         fputs("To test the backup beside a running cluster, use --drill.\n", stderr);
         return -EPERM;
     }
-    if (r == 0)
-        r = check_ports(options, files, err);
-    if (r == 0)
-        r = setup_destination_confirm(options, files, err);
     return r < 0 ? r : edit_and_install(options, &source, call, err);
 }

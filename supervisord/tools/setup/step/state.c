@@ -22,22 +22,22 @@ static enum setup_state classify(const struct admin_change *change)
     struct registry_config_info info;
     struct err ignored_err;
     CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
-    char node[SETTINGS_NAME_BYTES];
 
     if (!settings || settings->registry_count == 0)
         return draft ? SETUP_STATE_ANSWERS_SAVED : SETUP_STATE_NEW;
     if (draft)
         return SETUP_STATE_DRAFT;
-    if (admin_stage_parse_registry(&change->files, &settings->registries[0].params, &info,
-                                   &ignored_err) == 0 &&
-        info.adoption.node[0] != '\0')
-        return is_local_node(settings, info.adoption.node) ? SETUP_STATE_ADOPTING_HERE
-                                                           : SETUP_STATE_ADOPTING_ELSEWHERE;
+    struct settings_registry registry = settings->registries[0];
+    if (admin_stage_parse_registry(&change->files, &registry.params, &info, &ignored_err) == 0)
+        cluster_state_copy_marks(&registry, &info);
+    if (cluster_state_is(&registry, CLI_STATE_ADOPTION))
+        return is_local_node(settings, registry.adopting_node) ? SETUP_STATE_ADOPTING_HERE
+                                                               : SETUP_STATE_ADOPTING_ELSEWHERE;
     if (access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0)
         return SETUP_STATE_ADOPTED;
-    if (setup_takeover_files_read_marker(node))
-        return is_local_node(settings, node) ? SETUP_STATE_TAKEOVER_HERE
-                                             : SETUP_STATE_TAKEOVER_ELSEWHERE;
+    if (cluster_state_is(&registry, CLI_STATE_TAKEOVER))
+        return is_local_node(settings, registry.takeover_node) ? SETUP_STATE_TAKEOVER_HERE
+                                                               : SETUP_STATE_TAKEOVER_ELSEWHERE;
     return access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0 ? SETUP_STATE_TAKEN_OVER
                                                        : SETUP_STATE_CONFIGURED;
 }

@@ -92,7 +92,7 @@ int setup_takeover_files_keep(const struct setup_machine *machine, struct err *e
 
 bool setup_takeover_files_are_kept(void)
 {
-    return access(SETUP_TAKEOVER_FILES_MARKER, F_OK) == 0 &&
+    return access(CLUSTER_STATE_TAKEOVER_PATH, F_OK) == 0 &&
            access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0;
 }
 
@@ -215,7 +215,7 @@ int setup_takeover_files_stage(struct admin_change *change, struct err *err)
 
 int setup_takeover_files_write_marker(const char *node, struct err *err)
 {
-    const struct file_replace_params params = {.path = SETUP_TAKEOVER_FILES_MARKER,
+    const struct file_replace_params params = {.path = CLUSTER_STATE_TAKEOVER_PATH,
                                                .mode = 0644,
                                                .flags = FILE_REPLACE_FSYNC_FILE |
                                                         FILE_REPLACE_FSYNC_DIRECTORY};
@@ -234,16 +234,13 @@ int setup_takeover_files_write_marker(const char *node, struct err *err)
 
 bool setup_takeover_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])
 {
-    if (file_read_start(SETUP_TAKEOVER_FILES_MARKER, ret_node, SETTINGS_NAME_BYTES) <= 0)
-        return false;
-    ret_node[strcspn(ret_node, "\r\n")] = '\0';
-    return true;
+    return host_read_takeover_node(CLUSTER_STATE_TAKEOVER_PATH, ret_node);
 }
 
 static int commit_removal(struct admin_target *target, const void *unused, struct err *err)
 {
     (void)unused;
-    admin_change_remove(target->change, SETUP_TAKEOVER_FILES_MARKER);
+    admin_change_remove(target->change, CLUSTER_STATE_TAKEOVER_PATH);
     return admin_change_commit(target->change, err);
 }
 

@@ -10,13 +10,12 @@
 
 #include <limits.h>
 
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/change/change.h"
-#include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/setup/machine.h"
 
 #define SETUP_TAKEOVER_FILES_DIR                                                                   \
     "/var/lib/regha-adopted" /* Has the copies under their full paths. */
-#define SETUP_TAKEOVER_FILES_MARKER ADMIN_LOCAL_STORAGE_ADOPTION_MARKER
 
 /* Copies config.yml and the files that it names. Earlier copies get a number. */
 int setup_takeover_files_keep(const struct setup_machine *machine, struct err *err);

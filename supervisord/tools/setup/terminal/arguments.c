@@ -1,354 +1,94 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/terminal/arguments.h"
 
-#include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/cli/help.h"
+#include "base/cli/line.h"
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/options.h"
+#include "base/os/version.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/nodes.h"
 
 #define SECRET_KEY_ENV_VAR    "REGHA_SECRET_KEY"
 #define SECRET_FILE_BYTES_MAX 4096
 
-#define NODES_HELP                                                                                 \
-    "  -a, --vip ADDRESS       virtual IP for clients, unused and in the nodes' network\n"         \
-    "  -n, --nodes LIST        all nodes: IP addresses or host names, each with an optional NAME=\n"
-
-#define VRID_HELP "      --vrid N            VRRP virtual router ID, unique in the network (51)\n"
-
-#define STORAGE_HELP                                                                               \
-    "Storage:\n"                                                                                   \
-    "      --create-store PATH create a Garage, with a copy of the images in PATH on each node\n"  \
-    "      --garage PROGRAM    that Garage (the bundled or the installed one)\n"                   \
-    "      --metadata-directory PATH  keep its metadata in PATH, on an SSD\n"                      \
-    "  -k, --access-key KEY    S3 access key\n"                                                    \
-    "  -f, --secret-file FILE  read the S3 secret key from FILE, or - for standard input\n"        \
-    "  -m, --s3 URL            S3 endpoint (the local server); --minio is the same\n"              \
-    "  -b, --bucket NAME       bucket (registry)\n"                                                \
-    "      --region NAME       region (us-east-1)\n"                                               \
-    "      --storage-ca FILE   CA certificate of an endpoint that uses TLS\n"                      \
-    "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n"                      \
-    "      --directory PATH    store the images in this directory instead of S3\n"
-
-#define GENERAL_HELP                                                                               \
-    "General:\n"                                                                                   \
-    "      --open-firewall     add the missing rules to ufw or firewalld\n"                        \
-    "  -y, --yes               do not prompt\n"                                                    \
-    "      --dry-run           only list the changes\n"                                            \
-    "      --verbose           also list the files and units of a new node\n"                      \
-    "  -j, --json              print the result as JSON\n"                                         \
-    "  -h, --help              print this help\n"                                                  \
-    "  -V, --version           print the version\n"
-
-static const char setup_usage[] =
-    "usage: reghactl setup [OPTION...]\n"
-    "\n"
-    "Sets up a highly available registry, or changes the given settings of an existing one.\n"
-    "Prompts for missing values, lists the changes, and makes them after confirmation.\n"
-    "\n"
-    "Cluster:\n"
-    "      --recommended       turn on TLS, a login, roles, the shared configuration and undo\n" NODES_HELP
-    "  -p, --port PORT         the registry's port (5000)\n" VRID_HELP
-    "      --shared-config     share the configuration, so that any node can change it\n"
-    "      --restore BACKUP    rebuild a lost cluster; reads the recovery key from standard input\n"
-    "      --snapshot NAME     use this snapshot of BACKUP (the newest)\n"
-    "      --drill             only test BACKUP on this machine, with its own --vip and --directory\n"
-    "      --adopt             take over docker-registry in place; see also reghactl adopt\n" STORAGE_HELP
-    "      --recover-store     rebuild that Garage from this node's copy, the only one left\n"
-    "Security:\n"
-    "      --tls               serve TLS with a certificate from the cluster's own CA\n"
-    "      --public-name NAME  use this DNS name in the certificate and the login URL\n"
-    "      --dns-name NAME     add NAME to the certificate; may be repeated\n"
-    "      --constrain-ca      limit a new CA to these names and the VIP, as --public-name does\n"
-    "      --certificate FILE  serve TLS with this certificate chain instead\n"
-    "      --certificate-key FILE  its private key\n"
-    "      --login USER        require a login, and add USER with a generated password\n"
-    "Other forms:\n"
-    "      --join FILE         the same as reghactl join, also with --keep-join-file\n"
-    "      --move              the same as reghactl store move\n"
-    "      --address, --folder the same as --vip and --directory\n" GENERAL_HELP "\n"
-    "An interactive first setup offers what --recommended selects; --yes alone selects none of it.\n"
-    "The secret key may also be in $" SECRET_KEY_ENV_VAR ", which is less safe.\n"
-    "\n"
-    "Example: reghactl setup --vip 10.0.0.100 --nodes \"10.0.0.11 10.0.0.12 10.0.0.13\"\n";
-
-static const char join_usage[] =
-    "usage: reghactl join [OPTION...] [FILE]\n"
-    "\n"
-    "Makes this machine a node of a cluster. Reads the join line that `reghactl setup` or\n"
-    "`reghactl node add` printed from standard input. A cluster without a shared configuration\n"
-    "has a join FILE instead.\n"
-    "\n"
-    "      --keep-join-file    do not remove FILE after the join\n"
-    "      --garage PROGRAM    this node's program for a Garage that setup created\n"
-    "      --metadata-directory PATH  where this node keeps that Garage's metadata\n"
-    "      --garage-config FILE  Garage's configuration (/etc/garage.toml)\n" GENERAL_HELP "\n"
-    "Example: reghactl join --open-firewall\n";
-
-static const char adopt_usage[] =
-    "usage: reghactl adopt [OPTION...] [SOURCE]\n"
-    "\n"
-    "Builds a cluster beside an existing registry, imports the images while that registry serves,\n"
-    "and replaces it with the same name, port and passwords. Repeat the command to continue.\n"
-    "SOURCE is a docker or podman container, a service, a config.yml or a directory. The default\n"
-    "is the registry that runs on this machine.\n"
-    "\n"
-    "Cluster:\n" NODES_HELP VRID_HELP STORAGE_HELP
-    "Clients, if SOURCE or its nginx does not show this:\n"
-    "      --public-name NAME  the DNS name that they use\n"
-    "  -p, --port PORT         the port that they use\n"
-    "      --certificate FILE  the certificate chain that they get\n"
-    "      --certificate-key FILE  its private key\n"
-    "      --users FILE        the htpasswd file with their passwords\n"
-    "Decisions, which --yes does not imply:\n"
-    "      --open              let anyone pull and push\n"
-    "      --keep-apr1         accept apr1 passwords, which needs roles and a second port\n"
-    "      --node-proxy        run nginx on every node, so that those clients need only port 443\n"
-    "      --skip-broken       leave out the images that the old registry cannot serve either\n"
-    "      --cutover           stop the old registry for good, and replace it\n" GENERAL_HELP "\n"
-    "Example: reghactl adopt registry --vip 10.0.0.100 --nodes 10.0.0.11,10.0.0.12,10.0.0.13\n";
-
-static const char move_usage[] =
-    "usage: reghactl store move OPTION...\n"
-    "\n"
-    "Copies the images to the empty storage that the options name, and switches to it. Pulls\n"
-    "continue; pushes are refused during the last copy. Repeat the command after an interruption.\n"
-    "\n" STORAGE_HELP
-    "      --end               end an interrupted move, and keep the storage that is in use\n" GENERAL_HELP
-    "\n"
-    "Example: reghactl store move --create-store /var/lib/garage\n";
-
-static const char reset_usage[] =
-    "usage: reghactl reset [--yes] [--dry-run] [--force] [--json]\n"
-    "\n"
-    "Stops regha on this node and moves its files aside, so that setup can start over.\n";
-
-/* Earlier releases accepted these. tests/kept finds those that a new option makes necessary. */
-static const struct options_abbreviation setup_abbreviations[] = {
-    {"ad", "address"},
-    {"d", "dry-run"},
-    {"dr", "dry-run"},
-    {"f", "folder"},
-    {"fo", "folder"},
-    {"g", "garage-config"},
-    {"ga", "garage-config"},
-    {"gar", "garage-config"},
-    {"gara", "garage-config"},
-    {"garag", "garage-config"},
-    {"j", "join"},
-    {"m", "minio"},
-    {"p", "port"},
-    {"r", "region"},
-    {"re", "region"},
-    {"rec", "recommended"},
-    {"reco", "recommended"},
-    {"s", "secret-file"},
-    {"ve", "version"},
-    {"ver", "version"},
-    {.prefix = NULL},
-};
-
 struct parser {
     struct setup_options *options;
-    struct options_entry entries[OPTIONS_ENTRIES_MAX + 1];
-    size_t entry_count;
-
-    /* Arguments that `options` has in another form. */
-    const char *nodes, *secret_path;
-    bool adopts, moves, ends_move, recovers_store;
+    struct cli_line line;
 };
 
-/* The options of each command. */
-
-static void add_entries(struct parser *parser, const struct options_entry *entries, size_t count)
+static bool is_command(const struct cli_line *line, const char *name)
 {
-    assert(parser->entry_count + count <= OPTIONS_ENTRIES_MAX);
-    memcpy(parser->entries + parser->entry_count, entries, count * sizeof(*entries));
-    parser->entry_count += count;
+    return strcmp(line->command->name, name) == 0;
 }
 
-static void add_general_entries(struct parser *parser)
+static const char *get_join_source(const struct cli_line *line)
 {
-    const struct options_entry entries[] = {
-        {"yes", 'y', .flag = &parser->options->assume_yes},
-        {"dry-run", .flag = &parser->options->dry_run},
-        {"json", 'j', .flag = &parser->options->prints_json},
+    if (!is_command(line, "join"))
+        return cli_line_get(line, "--join");
+    return line->arguments[0] ? line->arguments[0] : "-";
+}
+
+static enum setup_request get_request(const struct cli_line *line)
+{
+    if (cli_line_has(line, "--recover-store"))
+        return SETUP_REQUEST_RECOVER_STORE;
+    if (get_join_source(line))
+        return SETUP_REQUEST_JOIN;
+    if (cli_line_has(line, "--restore"))
+        return SETUP_REQUEST_RESTORE;
+    if (cli_line_has(line, "--move") || is_command(line, "store move"))
+        return SETUP_REQUEST_MOVE;
+    if (cli_line_has(line, "--adopt"))
+        return SETUP_REQUEST_TAKE_OVER;
+    if (is_command(line, "adopt"))
+        return SETUP_REQUEST_ADOPT;
+    return is_command(line, "reset") ? SETUP_REQUEST_RESET : SETUP_REQUEST_SET_UP;
+}
+
+static struct setup_options get_options(const struct cli_line *line)
+{
+    return (struct setup_options){
+        .command = line->command->name,
+        .request = get_request(line),
+        .join_source = get_join_source(line),
+        .keeps_join_file = cli_line_has(line, "--keep-join-file"),
+        .restore_source = cli_line_get(line, "--restore"),
+        .restore_snapshot = cli_line_get(line, "--snapshot"),
+        .is_drill = cli_line_has(line, "--drill"),
+        .forces_reset = cli_line_has(line, "--force"),
+        .opens_firewall = cli_line_has(line, "--open-firewall"),
+        .assume_yes = cli_line_has(line, "--yes"),
+        .dry_run = cli_line_has(line, "--dry-run"),
+        .prints_json = cli_line_has(line, "--json"),
+        .is_verbose = cli_line_has(line, "--verbose"),
+        .given.garage_program = cli_line_get(line, "--garage"),
+        .given.garage_config_path = cli_line_get(line, "--garage-config"),
+        .given.storage_ca_path = cli_line_get(line, "--storage-ca"),
+        .given.certificate_path = cli_line_get(line, "--certificate"),
+        .given.private_key_path = cli_line_get(line, "--certificate-key"),
+        .given.selects_recommended = cli_line_has(line, "--recommended"),
+        .given.enables[SETUP_FEATURE_SHARED_CONFIG] = cli_line_has(line, "--shared-config"),
+        .given.enables[SETUP_FEATURE_TLS] = cli_line_has(line, "--tls"),
+        .given.requires_constrained_ca = cli_line_has(line, "--constrain-ca"),
+        .adopt.source = is_command(line, "adopt") ? line->arguments[0] : NULL,
+        .adopt.users_path = cli_line_get(line, "--users"),
+        .adopt.allows_open_access = cli_line_has(line, "--open"),
+        .adopt.keeps_apr1 = cli_line_has(line, "--keep-apr1"),
+        .adopt.uses_node_proxy = cli_line_has(line, "--node-proxy"),
+        .adopt.skips_broken_images = cli_line_has(line, "--skip-broken"),
+        .adopt.cuts_over = cli_line_has(line, "--cutover"),
     };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
 }
 
-/* These concern only this node, so they also apply to a join. */
-static void add_node_entries(struct parser *parser)
-{
-    const struct options_entry entries[] = {
-        {"garage", .value = &parser->options->given.garage_program},
-        {"metadata-directory", OPTIONS_BUFFER(parser->options->given.metadata_directory)},
-        {"garage-config", .value = &parser->options->given.garage_config_path},
-        {"open-firewall", .flag = &parser->options->opens_firewall},
-        {"verbose", .flag = &parser->options->is_verbose},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-}
-
-static void add_storage_entries(struct parser *parser)
-{
-    struct setup_choices *given = &parser->options->given;
-    const struct options_entry entries[] = {
-        {"access-key", 'k', OPTIONS_BUFFER(given->answers.access_key)},
-        {"secret-file", 'f', .value = &parser->secret_path},
-        {"s3", 'm', OPTIONS_BUFFER(given->answers.minio_url)},
-        {"minio", OPTIONS_BUFFER(given->answers.minio_url)},
-        {"bucket", 'b', OPTIONS_BUFFER(given->answers.bucket)},
-        {"region", OPTIONS_BUFFER(given->answers.region)},
-        {"storage-ca", .value = &given->storage_ca_path},
-        {"directory", OPTIONS_BUFFER(given->answers.directory)},
-        {"folder", OPTIONS_BUFFER(given->answers.directory)},
-        {"create-store", OPTIONS_BUFFER(given->store_directory)},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-}
-
-/* Where and how clients reach the cluster. */
-static void add_address_entries(struct parser *parser)
-{
-    struct setup_choices *given = &parser->options->given;
-    const struct options_entry entries[] = {
-        {"vip", 'a', OPTIONS_BUFFER(given->answers.virtual_address)},
-        {"address", OPTIONS_BUFFER(given->answers.virtual_address)},
-        {"nodes", 'n', .value = &parser->nodes},
-        {"port", 'p', OPTIONS_BUFFER(given->answers.port)},
-        {"vrid", OPTIONS_BUFFER(given->answers.vrid)},
-        {"public-name", OPTIONS_BUFFER(given->public_name)},
-        {"certificate", .value = &given->certificate_path},
-        {"certificate-key", .value = &given->private_key_path},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-}
-
-static void add_feature_entries(struct parser *parser)
-{
-    struct setup_choices *given = &parser->options->given;
-    const struct options_entry entries[] = {
-        {"recommended", .flag = &given->selects_recommended},
-        {"shared-config", .flag = &given->enables[SETUP_FEATURE_SHARED_CONFIG]},
-        {"tls", .flag = &given->enables[SETUP_FEATURE_TLS]},
-        {"dns-name", .list = given->dns_names, &given->dns_name_count, SETUP_CHOICES_DNS_NAMES_MAX},
-        {"constrain-ca", .flag = &given->requires_constrained_ca},
-        {"login", OPTIONS_BUFFER(given->login_user)},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-}
-
-static void add_join_entries(struct parser *parser)
-{
-    const struct options_entry entries[] = {
-        {"keep-join-file", .flag = &parser->options->keeps_join_file},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-    add_node_entries(parser);
-}
-
-static void add_adopt_entries(struct parser *parser)
-{
-    struct setup_adopt_options *adopt = &parser->options->adopt;
-    const struct options_entry entries[] = {
-        {"users", .value = &adopt->users_path},
-        {"open", .flag = &adopt->allows_open_access},
-        {"keep-apr1", .flag = &adopt->keeps_apr1},
-        {"node-proxy", .flag = &adopt->uses_node_proxy},
-        {"skip-broken", .flag = &adopt->skips_broken_images},
-        {"cutover", .flag = &adopt->cuts_over},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-    add_address_entries(parser);
-    add_storage_entries(parser);
-    add_node_entries(parser);
-}
-
-static void add_move_entries(struct parser *parser)
-{
-    const struct options_entry entries[] = {
-        {"end", .flag = &parser->ends_move},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-    add_storage_entries(parser);
-    add_node_entries(parser);
-}
-
-static void add_reset_entries(struct parser *parser)
-{
-    const struct options_entry entries[] = {
-        {"force", .flag = &parser->options->forces_reset},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-}
-
-static void add_setup_entries(struct parser *parser)
-{
-    const struct options_entry entries[] = {
-        {"adopt", .flag = &parser->adopts},
-        {"move", .flag = &parser->moves},
-        {"recover-store", .flag = &parser->recovers_store},
-        {"join", .value = &parser->options->join_source},
-        {"restore", .value = &parser->options->restore_source},
-        {"drill", .flag = &parser->options->is_drill},
-        {"snapshot", .value = &parser->options->restore_snapshot},
-    };
-
-    add_entries(parser, entries, ARRAY_SIZE(entries));
-    add_address_entries(parser);
-    add_feature_entries(parser);
-    add_storage_entries(parser);
-    add_join_entries(parser);
-}
-
-static const struct command {
-    const char *name;
-    int word_count; /* Of the name in argv. reghactl does not pass "setup". */
-    enum setup_request request;
-    const char *usage;
-    void (*add_entries)(struct parser *parser);
-    const struct options_abbreviation *abbreviations;
-} commands[] = {
-    {"setup", 0, SETUP_REQUEST_SET_UP, setup_usage, add_setup_entries, setup_abbreviations},
-    {"join", 1, SETUP_REQUEST_JOIN, join_usage, add_join_entries, NULL},
-    {"adopt", 1, SETUP_REQUEST_ADOPT, adopt_usage, add_adopt_entries, NULL},
-    {"store move", 2, SETUP_REQUEST_MOVE, move_usage, add_move_entries, NULL},
-    {"reset", 1, SETUP_REQUEST_RESET, reset_usage, add_reset_entries, NULL},
-};
-
-static const struct command *find_command(int argc, char **argv)
-{
-    for (size_t i = 1; i < ARRAY_SIZE(commands); i++) {
-        char name[32];
-        struct strbuf words = strbuf_from_buffer(name, sizeof(name));
-
-        if (argc <= commands[i].word_count)
-            continue;
-        for (int word = 1; word <= commands[i].word_count; word++)
-            strbuf_add_item(&words, " ", "%s", argv[word]);
-        if (strcmp(name, commands[i].name) == 0)
-            return &commands[i];
-    }
-    return &commands[0];
-}
-
-/* The values. These functions return 0 or an exit status. */
+/* The values. The functions that take the parser return 0 or an exit status. */
 
 static int report_usage_error(const struct parser *parser, const char *text)
 {
@@ -371,12 +111,15 @@ static int store_secret_key(const struct parser *parser, const char *text)
 static int read_secret_key(const struct parser *parser)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const char *path = parser->secret_path, *variable = getenv(SECRET_KEY_ENV_VAR);
+    const char *path = cli_line_get(&parser->line, "--secret-file"),
+               *variable = getenv(SECRET_KEY_ENV_VAR);
     char line[SETUP_ANSWERS_S3_KEY_BYTES + 1] = "";
     struct err err;
 
     if (!path)
-        return variable && !parser->ends_move ? store_secret_key(parser, variable) : 0;
+        return variable && !cli_line_has(&parser->line, "--end")
+                   ? store_secret_key(parser, variable)
+                   : 0;
     if (strcmp(path, "-") == 0)
         return store_secret_key(parser, fgets(line, sizeof(line), stdin) ? line : "");
     if (file_read(path, SECRET_FILE_BYTES_MAX, &file, &err) < 0) {
@@ -389,11 +132,44 @@ static int read_secret_key(const struct parser *parser)
     return store_secret_key(parser, file.bytes);
 }
 
-static bool store_ca_path(const char *path, struct setup_answers *answers)
+static int copy_values(const struct cli_line *line, struct setup_choices *given, struct err *err)
 {
-    return path[0] != '\0' &&
-           strbuf_format_exact(answers->storage_ca_path, sizeof(answers->storage_ca_path), "%s",
-                               path) >= 0;
+    struct setup_answers *answers = &given->answers;
+    const struct {
+        const char *option;
+        char *buffer;
+        size_t size;
+    } copies[] = {
+        {"--vip", answers->virtual_address, sizeof(answers->virtual_address)},
+        {"--port", answers->port, sizeof(answers->port)},
+        {"--vrid", answers->vrid, sizeof(answers->vrid)},
+        {"--access-key", answers->access_key, sizeof(answers->access_key)},
+        {"--s3", answers->minio_url, sizeof(answers->minio_url)},
+        {"--bucket", answers->bucket, sizeof(answers->bucket)},
+        {"--region", answers->region, sizeof(answers->region)},
+        {"--storage-ca", answers->storage_ca_path, sizeof(answers->storage_ca_path)},
+        {"--directory", answers->directory, sizeof(answers->directory)},
+        {"--create-store", given->store_directory, sizeof(given->store_directory)},
+        {"--metadata-directory", given->metadata_directory, sizeof(given->metadata_directory)},
+        {"--public-name", given->public_name, sizeof(given->public_name)},
+        {"--login", given->login_user, sizeof(given->login_user)},
+    };
+    const char *nodes = cli_line_get(line, "--nodes"), *value;
+
+    for (size_t i = 0; i < ARRAY_SIZE(copies); i++) {
+        value = cli_line_get(line, copies[i].option);
+        if (value && (value[0] == '\0' ||
+                      strbuf_format_exact(copies[i].buffer, copies[i].size, "%s", value) < 0))
+            return err_set(err, EINVAL, "the value of %s is %s", copies[i].option,
+                           value[0] ? "too long" : "empty");
+    }
+    for (size_t cursor = 0; (value = cli_line_get_next(line, "--dns-name", &cursor));) {
+        if (given->dns_name_count == SETUP_CHOICES_DNS_NAMES_MAX)
+            return err_set(err, E2BIG, "--dns-name is given more than %d times",
+                           SETUP_CHOICES_DNS_NAMES_MAX);
+        given->dns_names[given->dns_name_count++] = value;
+    }
+    return nodes ? setup_nodes_parse(nodes, answers, err) : 0;
 }
 
 static int convert_values(const struct parser *parser)
@@ -401,10 +177,12 @@ static int convert_values(const struct parser *parser)
     struct setup_choices *given = &parser->options->given;
     struct err err;
 
-    if (parser->nodes && setup_nodes_parse(parser->nodes, &given->answers, &err) < 0)
+    if (copy_values(&parser->line, given, &err) < 0)
         return report_usage_error(parser, err.text);
-    if (given->storage_ca_path && !store_ca_path(given->storage_ca_path, &given->answers))
-        return report_usage_error(parser, "the value of --storage-ca is empty or too long");
+    if (is_command(&parser->line, "store move") &&
+        setup_choices_name_storage(given) == cli_line_has(&parser->line, "--end"))
+        return report_usage_error(
+            parser, "give either a new storage (--create-store, --directory or --s3) or --end");
     setup_answers_normalize_url(&given->answers);
     setup_answers_remove_trailing_slashes(given->metadata_directory);
     given->constrains_ca = given->requires_constrained_ca;
@@ -415,22 +193,6 @@ static int convert_values(const struct parser *parser)
 }
 
 /* Combinations of options. */
-
-static int check_usage(const struct parser *parser, const struct command *command,
-                       int argument_count)
-{
-    const struct setup_options *options = parser->options;
-    const int general_count = options->assume_yes + options->dry_run + options->prints_json;
-
-    if (parser->recovers_store && argument_count > 1 + general_count)
-        return report_usage_error(
-            parser, "--recover-store can be combined only with --yes, --dry-run and --json");
-    if (command->request == SETUP_REQUEST_MOVE &&
-        setup_choices_name_storage(&options->given) == parser->ends_move)
-        return report_usage_error(
-            parser, "give either a new storage (--create-store, --directory or --s3) or --end");
-    return 0;
-}
 
 static bool has_cluster_setting(const struct setup_choices *given)
 {
@@ -467,9 +229,10 @@ static const char *find_conflict(const struct parser *parser)
         return "--create-store cannot be combined with --join, --directory or options for S3";
     if (options->restore_source && options->join_source)
         return "--restore cannot be combined with --join";
-    if (parser->moves && (options->restore_source || options->join_source))
+    if (cli_line_has(&parser->line, "--move") && (options->restore_source || options->join_source))
         return "--move cannot be combined with --restore or --join";
-    if (parser->adopts && (options->restore_source || options->join_source || parser->moves))
+    if (cli_line_has(&parser->line, "--adopt") &&
+        (options->restore_source || options->join_source || cli_line_has(&parser->line, "--move")))
         return "--adopt cannot be combined with --restore, --join or --move";
     if (options->restore_snapshot && !options->restore_source)
         return "--snapshot needs --restore";
@@ -483,61 +246,32 @@ static const char *find_conflict(const struct parser *parser)
     return options->is_drill ? find_drill_conflict(options) : NULL;
 }
 
-static enum setup_request find_request(const struct parser *parser, const struct command *command)
-{
-    if (parser->recovers_store)
-        return SETUP_REQUEST_RECOVER_STORE;
-    if (parser->options->join_source)
-        return SETUP_REQUEST_JOIN;
-    if (parser->options->restore_source)
-        return SETUP_REQUEST_RESTORE;
-    if (parser->moves)
-        return SETUP_REQUEST_MOVE;
-    return parser->adopts ? SETUP_REQUEST_TAKE_OVER : command->request;
-}
-
-/* Returns like options_read(). */
-static int read_arguments(struct parser *parser, const struct command *command, int argc,
-                          char **argv)
-{
-    char name[32] = "";
-    const struct options_table table = {"regha-setup",
-                                        command->usage,
-                                        name,
-                                        OPTIONS_OPERANDS,
-                                        .entries = parser->entries,
-                                        .abbreviations = command->abbreviations};
-
-    strbuf_format_message(name, sizeof(name), "reghactl %s", command->name);
-    add_general_entries(parser);
-    command->add_entries(parser);
-    const int r = options_read(argc, argv, &table);
-    if (r != 0)
-        return r;
-    if (command->request == SETUP_REQUEST_JOIN)
-        parser->options->join_source = optind < argc ? argv[optind++] : "-";
-    if (command->request == SETUP_REQUEST_ADOPT && optind < argc)
-        parser->options->adopt.source = argv[optind++];
-    /* The argument is not printed, because it may be a secret. */
-    return optind < argc ? report_usage_error(parser, "unexpected argument; see --help") : 0;
-}
-
 int setup_arguments_parse(int argc, char **argv, struct setup_options *ret_options)
 {
-    const struct command *command = find_command(argc, argv);
+    struct cli_line_input input = {argv + 1, (size_t)argc - 1, .programs = CLI_SETUP};
     struct parser parser = {.options = ret_options};
+    int r = argc > 1 && argv[1][0] != '-' ? cli_line_parse(&input, &parser.line) : -ENOENT;
 
-    *ret_options = (struct setup_options){.command = command->name};
-    int status =
-        read_arguments(&parser, command, argc - command->word_count, argv + command->word_count);
-    if (status == OPTIONS_EXIT_SUCCESSFULLY)
+    if (r == -ENOENT) {
+        input =
+            (struct cli_line_input){input.words, input.count, .command = cli_table_find("setup")};
+        r = cli_line_parse(&input, &parser.line);
+    }
+    if (r < 0) {
+        cli_help_write_usage_error(parser.line.command, parser.line.err.text, stderr);
+        return OPTIONS_USAGE_ERROR;
+    }
+    if (cli_line_has(&parser.line, "--help")) {
+        cli_help_write_command(parser.line.command, stdout);
         return EXIT_SUCCESS;
-    if (status == 0)
-        status = convert_values(&parser);
-    if (status == 0)
-        status = check_usage(&parser, command, argc - 1);
+    }
+    if (cli_line_has(&parser.line, "--version")) {
+        printf("regha-setup %s\n", version_get());
+        return EXIT_SUCCESS;
+    }
+    *ret_options = get_options(&parser.line);
+    const int status = convert_values(&parser);
     unsetenv(SECRET_KEY_ENV_VAR); /* Keep the secret out of the environment of child processes. */
-    ret_options->request = find_request(&parser, command);
     ret_options->conflict = find_conflict(&parser);
     return status != 0 ? status : SETUP_ARGUMENTS_CONTINUE;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* arguments - the command lines and the help of setup, join, store move and reset. */
+/* arguments - turns a command line of regha-setup into its options. */
 #ifndef SUPERVISORD_SETUP_TERMINAL_ARGUMENTS_H
 #define SUPERVISORD_SETUP_TERMINAL_ARGUMENTS_H
 
