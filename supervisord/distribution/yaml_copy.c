@@ -83,23 +83,38 @@ static void print_value(const struct yaml_tree_node *node, FILE *out)
     }
 }
 
-static int set_on_one_line(char **text, const char *path, const struct yaml_tree_node *value,
-                           struct err *err)
+char *yaml_copy_format_value(const struct yaml_tree_node *value)
 {
-    CLEANUP(cleanup_free_string) char *line = NULL;
+    char *line = NULL;
     size_t line_bytes;
     FILE *out = open_memstream(&line, &line_bytes);
 
     if (!out)
-        return err_set(err, ENOMEM, "out of memory");
+        return NULL;
     print_value(value, out);
-    if (fclose(out) != 0)
+    if (fclose(out) == 0)
+        return line;
+    free(line);
+    return NULL;
+}
+
+static int set_on_one_line(char **text, const char *path, const struct yaml_tree_node *value,
+                           struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *line = yaml_copy_format_value(value);
+
+    if (!line)
         return err_set(err, ENOMEM, "out of memory");
     const int r = yaml_edit_set(text, path, line, err);
     return MIN(r, 0);
 }
 
 /* A map as a section, with one key on each line. */
+
+bool yaml_copy_is_plain_key(const char *key)
+{
+    return key[0] != '\0' && key[strspn(key, KEY_CHARS)] == '\0';
+}
 
 struct section_copier {
     char **text;
@@ -117,7 +132,7 @@ static void copy_pair(void *owner, const struct yaml_tree_item *item)
 
     if (copier->result < 0 || !is_effective(copier->map, item))
         return;
-    if (key[0] == '\0' || key[strspn(key, KEY_CHARS)] != '\0' ||
+    if (!yaml_copy_is_plain_key(key) ||
         strbuf_format_exact(path, sizeof(path), "%s.%s", copier->path, key) < 0)
         copier->result = err_set(
             copier->err, EINVAL,

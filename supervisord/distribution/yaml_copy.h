@@ -12,4 +12,10 @@
 int yaml_copy_value(char **text, const char *path, const struct yaml_tree_node *value,
                     struct err *err);
 
+/* Returns `value` as one line of YAML, or NULL if out of memory. The caller frees it. */
+char *yaml_copy_format_value(const struct yaml_tree_node *value);
+
+/* Whether `key` can be part of a path. */
+bool yaml_copy_is_plain_key(const char *key);
+
 #endif

@@ -9,10 +9,25 @@
 
 #include <sodium.h>
 
+#include "supervisord/tools/admin/config/audit.h"
+#include "supervisord/tools/admin/revisions/plan.h"
 #include "supervisord/tools/admin/shared/history.h"
 #include "supervisord/tools/admin/shared/seal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* A plan compares all pairs of keys, so the input is cut short. */
+static void check_revision(const char *bytes, size_t size)
+{
+    const size_t half = size < 128 ? size / 2 : 64;
+    const struct admin_plan plan = {{bytes, half}, {bytes + size - half, half}};
+    const char *key = admin_plan_find_change(&plan);
+    char user[16];
+
+    assert(!key || admin_plan_measure_removal(&plan, key) <= strlen(key));
+    if (memchr(bytes, '\0', size) && admin_audit_copy_field(bytes, "user", user, sizeof(user)))
+        assert(strlen(user) < sizeof(user));
+}
 
 static void check_history(const char *bytes, size_t size)
 {
@@ -41,6 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(input.bytes && sodium_init() >= 0);
     memcpy(input.bytes, bytes, size);
     check_history(input.bytes, size);
+    check_revision(input.bytes, size);
     assert(admin_seal_open(&input, &keys, &output, &err) < 0);
     if (admin_generation_decode(input.bytes, size, &generation, &err) == 0) {
         assert(admin_generation_encode(&generation, &output.bytes, &output.length_bytes, &err) ==

@@ -7,8 +7,10 @@
 #include "base/digest.h"
 #include "base/macro.h"
 #include "supervisord/settings/registry_cache.h"
+#include "supervisord/tools/admin/revisions/archive.h"
 #include "tests/supervisord/replace.h"
 
+REPLACE(admin_archive_record);
 REPLACE(digest_compute);
 REPLACE(registry_cache_set_active_bundle);
 REPLACE(sodium_bin2hex);
@@ -60,4 +62,13 @@ bool __wrap_registry_cache_set_active_bundle(struct registry_cache *cache, const
     (void)bytes;
     (void)length_bytes;
     return false;
+}
+
+void __wrap_admin_archive_record(const struct admin_snapshot *former,
+                                 const struct admin_snapshot *files, bool is_joining, FILE *out)
+{
+    (void)former;
+    (void)files;
+    (void)is_joining;
+    (void)out;
 }

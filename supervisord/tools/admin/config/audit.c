@@ -81,6 +81,40 @@ const char *admin_audit_get(const struct admin_snapshot *files)
     return entry ? entry->data : "";
 }
 
+const char *admin_audit_get_last(const struct admin_snapshot *files)
+{
+    const char *record = admin_audit_get(files);
+
+    while (record[text_splice_next_line(record, 0)] != '\0')
+        record += text_splice_next_line(record, 0);
+    return record;
+}
+
+static size_t measure_quoted_value(const char *value)
+{
+    size_t length = 0;
+
+    while (value[length] != '\0' && value[length] != '"')
+        length += value[length] == '\\' && value[length + 1] != '\0' ? 2 : 1;
+    return length;
+}
+
+const char *admin_audit_copy_field(const char *record, const char *name, char *value, size_t size)
+{
+    for (const char *equals; (equals = strchr(record, '='));) {
+        const bool is_quoted = equals[1] == '"';
+        const char *start = equals + 1 + is_quoted;
+        const size_t length = is_quoted ? measure_quoted_value(start) : strcspn(start, " \n");
+
+        if (string_has_prefix(record, name) && record + strlen(name) == equals) {
+            strbuf_format_message(value, size, "%.*s", (int)length, start);
+            return value;
+        }
+        record = start + length + strspn(start + length, "\" ");
+    }
+    return NULL;
+}
+
 /* The command's stderr is the operator's terminal, so it is the last resort. */
 static void log_record(const char record[PROCESS_AUDIT_RECORD_BYTES])
 {

@@ -24,6 +24,12 @@ int admin_audit_add(const struct admin_audit_change *change, struct admin_snapsh
 /* Returns the records in `files`, oldest first, or "". */
 const char *admin_audit_get(const struct admin_snapshot *files);
 
+/* Returns the newest record, or "". */
+const char *admin_audit_get_last(const struct admin_snapshot *files);
+
+/* Copies a field's value, with its escapes. Returns `value`, or NULL if there is no such field. */
+const char *admin_audit_copy_field(const char *record, const char *name, char *value, size_t size);
+
 /* Logs each line of `records` that is not in `known`. */
 void admin_audit_log_new(const char *known, const char *records);
 

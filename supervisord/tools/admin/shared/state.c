@@ -20,6 +20,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/ticket.h"
+#include "supervisord/tools/admin/revisions/archive.h"
 #include "supervisord/tools/admin/shared/descent.h"
 #include "supervisord/tools/admin/shared/epoch.h"
 
@@ -111,15 +112,19 @@ static int save(struct admin_state *state, const struct admin_generation *genera
                 struct err *err)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
-    const char *known_records = admin_audit_get(admin_generation_get_proven(&state->generation));
+    const struct admin_snapshot former = *admin_generation_get_proven(&state->generation);
+    const bool is_new = state->is_joining || generation->serial != state->generation.serial;
     int r = write_state_file(generation, &file, err);
 
     if (r == 0)
         r = set_generation(state, &file, err);
-    if (r == 0)
-        admin_audit_log_new(known_records,
-                            admin_audit_get(admin_generation_get_proven(&state->generation)));
-    return r;
+    if (r < 0)
+        return r;
+    const struct admin_snapshot *proven = admin_generation_get_proven(&state->generation);
+    admin_audit_log_new(admin_audit_get(&former), admin_audit_get(proven));
+    if (is_new)
+        admin_archive_record(&former, proven, state->is_joining, state->out);
+    return 0;
 }
 
 /* Local edits. */
