@@ -103,6 +103,11 @@ static int start_publishing_config(struct command_call *call, struct world_regis
     else if (strcmp(call->definition->name, "bundle retry") == 0)
         cause = BUNDLE_PUBLISH_CAUSE_RETRY;
 
+    if (generation > 0 && bundle_shared_is_in_force(call->context->core->bundles))
+        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                                   "not published: the configuration is shared; use reghactl "
+                                   "revision list and reghactl revision restore, or edit the "
+                                   "files and run reghactl apply");
     if (bundle_shared_is_in_force(call->context->core->bundles))
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "not published: the configuration is shared; edit the files and "

@@ -30,6 +30,7 @@
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
 #include "supervisord/tools/admin/registry/command.h"
+#include "supervisord/tools/admin/revisions/revision.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/shared/writer.h"
 #include "supervisord/tools/admin/tls/certificate_command.h"
@@ -108,6 +109,9 @@ static const struct {
     {"key rotate", admin_key_run},
     {"registry upgrade", admin_registry_command_upgrade},
     {"registry downgrade", admin_registry_command_downgrade},
+    {"revision list", admin_revision_list},
+    {"revision diff", admin_revision_diff},
+    {"revision restore", admin_revision_restore},
     {"init", admin_shared_create},
     {"sync", admin_writer_run},
     {"store", run_store},

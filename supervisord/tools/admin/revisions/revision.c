@@ -112,7 +112,6 @@ int admin_revision_list(struct admin_call *call, struct err *err)
 {
     CLEANUP(close_context) struct context context = {.change = NULL};
 
-    call->is_read_only = true;
     const int r = open_context(call, &context, err);
     if (r < 0)
         return r;
@@ -161,12 +160,11 @@ static void print_differences(const struct admin_call *call,
         fputs("No setting differs\n", call->out);
 }
 
-int admin_revision_diff(struct admin_call *call, const char *first, const char *second,
-                        struct err *err)
+int admin_revision_diff(struct admin_call *call, struct err *err)
 {
+    const char *first = call->line->arguments[0], *second = call->line->arguments[1];
     CLEANUP(close_context) struct context context = {.change = NULL};
 
-    call->is_read_only = true;
     const int r = open_context(call, &context, err);
     if (r < 0)
         return r;
@@ -274,9 +272,10 @@ static int run_plan(struct admin_change *change, const struct admin_plan *plan, 
     return admin_change_commit(change, err);
 }
 
-int admin_revision_restore(struct admin_call *call, const char *revision, bool is_confirmed,
-                           struct err *err)
+int admin_revision_restore(struct admin_call *call, struct err *err)
 {
+    const char *revision = call->line->arguments[0];
+    const bool is_confirmed = cli_line_has(call->line, "--confirm");
     CLEANUP(close_context) struct context context = {.change = NULL};
     int r = open_context(call, &context, err);
 

@@ -5,13 +5,6 @@
 
 #include "supervisord/tools/admin/call.h"
 
-int admin_revision_list(struct admin_call *call, struct err *err);
-
-/* If `second` is NULL, shows what the revision `first` has changed. */
-int admin_revision_diff(struct admin_call *call, const char *first, const char *second,
-                        struct err *err);
-
-int admin_revision_restore(struct admin_call *call, const char *revision, bool is_confirmed,
-                           struct err *err);
+admin_call_handler admin_revision_list, admin_revision_diff, admin_revision_restore;
 
 #endif
