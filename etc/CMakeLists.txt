@@ -5,7 +5,8 @@ set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.ser
   regha-orphan.service regha-drain.service regha-registry@.service
   regha-renew.service regha-renew.timer regha-certbot.service regha-sync.service regha-sync.path
   regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
-  regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path)
+  regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path
+  regha-proxy-update.timer)
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
@@ -14,6 +15,7 @@ install(DIRECTORY garage-patches DESTINATION lib/regha PATTERN README.md EXCLUDE
 install(PROGRAMS garage-patches/apply DESTINATION lib/regha/garage-patches)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
 install(FILES nginx/nginx.conf DESTINATION lib/regha)
+install(PROGRAMS proxy-control DESTINATION lib/regha)
 install(FILES sysusers.d/regha.conf DESTINATION /usr/lib/sysusers.d)
 install(FILES tmpfiles.d/regha.conf DESTINATION /usr/lib/tmpfiles.d)
 install(FILES sysctl.d/50-regha.conf DESTINATION /usr/lib/sysctl.d)

@@ -118,6 +118,7 @@ enum tag {
     TLV_BACKUP_TIMES = 50,      /* Like TLV_GC_TIMES. */
     TLV_FROZEN_REGISTRIES = 51, /* Like TLV_GC_POSTPONEMENTS. */
     TLV_FOLLOWED_TIMES = 52,    /* Like TLV_GC_TIMES. */
+    TLV_PROXY_FILES = 57,       /* The members of struct proxy_report_hashes (4 bytes each). */
     TLV_BACKUP_FAILURES = 61,   /* Like TLV_GC_POSTPONEMENTS. */
 };
 
@@ -429,6 +430,16 @@ static void encode_health_issue(struct tlv_writer *writer, const struct peer_sta
     append_tlv(writer, TLV_HEALTH_ISSUE);
 }
 
+static void encode_proxy_files(struct tlv_writer *writer, const struct proxy_report_hashes *hashes)
+{
+    tlv_put_number(writer, hashes->loaded_rules, 4);
+    tlv_put_number(writer, hashes->rejected_rules, 4);
+    tlv_put_number(writer, hashes->web, 4);
+    tlv_put_number(writer, hashes->local_rules, 4);
+    tlv_put_number(writer, hashes->local_web, 4);
+    append_tlv_if(writer, TLV_PROXY_FILES, hashes->local_rules != 0);
+}
+
 static void encode_store_disk(struct tlv_writer *writer, const struct peer_status_disk *disk)
 {
     tlv_put_number(writer, disk->used_bytes, 8);
@@ -487,6 +498,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_store_disk(&writer, &status->disk);
     for (size_t i = 0; i < status->client_port_count; i++)
         encode_client_port(&writer, &status->client_ports[i]);
+    encode_proxy_files(&writer, &status->proxy);
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(&writer, &status->health.issues[i]);
@@ -604,6 +616,17 @@ static void parse_proxy_support(struct tlv *tlv, struct peer_status *status)
 {
     status->supports_proxy = true;
     status->supports_node_proxy = tlv_get_number(tlv, 1) != 0;
+}
+
+static void parse_proxy_files(struct tlv *tlv, struct proxy_report_hashes *hashes)
+{
+    hashes->loaded_rules = tlv_get_number(tlv, 4);
+    hashes->rejected_rules = tlv_get_number(tlv, 4);
+    hashes->web = tlv_get_number(tlv, 4);
+    hashes->local_rules = tlv_get_number(tlv, 4);
+    hashes->local_web = tlv_get_number(tlv, 4);
+    if (hashes->local_rules == 0) /* Every report has this hash. */
+        *hashes = (struct proxy_report_hashes){.local_rules = 0};
 }
 
 static void parse_probe_result(struct tlv *tlv, struct peer_status *status)
@@ -774,6 +797,8 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_node_status(tlv, status);
     else if (tag == TLV_SUPPORTS_PROXY)
         parse_proxy_support(tlv, status);
+    else if (tag == TLV_PROXY_FILES)
+        parse_proxy_files(tlv, &status->proxy);
     else if (tag == TLV_REGHA_VERSION)
         tlv_get_text(tlv, status->version, sizeof(status->version));
     else if (tag == TLV_VRIDS_ELIGIBLE_FOR_ACTIVE)

@@ -22,6 +22,7 @@
 #include "base/net/address.h"
 #include "supervisord/policy/hang.h"
 #include "supervisord/policy/nfs_policy.h"
+#include "supervisord/settings/proxy_report.h"
 
 #define PEER_STATUS_VERSION_TEXT_BYTES 32
 /* Size of a hex digest prefix (12 digits and NUL), which suffices to compare digests. */
@@ -253,6 +254,7 @@ struct peer_status {
     bool is_paused;
     bool supports_proxy;      /* An older release ignores auth.token.port in config.yml. */
     bool supports_node_proxy; /* An older release rejects that proxy's realm. */
+    struct proxy_report_hashes proxy;
     /* The node has just started and cannot report its load-balanced ports yet. */
     bool lb_ports_not_ready;
     /* The node understands several roles per user, the catalog grant and anonymous patterns. */

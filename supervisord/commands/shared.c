@@ -9,6 +9,7 @@
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/state/freeze.h"
 #include "supervisord/settings/model/protection.h"
@@ -262,6 +263,13 @@ static int answer(struct command_call *call, bool is_true)
     return command_call_finish(call, WORLD_COMMAND_DONE, is_true ? "yes" : "no");
 }
 
+static int print_proxy_progress(struct command_call *call, bool is_web, const char *hash)
+{
+    proxy_watch_write_progress(&call->context->core->world, is_web,
+                               (uint32_t)strtoul(hash, NULL, 16), call->out);
+    return WORLD_COMMAND_DONE;
+}
+
 /* Prints the name of a node that may still accept pushes, or "-". */
 static int print_writer(struct command_call *call, const char *registry_name)
 {
@@ -339,6 +347,8 @@ int command_shared_run(struct command_call *call)
         return answer(call, can_use_proxy(replication->world));
     if (strcmp(action, "supports-node-proxy") == 0)
         return answer(call, can_use_node_proxy(replication->world));
+    if (strcmp(action, "proxy-rules") == 0 || strcmp(action, "proxy-web") == 0)
+        return print_proxy_progress(call, strcmp(action, "proxy-web") == 0, argument);
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
     if (strcmp(action, "at-least") == 0)

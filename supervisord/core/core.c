@@ -21,6 +21,7 @@
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/name_watch.h"
+#include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
 #include "supervisord/core/inputs/storage_watch.h"
@@ -324,6 +325,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].stats = state;
     host_watch_poll_missing_address(core);
+    proxy_watch_poll(&core->world);
     host_watch_poll_edits(core, now);
     name_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);

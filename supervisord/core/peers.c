@@ -252,6 +252,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     memset(status, 0, sizeof(*status));
     snprintf(status->version, sizeof(status->version), "%s", version_get());
     status->supports_proxy = status->supports_node_proxy = true;
+    status->proxy = core->world.proxy.hashes;
     status->operator_mode = (uint8_t)core->world.overrides.mode;
     status->settings_hash = core->world.settings->config_text_hash;
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);

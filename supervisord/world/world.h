@@ -295,6 +295,7 @@ struct world {
     struct world_reload_stats reload_stats;
     bool has_issuer_counters; /* A registry has roles, and regha-issuer has reported. */
     struct issuer_counters issuer_counters;
+    struct proxy_report proxy; /* All zero without the node proxy. */
     /* Number of commands that succeeded (index 0) and that did not (index 1). */
     uint64_t command_counts[2];
     uint64_t command_result_counts[WORLD_COMMANDS_MAX][WORLD_COMMAND_RESULT_COUNT];

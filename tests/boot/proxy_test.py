@@ -24,7 +24,7 @@ from registry_client import REQUEST_ERRORS, Command, digest, make_image
 from run import say
 from traffic import authorization
 
-ON_EACH_NODE, ON_ONE_NODE = guide.blocks("Only port 443")
+ON_ONE_NODE = "reghactl user enable-roles --node-proxy"
 ORIGIN = f"https://{NAME}"
 FIREWALL = f"""add table ip site; add chain ip site out {{ type filter hook output priority 0; }};
     add rule ip site out ip daddr {VIP} tcp dport != 443 reject"""
@@ -44,14 +44,13 @@ def find_nginx():
 
 
 def install_nginx(node):
-    """The machines have no package source, so nginx's program is copied in place of the first two commands."""
+    """The machines have no package source, so nginx's program is copied."""
     shutil.copy(find_nginx(), node.path("/usr/sbin"))
 
 
 def install_proxy(node):
     install_nginx(node)
-    web_interface.unpack(node.path("/root"), web_interface.JOXIT)
-    node.shell(f"{ON_EACH_NODE.splitlines()[-1]}\n{web_interface.INSTALLATION}\necho {VIP} {NAME} >>/etc/hosts")
+    node.shell(f"systemctl enable --now regha-proxy; echo {VIP} {NAME} >>/etc/hosts")
 
 
 @pytest.fixture(scope="module")
@@ -67,6 +66,8 @@ def cluster(open_cluster):
         cluster.on_all(install_proxy)
         with under_load(cluster):
             node.shell(ON_ONE_NODE)
+            web_interface.unpack(node.path("/root"), web_interface.JOXIT)
+            node.shell(web_interface.PREPARATION + web_interface.PUBLICATION)
         run("ip", "netns", "exec", cluster.lan.name, "nft", FIREWALL)
         cluster.client = cluster.client.using(host=f"{VIP}:443", reuses_connection=False)
         cluster.push("public/tool", "latest")
@@ -177,6 +178,19 @@ def test_renewal_reaches_every_nginx(cluster):
         mistyped.shell("rm /etc/nginx/regha.d/site.conf")
     for node in cluster.members:
         wait_for("the reload", lambda node=node: former != certificate(node, 443) == certificate(node, 5000), 90, 1)
+
+
+def test_rules_of_the_guide_log_requests(cluster):
+    node = cluster.members[0]
+    node.write("/root/rules.conf", guide.blocks("Add nginx rules", "nginx", "10.0.0.")[0])
+    node.shell(guide.blocks("Add nginx rules")[0])
+
+    def is_logged():
+        cluster.pull("public/tool", "latest")
+        return "/v2/public/tool/" in node.run("journalctl", "-t", "nginx")
+
+    wait_for("the access log", is_logged, 60, 0.5)
+    node.shell("reghactl proxy rules --off")
 
 
 def test_drain_waits_for_uploads(cluster):

@@ -409,6 +409,19 @@ const struct cli_command cli_table_entries[] = {
         {"--finish", .excludes = "--permit",
          .help = "issue the certificates from the next CA, and delete the old CA"},
         {"--force", .help = "replace an existing next CA"})},
+    {"proxy rules", CLI_ADMIN, &cli_state_any,
+     .summary = "give every node's proxy the same nginx rules",
+     .example = "proxy rules rules.conf",
+     .arguments = {{"FILE", CLI_PATH, .is_optional = true}},
+     .options = CLI_OPTIONS(
+        {"--off", .help = "remove the cluster's rules"},
+        {"--force", .help = "keep the rules even if a node is unreachable or does not load them"})},
+    {"proxy web", CLI_ADMIN, &cli_state_any,
+     .summary = "serve a web interface from every node's proxy",
+     .example = "proxy web dist",
+     .arguments = {{"DIRECTORY", CLI_PATH, .is_optional = true}},
+     .options = CLI_OPTIONS(
+        {"--off", .help = "stop serving the cluster's web interface"})},
     {"key rotate", CLI_ADMIN, &cli_state_any,
      .summary = "replace the cluster key and the admin key on all nodes",
      .options = CLI_OPTIONS(
@@ -594,6 +607,8 @@ const struct cli_command cli_table_entries[] = {
      .summary = "watch Garage's disks and copies"},
     {"proxy", CLI_SERVICE, &cli_state_any,
      .summary = "write the certificate and the ports for this node's nginx"},
+    {"update-proxy", CLI_SERVICE, &cli_state_any,
+     .summary = "reload this node's nginx if needed, and fetch the web interface"},
     {"find-snapshot", CLI_SERVICE, &cli_state_any,
      .summary = "print Garage's newest intact metadata snapshot",
      .example = "find-snapshot /var/lib/garage/snapshots",

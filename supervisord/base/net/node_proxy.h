@@ -14,4 +14,11 @@
  */
 #define NODE_PROXY_ADDRESS "127.0.4.43"
 
+/* Each node's own files. */
+#define NODE_PROXY_LOCAL_RULES_DIR "/etc/nginx/regha.d"
+#define NODE_PROXY_LOCAL_WEB_DIR   "/var/www/regha"
+
+/* Holds the cluster's web interface. No retention rule applies to it. */
+#define NODE_PROXY_WEB_REPOSITORY "regha/web-interface"
+
 #endif

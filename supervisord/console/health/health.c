@@ -9,6 +9,7 @@
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
+#include "supervisord/console/health/proxy.h"
 #include "supervisord/console/health/recommended.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/replica.h"
@@ -516,6 +517,7 @@ static void run_all_health_checks(struct health_report *report)
     health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);
+    health_proxy_report_issues(report);
     health_replica_report_disk_issues(report);
     for (size_t i = 0; i < world->router_count; i++)
         health_router_report_issues(report, world->routers[i]);

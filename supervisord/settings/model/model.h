@@ -209,6 +209,7 @@ struct settings_registry {
     char upstream_probe_name[PROBE_NAME_BYTES];
     /* Secret file with the credentials for the default readiness probe, or "". */
     char credential_name[PROBE_NAME_BYTES];
+    bool has_proxy_rules;
     bool allows_anonymous_pull;
     uint16_t anonymous_repositories_bytes;
     char anonymous_repositories[1024];

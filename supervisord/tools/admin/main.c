@@ -29,6 +29,8 @@
 #include "supervisord/tools/admin/monitor/hook.h"
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
+#include "supervisord/tools/admin/proxy/command.h"
+#include "supervisord/tools/admin/proxy/update.h"
 #include "supervisord/tools/admin/registry/command.h"
 #include "supervisord/tools/admin/revisions/revision.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -118,6 +120,9 @@ static const struct {
     {"prepare", run_prepare},
     {"monitor", admin_monitor_run},
     {"proxy", admin_proxy_run},
+    {"proxy rules", admin_proxy_command_rules},
+    {"proxy web", admin_proxy_command_web},
+    {"update-proxy", admin_proxy_update_run},
     {"find-snapshot", admin_lmdb_snapshot_find},
 };
 

@@ -21,7 +21,9 @@ import guide
 
 JOXIT = os.environ.get("REGHA_JOXIT")
 MANUAL = guide.PAGE.with_name("regha-operate.7.md")
-INSTALLATION = guide.blocks("Serve a web interface", page=MANUAL)[0]
+PREPARATION, PUBLICATION = guide.blocks("Serve a web interface", page=MANUAL)
+# Installs the files on one node only.
+INSTALLATION = f"{PREPARATION}umask 022; mkdir -p /var/www/regha; cp -r --no-preserve=mode dist/. /var/www/regha"
 FLAGS = """--headless --no-sandbox --disable-gpu --disable-quic --no-first-run --disable-background-networking
     --disable-component-update --disable-sync --no-proxy-server --ignore-certificate-errors --remote-debugging-pipe"""
 TIMEOUT_S = 120

@@ -439,6 +439,24 @@ static bool inject_registry_config_fault(int code)
     }
 }
 
+static bool inject_proxy_fault(int code)
+{
+    switch (code) {
+    case HEALTH_CODE_PROXY_RULES_REJECTED:
+        SET_TEXT(fixture.world.proxy.nginx_err.text, "unknown directive");
+        return true;
+    case HEALTH_CODE_PROXY_WEB_MISSING:
+        SET_TEXT(fixture.world.proxy.web_err.text, "status 404");
+        return true;
+    case HEALTH_CODE_PROXY_FILES_DIFFER:
+        fixture.world.proxy.hashes.local_rules = 1;
+        peer->status.proxy.local_rules = 2;
+        return true;
+    default:
+        return false;
+    }
+}
+
 static bool inject_probe_fault(int code)
 {
     switch (code) {
@@ -719,7 +737,7 @@ static bool inject_fault(enum health_code code)
     return inject_node_fault(code) || inject_override_fault(code) || inject_peer_fault(code) ||
            inject_router_fault(code) || inject_address_fault(code) || inject_lb_fault(code) ||
            inject_registry_fault(code) || inject_registry_config_fault(code) ||
-           inject_probe_fault(code) || inject_storage_fault(code) ||
+           inject_probe_fault(code) || inject_proxy_fault(code) || inject_storage_fault(code) ||
            inject_storage_server_fault(code) || inject_gc_fault(code) ||
            inject_replica_fault(code) || inject_garage_fault(code);
 }

@@ -256,6 +256,26 @@ static int check_grants(const struct admin_change *change, const struct settings
     return new_features != 0 ? admin_grant_check_nodes(settings, err) : 0;
 }
 
+static bool has_proxy_rules(const struct settings *settings)
+{
+    return settings && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
+}
+
+/* Rules that nginx has not tested could close port 443 on all nodes. */
+static int check_proxy_rules(const struct admin_change *change, const struct settings *settings,
+                             struct err *err)
+{
+    if (!change->has_local_edits || !has_proxy_rules(settings))
+        return 0;
+    if (has_proxy_rules(change->settings) &&
+        admin_snapshot_is_same_data(admin_snapshot_find(&change->base, ADMIN_PROXY_RULES),
+                                    admin_snapshot_find(&change->files, ADMIN_PROXY_RULES)))
+        return 0;
+    return err_set(err, EPERM,
+                   "only reghactl proxy rules FILE may set proxy_rules or change " ADMIN_PROXY_RULES
+                   "; undo that edit");
+}
+
 /* The record is one of the changed files, so a rollback also restores it. */
 static int record_retired(struct admin_change *change, const struct settings *settings,
                           struct err *err)
@@ -385,6 +405,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = admin_apr1_check_run(call, &change->base, &change->files, settings, err);
     if (r == 0)
         r = admin_clients_check_proxy(settings, err);
+    if (r == 0)
+        r = check_proxy_rules(change, settings, err);
     if (r < 0)
         return r;
     if (change->has_local_edits) {

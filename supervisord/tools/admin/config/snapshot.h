@@ -14,6 +14,9 @@
 #define ADMIN_BACKUP_DIR      ADMIN_REGHA_DIR "/backup"
 #define ADMIN_CREDENTIALS_DIR ADMIN_REGHA_DIR "/credentials"
 
+#define ADMIN_PROXY_RULES      ADMIN_REGHA_DIR "/proxy/rules.conf"
+#define ADMIN_PROXY_WEB_DIGEST ADMIN_REGHA_DIR "/proxy/web.sha256"
+
 #define ADMIN_SNAPSHOT_FILES_MAX      200
 #define ADMIN_SNAPSHOT_FILE_BYTES_MAX (1024 * 1024)
 

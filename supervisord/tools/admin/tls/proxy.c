@@ -3,21 +3,25 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/net/curl_options.h"
 #include "base/net/url.h"
 #include "base/os/privileges.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/settings/name_lookup.h"
+#include "supervisord/settings/proxy_report.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 
 #define PROXY_USER      "regha-proxy"
-#define PROXY_DIR       "/run/regha/proxy"
+#define RULES_HEADER    "Regha-Rules: "
 #define CHECK_TIMEOUT_S 10L
 #define REQUIREMENTS_TEXT                                                                          \
     "the proxy needs TLS, roles and a shared configuration: run reghactl setup --recommended"
@@ -52,18 +56,24 @@ static int update_certificate(const struct admin_call *call, const struct admin_
         return err_set(err, EPERM, REQUIREMENTS_TEXT);
     if (asprintf(&text, "%s\n%s", certificate->data, key->data) < 0)
         return err_set(err, ENOMEM, "out of memory");
-    const int r = update_file(call, PROXY_DIR "/tls.pem", text, err);
+    const int r = update_file(call, ADMIN_PROXY_DIR "/tls.pem", text, err);
     explicit_bzero(text, strlen(text));
     free(text);
     return r;
 }
 
-static int update_upstreams(const struct admin_call *call, const struct registry_config_info *info,
-                            struct err *err)
+const char *admin_proxy_get_registry_host(const struct registry_config_info *info)
 {
     const bool is_wildcard = info->host[0] == '\0' || strcmp(info->host, "0.0.0.0") == 0 ||
                              strcmp(info->host, "::") == 0;
-    const char *host = is_wildcard ? NODE_PROXY_ADDRESS : info->host;
+
+    return is_wildcard ? NODE_PROXY_ADDRESS : info->host;
+}
+
+static int update_upstreams(const struct admin_call *call, const struct registry_config_info *info,
+                            struct err *err)
+{
+    const char *host = admin_proxy_get_registry_host(info);
     char text[1024];
 
     /*
@@ -74,17 +84,17 @@ static int update_upstreams(const struct admin_call *call, const struct registry
              "upstream registry { server %s; }\n"
              "upstream registry_pool { server %s; keepalive 16; keepalive_timeout 2s; }\n"
              "upstream issuer { server 127.0.0.1:%u; }\n"
+             "map $request_method $regha_omits_rules { default 1; }\n"
              "map $request_method $regha_upstream {\n"
              "    default registry; GET registry_pool; HEAD registry_pool;\n"
              "}\n",
              url_format_authority(host, info->port).text,
              url_format_authority(host, info->port).text, info->issuer_port);
-    return update_file(call, PROXY_DIR "/upstreams.conf", text, err);
+    return update_file(call, ADMIN_PROXY_DIR "/upstreams.conf", text, err);
 }
 
 /* nginx does not start if it is to listen on IPv6 and the kernel lacks that. */
-static int update_ipv6_listener(const struct admin_call *call, const struct settings *settings,
-                                struct err *err)
+static bool needs_ipv6(const struct settings *settings)
 {
     bool has_ipv6 = false;
 
@@ -92,32 +102,98 @@ static int update_ipv6_listener(const struct admin_call *call, const struct sett
         has_ipv6 |= router_family_count_addresses(&settings->routers[i].params, AF_INET6) > 0;
     for (size_t i = 0; i < settings->node_count; i++)
         has_ipv6 |= settings->nodes[i].address.family == AF_INET6;
-    return update_file(call, PROXY_DIR "/ipv6.conf",
-                       has_ipv6 ? "listen [::]:443 ssl backlog=4096;\n" : "\n", err);
+    return has_ipv6;
+}
+
+/*
+ * After a downgrade, nginx is reloaded with the nginx.conf of 0.4.0, which includes this file but
+ * not the rules. It does not clear $regha_omits_rules either, so it refuses all requests.
+ */
+static int update_server_block(const struct admin_call *call,
+                               const struct admin_proxy_config *config, struct err *err)
+{
+    char buffer[256];
+    struct strbuf text = strbuf_from_buffer(buffer, sizeof(buffer));
+
+    strbuf_add(&text,
+               needs_ipv6(config->state->settings) ? "listen [::]:443 ssl backlog=4096;\n" : "\n");
+    if (config->rules[0] != '\0')
+        strbuf_format(&text,
+                      "set $regha_rules %08" PRIx32 ";\n"
+                      "if ($regha_omits_rules) { return 503; }\n",
+                      proxy_report_hash(config->rules));
+    return update_file(call, ADMIN_PROXY_DIR "/ipv6.conf", buffer, err);
+}
+
+int admin_proxy_load_config(struct admin_proxy_config *config, struct err *err)
+{
+    config->rules = "";
+    int r = admin_state_load(stderr, &config->state, err);
+    if (r < 0)
+        return r;
+    const struct settings *settings = config->state->settings;
+    if (!settings || settings->registry_count == 0)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    config->files = admin_generation_get_active(&config->state->generation);
+    r = admin_stage_parse_registry(config->files, &settings->registries[0].params, &config->info,
+                                   err);
+    if (r < 0)
+        return r;
+    if (config->info.issuer_port == 0)
+        return err_set(err, EPERM, REQUIREMENTS_TEXT);
+    if (!settings->registries[0].has_proxy_rules)
+        return 0;
+    const struct admin_file *rules = admin_snapshot_find(config->files, ADMIN_PROXY_RULES);
+    if (!rules)
+        return err_set(err, ENOENT,
+                       "proxy_rules is set, but " ADMIN_PROXY_RULES
+                       " is not shared: run reghactl proxy rules --off");
+    config->rules = rules->data;
+    return 0;
+}
+
+void admin_proxy_free_config(struct admin_proxy_config *config)
+{
+    admin_state_free(&config->state);
+}
+
+int admin_proxy_write_files(const struct admin_call *call, const struct admin_proxy_config *config,
+                            struct err *err)
+{
+    /* The start of the proxy and an update can coincide. */
+    CLEANUP(cleanup_close)
+    const int lock_fd = open(ADMIN_PROXY_DIR "/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    if (lock_fd < 0 || flock(lock_fd, LOCK_EX) < 0)
+        return err_set_from_errno(err, "cannot lock " ADMIN_PROXY_DIR);
+    int r = update_certificate(call, config->files, &config->info, err);
+    if (r == 0)
+        r = update_upstreams(call, &config->info, err);
+    /* The rules precede their hash, so that nginx never reports rules that it lacks. */
+    if (r == 0)
+        r = update_file(call, ADMIN_PROXY_INSTALLED_RULES, config->rules, err);
+    return r < 0 ? r : update_server_block(call, config, err);
 }
 
 int admin_proxy_run(struct admin_call *call, struct err *err)
 {
-    CLEANUP(admin_state_free) struct admin_state *state = NULL;
-    struct registry_config_info info;
+    CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
 
     if (call->is_dry_run)
         return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
-    int r = admin_state_load(stderr, &state, err);
-    if (r < 0)
-        return r;
-    if (!state->settings || state->settings->registry_count == 0)
-        return err_set(err, EPERM, REQUIREMENTS_TEXT);
-    const struct admin_snapshot *files = admin_generation_get_active(&state->generation);
-    r = admin_stage_parse_registry(files, &state->settings->registries[0].params, &info, err);
-    if (r < 0)
-        return r;
-    if (info.issuer_port == 0)
-        return err_set(err, EPERM, REQUIREMENTS_TEXT);
-    r = update_certificate(call, files, &info, err);
-    if (r == 0)
-        r = update_upstreams(call, &info, err);
-    return r < 0 ? r : update_ipv6_listener(call, state->settings, err);
+    const int r = admin_proxy_load_config(&config, err);
+    return r < 0 ? r : admin_proxy_write_files(call, &config, err);
+}
+
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+{
+    uint32_t *rules_hash = owner;
+    char line[32];
+
+    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) == 0 &&
+        strncasecmp(line, RULES_HEADER, strlen(RULES_HEADER)) == 0)
+        *rules_hash = (uint32_t)strtoul(line + strlen(RULES_HEADER), NULL, 16);
+    return size * count;
 }
 
 /* The expected response has no body, so any body ends the transfer. */
@@ -134,12 +210,13 @@ static size_t refuse_body(const char *bytes, size_t size, size_t count, void *ow
  * Returns the HTTP status, or 0 without a response. The request has no secret, and the certificate
  * need not contain the node's address, so it is not verified.
  */
-static long request_health(const struct address *address)
+static long request_health(const struct address *address, uint32_t *ret_rules_hash)
 {
     char host[ADDRESS_TEXT_BYTES], url[PROBE_URL_BYTES];
     CURL *curl = curl_easy_init();
     long status = 0;
 
+    *ret_rules_hash = proxy_report_hash("");
     if (!curl)
         return 0;
     snprintf(url, sizeof(url), "https://%s%s",
@@ -152,15 +229,27 @@ static long request_health(const struct address *address)
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, refuse_body);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, ret_rules_hash);
     (void)curl_easy_perform(curl);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
     curl_easy_cleanup(curl);
     return status;
 }
 
+uint32_t admin_proxy_query_rules(void)
+{
+    struct address loopback;
+    uint32_t hash;
+
+    (void)address_parse("127.0.0.1", &loopback);
+    return request_health(&loopback, &hash) != 0 ? hash : 0;
+}
+
 static int check_node(const struct settings_node *node, struct err *err)
 {
-    const long status = request_health(&node->address);
+    uint32_t rules_hash;
+    const long status = request_health(&node->address, &rules_hash);
 
     if (status == 0)
         return err_set(err, EPERM,

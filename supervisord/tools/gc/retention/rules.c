@@ -7,6 +7,7 @@
 
 #include "base/duration.h"
 #include "base/macro.h"
+#include "base/net/node_proxy.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
 
@@ -31,7 +32,8 @@ static bool matches_any(const char *patterns, size_t patterns_bytes, const char 
 
 bool gc_rules_applies_to(const struct settings_retention_rule *rule, const char *repository)
 {
-    return fnmatch(rule->repository_pattern, repository, 0) == 0 &&
+    return strcmp(repository, NODE_PROXY_WEB_REPOSITORY) != 0 &&
+           fnmatch(rule->repository_pattern, repository, 0) == 0 &&
            !matches_any(rule->excluded_repositories, rule->excluded_repositories_bytes, repository);
 }
 

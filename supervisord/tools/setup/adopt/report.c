@@ -80,6 +80,13 @@ static void print_differences(const struct setup_plan *plan, FILE *out)
         if (source->config.info.endpoints[i].kind == REGISTRY_ENDPOINT_NOTIFICATION)
             fprintf(out, "  Every node sends notifications to %s, and must be able to reach it.\n",
                     source->config.info.endpoints[i].host);
+    if (adoption->access.uses_node_proxy)
+        fputs(
+            "  The old proxy's access log ends. To keep one, see \"Add nginx rules\" in regha-install(7).\n",
+            out);
+    else
+        fputs("  Requests are logged only if log.accesslog in the cluster's config.yml is on.\n",
+              out);
     fputs("  During the cutover, pulls and pushes fail.\n", out);
 }
 

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/proxy/image.h"
+
+#include <errno.h>
+
+#include "base/cleanup.h"
+#include "base/digest.h"
+#include "base/net/curl_options.h"
+#include "base/net/url.h"
+#include "base/strbuf.h"
+#include "supervisord/issuer/token.h"
+#include "supervisord/tools/admin/proxy/tar.h"
+
+#define REPOSITORY_PATH      "/v2/" NODE_PROXY_WEB_REPOSITORY "/"
+#define OCI_TYPE             "application/vnd.oci.image."
+#define BLOB_HEADER          "Content-Type: application/octet-stream"
+#define URL_BYTES            2048
+#define TAG_LENGTH           16
+#define TOKEN_LIFETIME_S     60
+#define CONNECT_TIMEOUT_S    5L
+#define PULL_STALL_TIMEOUT_S 15L
+#define TIMEOUT_S            300L
+
+struct request {
+    const char *host; /* NULL for this node. */
+    const char *method;
+    char path[URL_BYTES];      /* Relative to REPOSITORY_PATH. */
+    const char *header, *body; /* Both NULL for a download. */
+    size_t body_bytes;
+    long expected_status;
+    FILE *response;           /* Receives the body, unless it is NULL. */
+    char location[URL_BYTES]; /* Receives that header, relative to REPOSITORY_PATH. */
+};
+
+static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+{
+    struct request *request = owner;
+    char line[URL_BYTES];
+
+    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) < 0)
+        return size * count;
+    line[strcspn(line, "\r\n")] = '\0';
+    const char *path = strstr(line, REPOSITORY_PATH);
+    if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
+        snprintf(request->location, sizeof(request->location), "%s",
+                 path + strlen(REPOSITORY_PATH));
+    return size * count;
+}
+
+static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
+{
+    const struct request *request = owner;
+
+    if (!request->response)
+        return size * count;
+    if ((size_t)ftell(request->response) + size * count > ADMIN_TAR_BYTES_MAX)
+        return 0;
+    return fwrite(bytes, 1, size * count, request->response);
+}
+
+static char *sign_token(const struct admin_proxy_config *config, bool may_push)
+{
+    const struct issuer_scopes scopes = {
+        1,
+        {{NODE_PROXY_WEB_REPOSITORY,
+          may_push ? ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH : ISSUER_ACTION_PULL}},
+        .is_truncated = false};
+    const struct admin_file *key =
+        admin_snapshot_find(config->files, config->info.signing_key_path);
+    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {.key = NULL};
+    struct err ignored_err;
+
+    if (!key || issuer_token_load_signer(key->data, &signer, &ignored_err) < 0)
+        return NULL;
+    return issuer_token_sign(&signer, "regha-admin", &scopes, TOKEN_LIFETIME_S);
+}
+
+/*
+ * Certificates are not verified: a push stays on this host, a download is verified by its digest,
+ * and its token permits only that download of public files.
+ */
+static void set_options(CURL *curl, struct request *request)
+{
+    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT, TIMEOUT_S);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
+    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
+    curl_easy_setopt(curl, CURLOPT_HEADERDATA, request);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, request);
+    if (request->body) {
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)request->body_bytes);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
+        return;
+    }
+    curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L); /* To the storage. */
+    curl_easy_setopt(curl, CURLOPT_MAXREDIRS, 3L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, PULL_STALL_TIMEOUT_S);
+}
+
+static CURLcode transfer(struct request *request, const char *url, const char *token,
+                         long *ret_status)
+{
+    struct curl_slist *headers = request->header ? curl_slist_append(NULL, request->header) : NULL;
+    CURL *curl = curl_easy_init();
+    CURLcode result = CURLE_OUT_OF_MEMORY;
+
+    if (curl && (headers || !request->header)) {
+        set_options(curl, request);
+        curl_easy_setopt(curl, CURLOPT_URL, url);
+        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
+        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
+        result = curl_easy_perform(curl);
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, ret_status);
+    }
+    curl_easy_cleanup(curl);
+    curl_slist_free_all(headers);
+    return result;
+}
+
+static int send_request(const struct admin_proxy_config *config, struct request *request,
+                        struct err *err)
+{
+    CLEANUP(cleanup_free_string) char *token = sign_token(config, request->body != NULL);
+    const char *host = request->host ? request->host : admin_proxy_get_registry_host(&config->info);
+    char url[URL_BYTES];
+    long status = 0;
+
+    if (!token)
+        return err_set(err, EIO, "cannot sign a token with %s", config->info.signing_key_path);
+    if (strbuf_format_exact(url, sizeof(url), "https://%s" REPOSITORY_PATH "%s",
+                            url_format_authority(host, config->info.port).text, request->path) < 0)
+        return err_set(err, ENAMETOOLONG, "the registry's URL is too long");
+    const CURLcode result = transfer(request, url, token, &status);
+    if (result == CURLE_COULDNT_CONNECT && status == 0)
+        return err_set(err, ECONNREFUSED, "the registry is not running on this node");
+    if (result != CURLE_OK)
+        return err_set(err, EIO, "a request to the registry failed: %s",
+                       curl_easy_strerror(result));
+    if (status == 405)
+        return err_set(err, EPERM, "the registry is read-only");
+    if (status != request->expected_status)
+        return err_set(err, EIO, "the registry returned status %ld for " NODE_PROXY_WEB_REPOSITORY,
+                       status);
+    return 0;
+}
+
+static int push_blob(const struct admin_proxy_config *config, const char *digest, const char *bytes,
+                     size_t length, struct err *err)
+{
+    struct request start = {.method = "POST",
+                            .path = "blobs/uploads/",
+                            .header = BLOB_HEADER,
+                            .body = "",
+                            .expected_status = 202};
+    struct request finish = {.method = "PUT",
+                             .header = BLOB_HEADER,
+                             .body = bytes,
+                             .body_bytes = length,
+                             .expected_status = 201};
+    const int r = send_request(config, &start, err);
+
+    if (r < 0)
+        return r;
+    if (!strchr(start.location, '?') ||
+        strbuf_format_exact(finish.path, sizeof(finish.path), "%s&digest=sha256:%s", start.location,
+                            digest) < 0)
+        return err_set(err, EIO, "the registry returned no usable URL for the upload");
+    return send_request(config, &finish, err);
+}
+
+int admin_image_push(const struct admin_proxy_config *config, const char *digest,
+                     const struct file *archive, struct err *err)
+{
+    char image_config[256], config_digest[DIGEST_TEXT_BYTES], manifest[640];
+    struct request request = {.method = "PUT",
+                              .header = "Content-Type: " OCI_TYPE "manifest.v1+json",
+                              .body = manifest,
+                              .expected_status = 201};
+
+    snprintf(image_config, sizeof(image_config),
+             "{\"architecture\":\"unknown\",\"os\":\"unknown\","
+             "\"rootfs\":{\"type\":\"layers\",\"diff_ids\":[\"sha256:%s\"]}}",
+             digest);
+    digest_compute(image_config, strlen(image_config), config_digest);
+    snprintf(manifest, sizeof(manifest),
+             "{\"schemaVersion\":2,\"mediaType\":\"" OCI_TYPE "manifest.v1+json\","
+             "\"config\":{\"mediaType\":\"" OCI_TYPE "config.v1+json\","
+             "\"size\":%zu,\"digest\":\"sha256:%s\"},"
+             "\"layers\":[{\"mediaType\":\"" OCI_TYPE "layer.v1.tar\","
+             "\"size\":%zu,\"digest\":\"sha256:%s\"}]}",
+             strlen(image_config), config_digest, archive->length_bytes, digest);
+    request.body_bytes = strlen(manifest);
+    snprintf(request.path, sizeof(request.path), "manifests/%.*s", TAG_LENGTH, digest);
+    int r = push_blob(config, digest, archive->bytes, archive->length_bytes, err);
+    if (r == 0)
+        r = push_blob(config, config_digest, image_config, strlen(image_config), err);
+    return r < 0 ? r : send_request(config, &request, err);
+}
+
+/* Depending on its mode, the registry may run only on the Active node. */
+static int download(const struct admin_proxy_config *config, const char *digest, FILE *out,
+                    struct err *err)
+{
+    const struct settings *settings = config->state->settings;
+    const struct settings_router *router =
+        settings_find_router(settings, settings->registries[0].router_name);
+    struct request request = {.method = "GET", .expected_status = 200, .response = out};
+    char vip[ADDRESS_TEXT_BYTES];
+
+    snprintf(request.path, sizeof(request.path), "blobs/sha256:%s", digest);
+    const int r = send_request(config, &request, err);
+    if (r != -ECONNREFUSED || !router || router->params.address_count == 0)
+        return r;
+    request.host = address_format_host(vrrp_params_client_facing_address(&router->params), vip);
+    return send_request(config, &request, err);
+}
+
+int admin_image_pull(const struct admin_proxy_config *config, const char *digest,
+                     struct file *ret_archive, struct err *err)
+{
+    FILE *out = open_memstream(&ret_archive->bytes, &ret_archive->length_bytes);
+    char actual[DIGEST_TEXT_BYTES];
+
+    if (!out)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = download(config, digest, out, err);
+    if (fclose(out) != 0)
+        return err_set(err, ENOMEM, "out of memory");
+    if (r < 0)
+        return r;
+    digest_compute(ret_archive->bytes, ret_archive->length_bytes, actual);
+    if (strcmp(actual, digest) != 0)
+        return err_set(err, EBADMSG,
+                       "the stored archive does not match its digest; run reghactl verify --deep");
+    return 0;
+}

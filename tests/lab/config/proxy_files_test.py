@@ -1,0 +1,234 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`reghactl proxy rules` and `reghactl proxy web`, with a real nginx on two nodes."""
+
+import io
+import os
+import shutil
+import tarfile
+
+import pytest
+
+import engines
+import upgrade
+from lab import CLIENT, ROOT, VIP
+from machine import wait_for
+from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
+from token_client import TokenClient, digest_of
+
+LIB = "/usr/local/lib/regha"
+SYSTEMCTL = f"{LIB}/systemctl"
+RULES, DIGEST, LOCAL_RULES = "/etc/regha/proxy/rules.conf", "/etc/regha/proxy/web.sha256", "/etc/nginx/regha.d/a.conf"
+DENY = f"deny {CLIENT};\n"
+LOCATION = "location /private { return 410; }\n"
+PASSWORD = "chosen password"
+
+
+class ProxyCluster(SharedCluster):
+    def __init__(self, **options):
+        engines.unpack("nginx", "nginx")
+        super().__init__(nodes=("n1", "n2"), **options)
+
+    def start_and_wait(self):
+        first, second = self.nodes
+        run(first, "certificate", "install", "--own-ca")
+        first.run(ADMIN, "user", "add", "admin", "--password-stdin", text_in=PASSWORD, seconds=COMMAND_S)
+        run(first, "user", "enable-roles", "--node-proxy", "--force")
+        first.run(ADMIN, "init")
+        first.run("tar", "-cf", "/media/etc.tar", "/etc/regha", "/etc/docker")
+        second.run("tar", "-xf", "/media/etc.tar", "-C", "/")
+        files = self.shared / "lib"
+        files.mkdir()
+        shutil.copy(ROOT / "etc/nginx/nginx.conf", files)
+        shutil.copy(ROOT / "etc/proxy-control", files)
+        shutil.copy(ROOT / "tests/lab/kit/proxy_units", files / "systemctl")
+        shutil.copy(engines.UNPACKED / "usr/sbin/nginx", files)
+        self.start()
+        for node in self.nodes:
+            script = f"""mount -t tmpfs -o mode=755 lib /usr/local/lib; cp -a /media/lib {LIB}
+                cp -a /usr/sbin /tmp; mv {LIB}/nginx /tmp/sbin; mount --bind /tmp/sbin /usr/sbin
+                mkdir -p /run/regha/proxy /var/lib/regha-proxy"""
+            node.run("sh", "-ec", script)
+            for unit in ("proxy", "update"):
+                node.spawn(SYSTEMCTL, unit, log=node.log(unit))
+        self.wait_in_sync()
+        self.admin = TokenClient(self.client, f"https://{VIP}:443", f"admin:{PASSWORD}", first.etc / "regha/ca.crt")
+        self.admin.realm = f"{self.admin.url}/auth/token"
+        self.wait_statuses(401, 401)
+        return self.wait_primary(60)
+
+    def get(self, node, path):
+        return self.admin.send("GET", self.admin.url + path, address=node.address)
+
+    def wait_statuses(self, *expected, path="/v2/"):
+        def status(node):
+            try:
+                return self.get(node, path).status
+            except OSError:
+                return None
+
+        wait_for(f"the statuses {expected}", lambda: tuple(map(status, self.nodes)) == expected, 60, 0.2)
+
+    def set_rules(self, text, *options, status=0):
+        (self.shared / "rules.conf").write_text(text)
+        return run(self.nodes[0], "proxy", "rules", "/media/rules.conf", *options, status=status)
+
+    def set_web(self, files, status=0):
+        for name, content in files.items():
+            (self.shared / "dist" / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.shared / "dist" / name).write_bytes(content)
+        output = run(self.nodes[0], "proxy", "web", "/media/dist/", status=status)
+        shutil.rmtree(self.shared / "dist")
+        return output
+
+
+pytestmark = pytest.mark.cluster(make=ProxyCluster)
+
+
+def wait_for_health(node, text):
+    wait_for(text, lambda: text in node.ctl("show", "health", check=False).stdout, 60, 0.3)
+
+
+def remove_rules(cluster):
+    run(cluster.nodes[0], "proxy", "rules", "--off")
+    cluster.wait_statuses(401, 401)
+
+
+def test_refused_upload_gets_a_login_challenge(cluster):
+    (cluster.shared / "layer").write_bytes(bytes(30_000_000))
+    url = f"https://{cluster.nodes[0].address}/v2/team/app/blobs/uploads/1234?_state=x"
+    for options in [("-XPUT",), ("-XPATCH", "-HTransfer-Encoding: chunked", "-HAuthorization: Bearer expired")] * 6:
+        reply = cluster.client.run("curl", "-ski", "-HExpect:", *options, "-T", cluster.shared / "layer", url).stdout
+        assert reply.startswith("HTTP/1.1 401") and 'scope="repository:team/app:pu' in reply, reply
+
+
+def test_web_interface_reaches_every_node(cluster):
+    files = {"index.html": b"one", f"{'d' * 90}/{'f' * 90}.js": os.urandom(5_000_000), "empty": b""}
+    cluster.set_web(files)
+    for node in cluster.nodes:
+        assert {name: cluster.get(node, f"/{name}").body for name in files} == files
+    (etag,) = {cluster.get(node, "/").getheader("ETag") for node in cluster.nodes}
+    cluster.set_web({"index.html": b"two"})
+    page = cluster.get(cluster.nodes[1], "/")
+    assert page.body == b"two" and page.getheader("ETag") != etag and page.getheader("Content-Security-Policy")
+    cluster.wait_statuses(404, 404, path="/empty")
+    run(cluster.nodes[1], "proxy", "web", "--off")
+    assert not list((cluster.nodes[0].disk / "state/regha-proxy").iterdir())
+
+
+def test_bad_input_is_refused(cluster):
+    assert "give either FILE or --off" in run(cluster.nodes[0], "proxy", "rules", status=2)
+    assert "is empty" in cluster.set_rules("\n", status=1)
+    assert "UTF-8" in cluster.set_rules("d\0e\0", status=1)
+    assert "Permission denied" in cluster.set_rules("access_log /etc/access.log;", status=1)
+    assert "index.html" in cluster.set_web({"other": b""}, status=1)
+    assert "too long" in cluster.set_web({"index.html": b"", "n" * 101: b""}, status=1)
+    (cluster.shared / "dist").mkdir()
+    (cluster.shared / "dist/link").symlink_to("index.html")
+    assert "is a link" in cluster.set_web({"index.html": b""}, status=1)
+
+
+def test_rules_reach_every_node_and_survive_a_mistake(cluster):
+    assert "bypass these rules on ports 5000 and 5002" in cluster.set_rules("\ufeff# Nobody.\rdeny all;\r\n")
+    cluster.wait_statuses(403, 403)
+    cluster.wait_statuses(204, 204, path="/auth/health")
+    assert 'unknown directive "typo" in line 2' in cluster.set_rules("\ntypo;", status=1)
+    edit(cluster.nodes[0], RULES, "", "typo;")
+    assert "only reghactl proxy rules" in run(cluster.nodes[0], "apply", status=6)
+    run(cluster.nodes[0], "apply", "--discard")
+    cluster.wait_statuses(403, 403)
+    remove_rules(cluster)
+
+
+@pytest.mark.long
+def test_node_that_rejects_the_rules(cluster):
+    first, second = cluster.nodes
+    cluster.set_rules(DENY)
+    second.write(LOCAL_RULES, LOCATION)
+    wait_for_health(first, "/etc/nginx/regha.d differs between this node and node n2")
+    output = cluster.set_rules(LOCATION, status=1)
+    assert "node n2" in output and "duplicate location" in output, output
+    cluster.wait_statuses(403, 403)
+    assert path_of(second, RULES).read_text() == DENY
+
+    cluster.set_rules(LOCATION, "--force", status=1)
+    wait_for_health(first, "proxy-rules-rejected")
+    second.run("touch", "-d", "-3 minutes", "/run/regha/proxy/rules.conf")
+    cluster.wait_statuses(401, None)
+    path_of(second, LOCAL_RULES).unlink()
+    cluster.wait_statuses(410, 410, path="/private")
+    remove_rules(cluster)
+
+
+@pytest.mark.long
+def test_rules_that_fail_the_probe_are_undone(cluster):
+    assert "/auth/health" in cluster.set_rules("return 403;", status=1)
+    cluster.wait_statuses(401, 401)
+
+
+@pytest.mark.long
+def test_reload_with_a_bad_local_file_fails(cluster):
+    node = cluster.nodes[1]
+    node.write(LOCAL_RULES, "access_log /etc/access.log;")
+    assert node.run(SYSTEMCTL, "try-reload-or-restart", check=False).returncode == 1
+    wait_for_health(node, "/etc/access.log")
+    path_of(node, LOCAL_RULES).unlink()
+    node.run(SYSTEMCTL, "try-reload-or-restart")
+
+
+@pytest.mark.long
+def test_node_fetches_the_interface_after_gc_and_storage_faults(cluster):
+    first, second = cluster.nodes
+    cluster.set_web({"index.html": b"kept"})
+    assert cluster.admin.push("other") == 201
+    rule = 'gc = { grace = "1s"; retention = ( { repositories = "*"; keep_tags = ( "none" ); } ); };'
+    edit(first, REGHA_CONF, "share = true;", f"share = true; {rule}")
+    run(first, "apply")
+    wait_for("an expired tag", lambda: "other" in run(first, "gc", "--dry-run", "--details"), 60, 1)
+    run(first, "gc", "--confirm")
+    assert cluster.admin.pull("other") == 404
+
+    digest = path_of(first, DIGEST).read_text().strip()
+    assert digest[:16] in run(first, "images")
+    (blob,) = cluster.shared.glob(f"registry/**/{digest}/data")
+    archive = blob.read_bytes()
+    with tarfile.open(blob) as tar:
+        assert tar.getnames() == ["index.html"]
+    blob.unlink()
+    second.run("rm", "-r", f"/var/lib/regha-proxy/web-{digest}")
+    wait_for_health(first, "status 404 for regha/web-interface")
+    blob.write_bytes(archive.replace(b"kept", b"lost"))
+    wait_for_health(first, "does not match its digest")
+    blob.write_bytes(archive)
+    wait_for("the interface", lambda: cluster.get(second, "/").body == b"kept", 60, 0.3)
+
+
+@pytest.mark.long
+def test_foreign_archive_leaves_the_previous_interface(cluster):
+    node, archive = cluster.nodes[0], io.BytesIO()
+    cluster.set_web({"index.html": b"previous"})
+    with tarfile.open(fileobj=archive, mode="w") as tar:
+        tar.addfile(tarfile.TarInfo("../outside"))
+    assert cluster.admin.push_blob("regha/web-interface", archive.getvalue()) == 201
+    node.write(DIGEST, digest_of(archive.getvalue()).removeprefix("sha256:"))
+    run(node, "apply")
+    wait_for_health(node, "entry 1 of the archive is invalid")
+    assert cluster.get(node, "/").body == b"previous"
+    assert not (node.disk / "state/regha-proxy/outside").exists()
+    run(node, "proxy", "web", "--off")
+
+
+@pytest.mark.long
+def test_release_without_rules_serves_no_client(cluster):
+    node = cluster.nodes[1]
+    old = upgrade.build(os.environ.get("REGHA_OLD_BUILD", "98571cfe"), "regha-admin")
+    shutil.copy(old / "bin/regha-admin", cluster.shared)
+    shutil.copy(old.parent / "etc/nginx/nginx.conf", cluster.shared)
+    cluster.set_rules(DENY)
+    start = node.run("/media/regha-admin", "proxy", check=False)
+    assert start.returncode != 0 and "proxy_rules" in start.stderr, start.stderr
+    node.run("cp", "/media/nginx.conf", LIB)
+    node.run(SYSTEMCTL, "try-reload-or-restart")
+    cluster.wait_statuses(403, 503)
+    remove_rules(cluster)
+    node.run("/media/regha-admin", "proxy")
+    node.run("cp", "/media/lib/nginx.conf", LIB)
