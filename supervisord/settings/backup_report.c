@@ -24,6 +24,8 @@ static const struct wire_field fields[] = {
     WIRE_INT_FIELD(backup_report, findings.damaged_count),
     WIRE_TEXT_FIELD(backup_report, findings.damaged_names),
     WIRE_INT_FIELD(backup_report, findings.shrunk_wall_ns),
+    WIRE_INT_FIELD(backup_report, findings.review.surveyed_wall_ns),
+    WIRE_INT_FIELD(backup_report, findings.review.fingerprint),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

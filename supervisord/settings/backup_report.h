@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "supervisord/policy/backup/review.h"
 
 /* What the last run has found in the backup. */
 struct backup_findings {
@@ -23,6 +24,7 @@ struct backup_findings {
     int64_t shrunk_wall_ns; /* When a backup last found most images gone; 0 if never. */
     uint32_t damaged_count; /* Of snapshots. */
     char damaged_names[80];
+    struct backup_review review;
 };
 
 struct backup_report {

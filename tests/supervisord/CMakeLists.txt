@@ -128,7 +128,7 @@ endforeach()
 
 # tests/lab/long runs all cases.
 add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Checks SoftMounts Rebuild Moves SecondSite Buckets KillsInDirectories)
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Checks SoftMounts Rebuild Moves SecondSite Buckets ListDownloads KillsInDirectories)
 set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
 add_test(NAME supervisord/backup/air_gap COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/air_gap_test.py ${CMAKE_BINARY_DIR}/bin)

@@ -46,7 +46,7 @@ static void report_findings(const struct health_report *report,
                                 "damaged or altered snapshots: %s", findings->damaged_names);
     if (findings->has_archived_blobs)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_ARCHIVED,
-                                "blobs of the backup are in an archive storage class");
+                                "lists or blobs of the backup are in an archive storage class");
     if (findings->healed_wall_ns != 0 &&
         report->world->wall_ns - findings->healed_wall_ns < NOTICE_NS)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_BACKUP_HEALED,

@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include <sodium.h>
+
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
@@ -67,6 +69,38 @@ static int insert_snapshot(struct backup_archive *archive, struct backup_archive
     return 0;
 }
 
+/* The hash is cryptographic, because the writer of a list can influence its ETag. */
+static uint64_t extend_hash(uint64_t hash, const void *bytes, size_t length)
+{
+    unsigned char digest[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256_state state;
+
+    crypto_hash_sha256_init(&state);
+    crypto_hash_sha256_update(&state, (const unsigned char *)&hash, sizeof(hash));
+    crypto_hash_sha256_update(&state, bytes, length);
+    crypto_hash_sha256_final(&state, digest);
+    memcpy(&hash, digest, sizeof(hash));
+    return hash;
+}
+
+static uint64_t hash_entry(const struct store_listing_entry *entry)
+{
+    uint64_t hash = extend_hash(entry->size_bytes, entry->key, strlen(entry->key));
+
+    hash = extend_hash(hash, entry->etag, strlen(entry->etag));
+    hash = extend_hash(hash, &entry->written_ns, sizeof(entry->written_ns));
+    return extend_hash(hash, &entry->is_archived, sizeof(entry->is_archived));
+}
+
+uint64_t backup_archive_hash_older_lists(const struct backup_archive *archive)
+{
+    uint64_t hash = 0;
+
+    for (size_t i = 1; i < archive->count; i++)
+        hash = extend_hash(hash, &archive->snapshots[i].stamp, sizeof(archive->snapshots[i].stamp));
+    return hash;
+}
+
 static int handle_entry(void *owner, const struct store_request *request,
                         const struct store_listing_entry *entry)
 {
@@ -77,7 +111,9 @@ static int handle_entry(void *owner, const struct store_request *request,
     (void)request;
     if (time_s <= 0 || time_s > TIME_MAX_S)
         return 0;
-    const struct backup_archive_snapshot snapshot = name_snapshot(time_s, entry->size_bytes);
+    struct backup_archive_snapshot snapshot = name_snapshot(time_s, entry->size_bytes);
+    snapshot.stamp = hash_entry(entry);
+    snapshot.is_archived = entry->is_archived;
     return strcmp(snapshot.name, name) == 0 ? insert_snapshot(owner, snapshot) : 0;
 }
 
@@ -301,6 +337,9 @@ static int read_list(const struct backup_archive *archive, struct backup_archive
     size_t length = 0;
     const int r = read_text(archive, snapshot, &text, &length);
 
+    /* A retrieved object keeps its storage class, so only the read shows whether it is available. */
+    if (r == -EIO && snapshot->is_archived)
+        return -ENODATA;
     if (r < 0)
         return r;
     snapshot->trust =
@@ -317,7 +356,8 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
     const int r = read_list(archive, snapshot, inventory);
     if (r < 0)
         backup_inventory_fini(inventory);
-    snapshot->is_unreadable = r == -EBADMSG || r == -EPROTONOSUPPORT;
+    snapshot->is_unreadable = r == -EBADMSG || r == -EPROTONOSUPPORT || r == -ENODATA;
+    archive->job->has_archived_blobs |= r == -ENODATA;
     archive->is_authenticated |=
         snapshot->trust == BACKUP_SNAPSHOT_AUTHENTIC || snapshot->trust == BACKUP_SNAPSHOT_ALTERED;
     snapshot->is_incomplete = inventory->damaged_count > 0;
@@ -328,6 +368,11 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
             archive->job->err, -r,
             "%s in %s is damaged or cannot be read; if the mount or the bucket works, delete it",
             get_key(archive, snapshot).text, get_name(archive));
+    if (r == -ENODATA)
+        return err_set(
+            archive->job->err, -r,
+            "the list of snapshot %s is in an archive storage class; see backup-archived in regha-troubleshoot(7)",
+            snapshot->name);
     if (r == -EPROTONOSUPPORT)
         return err_set(archive->job->err, -r, "snapshot %s is from a later release of regha",
                        snapshot->name);

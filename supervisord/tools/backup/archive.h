@@ -14,6 +14,8 @@ struct backup_archive_snapshot {
     char name[BACKUP_ARCHIVE_NAME_BYTES];
     int64_t time_ns; /* Of the name. Names only increase, even if the clock is set back. */
     uint64_t list_bytes;
+    uint64_t stamp;   /* Identifies one write of the list. 0 if this job has written it. */
+    bool is_archived; /* See struct store_listing_entry. */
     /* Updated by backup_archive_load(). */
     int64_t written_ns; /* `time_ns`, unless the list has a time. */
     enum backup_snapshot_trust trust;
@@ -65,7 +67,13 @@ bool backup_archive_is_released(const struct backup_archive *archive);
 int backup_archive_find(const struct backup_archive *archive, const char *prefix,
                         size_t *ret_index);
 
-/* Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged or unreadable. */
+/* The result changes if a list other than the newest is added, deleted or written again. */
+uint64_t backup_archive_hash_older_lists(const struct backup_archive *archive);
+
+/*
+ * Replaces the content of `inventory`. Returns -EBADMSG if the list is damaged or unreadable, and
+ * -ENODATA if it must first be retrieved from an archive storage class.
+ */
 int backup_archive_load(struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory);
 

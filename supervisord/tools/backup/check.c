@@ -153,6 +153,8 @@ static int assess_snapshot(struct backup_archive *archive, size_t index,
                       ? backup_archive_load(archive, index, &inventory)
                       : 0;
 
+    if (r == -ENODATA) /* The list is not damaged, and the job has `has_archived_blobs`. */
+        return 0;
     if (r < 0 && r != -EBADMSG)
         return r;
     if (r < 0 && was_pruned(archive, snapshot->name))

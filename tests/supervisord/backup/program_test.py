@@ -140,7 +140,7 @@ class Case(unittest.TestCase):
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("every =", f"{keys} every =", 1))
 
     def keep(self, count):
-        REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?every =", f"keep = {count}; every =", REGHA_CONF.read_text()))
+        REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?\bevery =", f"keep = {count}; every =", REGHA_CONF.read_text()))
 
     def serve_hook(self, server, hook):
         server.hook = hook
@@ -1317,6 +1317,100 @@ class RemoteTarget(BehindProxy):
         self.proxy.choose_fault = deny
         self.refuses("403", "backup", "list", "--from", self.location, environment=environment)
         self.assertEqual({target.split("/")[2] for target in targets}, {f"{self.archive.name}.s3.invalid"})
+
+
+class ListDownloads(BehindProxy):
+    kinds = ("garage",)
+    new_store = Case.new_directory
+
+    def setUp(self):
+        self.servers = self.servers * 2
+        super().setUp()
+        self.configure_backup('check_every = "0s";')
+        self.keep(4)
+        _, self.old_layer = push(self.store, "old")
+        push(self.store, "v1")
+        self.names = [admin("backup")["snapshot"]]
+        delete(self.store, "old")
+        self.names += [admin("backup")["snapshot"] for _ in range(3)]
+
+    def count_downloads(self, *words, **options):
+        requests = []
+        self.proxy.choose_fault = lambda method, target: requests.append(f"{method} {target}")
+        admin(*words, **options)
+        return sum(bool(re.fullmatch(r"GET .*/regha/snapshots/\w+", request)) for request in requests)
+
+    def test_unchanged_store_costs_two_lists_until_the_prune(self):
+        self.assertEqual([self.count_downloads("backup") for _ in range(2)], [2, 2])
+        self.assertEqual(column("state"), ["complete"] * 6)
+        self.assertIn(pretended.data(self.old_layer), self.archive.keys())
+        self.assertCountEqual(admin("backup", "prune")["pruned"], self.names[:2])
+        self.assertNotIn(pretended.data(self.old_layer), self.archive.keys())
+
+    def test_due_snapshot_costs_two_lists(self):
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "1s"))
+        real.wait_for("a later interval", lambda: time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()) > self.names[-1], 30)
+        self.assertEqual(self.count_downloads("backup", "--if-due"), 2)
+        self.assertEqual(column("state"), ["complete"] * 5)
+
+    def test_check_and_read_back_download_all_lists(self):
+        self.assertEqual(self.count_downloads("backup", "check"), 4)
+        admin("backup")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace('check_every = "0s";', ""))
+        self.assertGreaterEqual(self.count_downloads("backup", "--if-due"), 4)
+
+    def check_altered_list_stays_reported(self, name):
+        self.keep(9)
+        self.rewrite_list(name, lambda text: text.replace(" v1 ", " v2 "))
+        for _ in range(3):
+            self.assertIn(f"{name} is not authentic", admin("backup")["output"])
+
+    def test_altered_old_list_is_reported_at_once(self):
+        self.check_altered_list_stays_reported(self.names[0])
+
+    def test_altered_newest_list_is_reported_at_once(self):
+        self.check_altered_list_stays_reported(self.names[-1])
+
+    def test_archived_list_is_named_and_keeps_its_blobs(self):
+        def archive_oldest(method, target):
+            if method == "GET" and target.endswith(self.names[0]):
+                return 403, "InvalidObjectState"
+            return unreliable.ARCHIVED if "list-type" in target and "snapshots" in target else None
+
+        self.proxy.choose_fault = archive_oldest
+        self.refuses(f"{self.names[0]} is in an archive storage class", "backup", "prune")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep =", "keep_monthly = 1; keep ="))
+        result = admin("backup")
+        self.assertIn("backup-archived", result["output"])
+        self.assertNotIn("damaged", result["output"])
+        self.assertIn(pretended.data(self.old_layer), self.archive.keys())
+        self.refuses("archive storage class", "backup", "check")
+
+
+class OldVersions(InBuckets):
+    new_store = Case.new_directory
+
+    def test_manual_recovers_a_deleted_backup(self):
+        server, copy = self.archive.minio, self.new_directory().root
+        pathlib.Path("/run/rclone.conf").write_text(
+            f"[s3]\ntype = s3\nprovider = Minio\nendpoint = http://127.0.0.1:{server.port}\n"
+            f"access_key_id = {server.access_key}\nsecret_access_key = {server.secret_key}\n"
+        )
+        pathlib.Path("/run/recovery.key").write_text(self.recovery_key)
+        rclone = "env -i /usr/bin/rclone --quiet --config /run/rclone.conf"
+        shell(f"{rclone} backend versioning s3:{self.archive.name} Enabled")
+        push(self.store, "v1")
+        admin("backup")
+        intact_s = int(time.time()) + 1
+        real.wait_for("a later time", lambda: time.time() > intact_s + 0.1, 30)
+        shell(f"{rclone} delete s3:{self.archive.name}")
+        self.refuses("has no backup", "backup", "check")
+        (script,) = guide.blocks("Recover a deleted backup", page=RECOVER)
+        script = re.sub(r"\S+Z", time.strftime("%FT%TZ", time.gmtime(intact_s)), script)
+        script = script.replace("s3:backup", f"s3:{self.archive.name}")
+        script = script.replace("rclone", rclone).replace("reghactl", f"{BIN}/regha-admin")
+        shell("cd /run\n" + script.replace("/srv/recovered", str(copy)))
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--from", copy)), pullable_tags(self.store))
 
 
 class LongOutages(BehindProxy):

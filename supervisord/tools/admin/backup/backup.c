@@ -19,6 +19,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/trial.h"
 #include "supervisord/tools/backup/baseline.h"
+#include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/create.h"
 #include "supervisord/tools/backup/prune.h"
 #include "supervisord/tools/backup/survey.h"
@@ -122,8 +123,14 @@ static bool is_from_this_interval(const struct admin_backup_task *task,
  */
 static int write_snapshot_if_due(struct admin_backup_task *task, struct backup_archive *archive)
 {
+    const struct settings_backup *settings = &task->store.registry->backup;
+    const int64_t due_ns = backup_schedule_get_last_time(
+        settings->interval_ns, settings->schedule_offset_ns, wall_clock_ns());
     int r = 0;
 
+    /* A name is rounded down to seconds, but is otherwise never earlier than its snapshot. */
+    if (archive->count > 0 && archive->snapshots[0].time_ns + NS_PER_S <= due_ns)
+        return write_snapshot(task, archive);
     /* Only the lists have the times. The newest is loaded last, and stays in the inventory. */
     for (size_t i = MIN(archive->count, (size_t)2); i > 0; i--) {
         r = backup_archive_load(archive, i - 1, &task->job.inventory);
@@ -148,8 +155,8 @@ static int prune_and_check(struct admin_backup_task *task, struct backup_archive
         return r;
     if (archive->count > task->store.registry->backup.retention.newest_count)
         r = prune_archive(task, archive);
-    /* A damaged list stops the prune, but must not stop the healing of the other snapshots. */
-    if ((r < 0 && r != -EBADMSG) || task->call->is_dry_run)
+    /* An unreadable list stops the prune, but must not stop the healing of the other snapshots. */
+    if ((r < 0 && r != -EBADMSG && r != -ENODATA) || task->call->is_dry_run)
         return r;
     const struct err prune_err = *task->err;
     const int check_result = admin_backup_check_continue(task, archive);
@@ -160,11 +167,75 @@ static int prune_and_check(struct admin_backup_task *task, struct backup_archive
     return r;
 }
 
+/* Only a bucket charges for downloads. The read-back and the healing need all lists. */
+static bool needs_survey(const struct admin_backup_task *task, const struct backup_archive *archive)
+{
+    CLEANUP(backup_check_record_fini) struct backup_check_record record = {.healed_s = 0};
+
+    if (backup_location_is_directory(&task->backup) || task->call->is_dry_run)
+        return true;
+    if (task->is_scheduled && task->store.registry->backup.check_period_ns > 0)
+        return true;
+    if (!task->is_scheduled && task->job.copied_bytes > 0)
+        return true;
+    return backup_check_load_record(archive, &record) < 0 || record.damaged.blobs;
+}
+
+/* The review does not cover these two. A list that this run has written is read back. */
+static bool are_newest_lists_authentic(struct backup_archive *archive)
+{
+    CLEANUP(backup_inventory_fini) struct backup_inventory inventory = {.arena = NULL};
+
+    for (size_t i = 0; i < MIN(archive->count, (size_t)2); i++) {
+        const struct backup_archive_snapshot *snapshot = &archive->snapshots[i];
+
+        if (snapshot->trust != BACKUP_SNAPSHOT_AUTHENTIC &&
+            backup_archive_load(archive, i, &inventory) < 0)
+            return false;
+        if (snapshot->trust != BACKUP_SNAPSHOT_AUTHENTIC || snapshot->is_unreadable)
+            return false;
+    }
+    return true;
+}
+
+static int postpone_prune(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    if (archive->count > task->store.registry->backup.retention.newest_count) {
+        admin_backup_task_add_number(task, "freed_bytes", 0);
+        admin_backup_task_print(task,
+                                "A bucket is pruned once a day; reghactl backup prune does it now");
+    }
+    backup_inventory_fini(&task->job.inventory);
+    return admin_backup_check_continue(task, archive);
+}
+
+/* `fingerprint` is from before the new snapshot. */
+static int maintain_archive(struct admin_backup_task *task, struct backup_archive *archive,
+                            uint64_t fingerprint)
+{
+    struct backup_review review =
+        backup_report_load(task->store.registry->params.name, false).findings.review;
+    int r;
+
+    if (backup_review_is_current(&review, fingerprint, wall_clock_ns()) &&
+        !needs_survey(task, archive) && are_newest_lists_authentic(archive)) {
+        r = postpone_prune(task, archive);
+    } else {
+        review.surveyed_wall_ns = wall_clock_ns();
+        r = prune_and_check(task, archive);
+    }
+    review.fingerprint = backup_archive_hash_older_lists(archive);
+    if (r == 0 && task->findings.damaged_count == 0 && !task->findings.has_archived_blobs)
+        task->findings.review = review;
+    return r;
+}
+
 static int back_up(struct admin_backup_task *task)
 {
     CLEANUP(backup_archive_fini)
     struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
     int r = admin_backup_task_lock_archive(task, &archive);
+    const uint64_t fingerprint = backup_archive_hash_older_lists(&archive);
 
     /* The lists of an older node would be suspect after the first authenticated one. */
     archive.is_authenticated = admin_daemon_are_nodes_at_least(task->settings, "0.4.0");
@@ -177,7 +248,7 @@ static int back_up(struct admin_backup_task *task)
     }
     task->findings.needs_other_node = r < 0 && r != -EPERM;
     if (r == 0 && archive.count > 0)
-        r = prune_and_check(task, &archive);
+        r = maintain_archive(task, &archive, fingerprint);
     if (r == 0 && task->is_snapshot_incomplete)
         return err_set(
             task->err, EIO,

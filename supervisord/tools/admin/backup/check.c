@@ -15,7 +15,7 @@
 
 #define NAMED_SNAPSHOTS_MAX 3
 #define ARCHIVED_MESSAGE                                                                           \
-    "blobs of the backup are in an archive storage class, and cannot be read; see backup-archived in regha-troubleshoot(7)"
+    "lists or blobs of the backup are in an archive storage class, and cannot be read; see backup-archived in regha-troubleshoot(7)"
 
 static void collect_findings(struct admin_backup_task *task, const struct backup_archive *archive,
                              const struct backup_check_record *record)
