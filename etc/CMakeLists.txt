@@ -2,7 +2,7 @@
 # What systemd, polkit and the kernel find only in their own folders goes there, whatever the prefix
 # of the programs is; DESTDIR goes before all of it.
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service regha-issuer.service
-  regha-orphan.service regha-drain.service regha-registry@.service
+  regha-orphan.service regha-drain.service regha-registry@.service regha-restart.service regha-restart.path
   regha-renew.service regha-renew.timer regha-certbot.service regha-sync.service regha-sync.path
   regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
   regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path
@@ -21,6 +21,7 @@ install(FILES tmpfiles.d/regha.conf DESTINATION /usr/lib/tmpfiles.d)
 install(FILES sysctl.d/50-regha.conf DESTINATION /usr/lib/sysctl.d)
 install(FILES polkit/50-regha.rules DESTINATION /usr/share/polkit-1/rules.d)
 install(FILES polkit/regha.pkla DESTINATION lib/regha)
+install(PROGRAMS restart-programs DESTINATION lib/regha)
 install(PROGRAMS systemd/regha-credentials systemd/regha-registry-slots DESTINATION /usr/lib/systemd/system-generators)
 install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

@@ -93,6 +93,7 @@ fi
 %{_docdir}/regha/examples
 %dir %{_sysconfdir}/regha
 %dir %attr(0700,root,root) %{_sysconfdir}/regha/credentials
+%config(noreplace) %{_sysconfdir}/needrestart/conf.d/regha.conf
 %{_sbindir}/reghad
 %{_bindir}/reghactl
 %{_exec_prefix}/lib/regha

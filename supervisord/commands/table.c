@@ -194,6 +194,7 @@ const struct command_definition command_table_entries[] = {
     {"ready", RUNS_ON(NAMED_NODE, command_node_return_to_service)},
     {"pause", RUNS_ON(NAMED_NODE, command_node_pause)},
     {"resume", RUNS_ON(NAMED_NODE, command_node_resume)},
+    {"restart-step", RUNS_ON(NAMED_NODE, command_restart_run_step)},
     {"disable probe", RUNS(OPERATOR, command_node_disable_probe)},
     {"enable probe", RUNS(OPERATOR, command_node_enable_probe)},
     {"clear counters", RUNS(OPERATOR, run_clear_counters)},

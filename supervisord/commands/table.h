@@ -16,6 +16,7 @@
  * - bundle.c: the replicated configuration of the registries. The local files are reread first,
  *   because they may just have been edited.
  * - shared.c: the interface through which regha-admin changes the configuration.
+ * - restart.c: the interface through which regha-admin restarts the programs of a node.
  * - gc.c: starts or stops a garbage collection, and waits for it to end.
  * - condition.c: `wait`, for scripts. It polls reghad's state and changes nothing.
  * - support.c: dumps reghad's complete state for a bug report.
@@ -28,6 +29,7 @@ command_handler command_switch_run;
 command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
     command_bundle_resume_voting;
 command_handler command_shared_run;
+command_handler command_restart_run_step;
 command_handler command_gc_run, command_gc_images, command_gc_usage, command_gc_verify,
     command_gc_undelete;
 command_handler command_condition_wait;

@@ -324,6 +324,8 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     core_operator_handle_clock_jump(core, core->world.wall_ns, now);
     process_read_stats(core->loop, &state);
     core->world.processes[WORLD_PROCESS_REGHAD].stats = state;
+    core->world.replaced_programs =
+        node_programs_load_replaced(NODE_PROGRAMS_REPORT, core->world.replica.request.is_managed);
     host_watch_poll_missing_address(core);
     proxy_watch_poll(&core->world);
     host_watch_poll_edits(core, now);

@@ -7,8 +7,7 @@
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/world/sync_group.h"
 
-static int check_node_is_in_service(const struct world_node *node, struct monotime now,
-                                    struct err *err)
+static int check_node_reports(const struct world_node *node, struct monotime now, struct err *err)
 {
     const char *name = node->settings.name;
 
@@ -16,6 +15,16 @@ static int check_node_is_in_service(const struct world_node *node, struct monoti
         return err_set(err, EBUSY, "node %s is unreachable", name);
     if (!world_node_has_recent_status(node, now))
         return err_set(err, EBUSY, "reghad on node %s reports no status", name);
+    return 0;
+}
+
+static int check_node_is_in_service(const struct world_node *node, struct monotime now,
+                                    struct err *err)
+{
+    const char *name = node->settings.name;
+
+    if (check_node_reports(node, now, err) < 0)
+        return -EBUSY;
     if (node->status.operator_mode != OPERATOR_MODE_READY)
         return err_set(err, EBUSY, "node %s is in mode %s; undo that with reghactl ready %s", name,
                        operator_mode_name((enum operator_mode)node->status.operator_mode), name);
@@ -220,6 +229,54 @@ int world_redundancy_check(const struct world *world, struct monotime now, struc
     if (r == 0)
         r = check_config_quorum(world, err);
     return r < 0 ? r : check_storage(world, now, err);
+}
+
+static bool has_managed_store(const struct settings *settings)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (settings->registries[i].store.managed_directory[0] != '\0')
+            return true;
+    return false;
+}
+
+static int check_managed_store(const struct world *world, struct monotime now, struct err *err)
+{
+    size_t server_count = 0;
+    bool has_maintenance = false;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->settings.is_witness)
+            continue;
+        if (node->status.replica.copies == REPLICA_COPIES_UNKNOWN)
+            return err_set(err, EBUSY, "the storage server of %s has not reported its copies",
+                           node->settings.name);
+        has_maintenance |= node->status.operator_mode == OPERATOR_MODE_MAINTENANCE;
+        server_count++;
+    }
+    const int r = world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_BLOCKS, err);
+    /* With so few servers, or during maintenance, no wait lets the storage spare another server. */
+    if (r < 0 || server_count < MANAGED_STORE_COPIES || has_maintenance)
+        return r;
+    return check_storage(world, now, err);
+}
+
+int world_redundancy_check_recovered(const struct world *world, struct monotime now,
+                                     struct err *err)
+{
+    if (world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_DISK, err) < 0)
+        return -EBUSY;
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const bool should_serve =
+            !node->settings.is_witness && node->status.operator_mode == OPERATOR_MODE_READY;
+
+        if (check_node_reports(node, now, err) < 0 ||
+            (should_serve && check_node_serves(world, node, err) < 0))
+            return -EBUSY;
+    }
+    return has_managed_store(world->settings) ? check_managed_store(world, now, err) : 0;
 }
 
 int world_redundancy_check_catch_ups(const struct world *world, struct monotime since,

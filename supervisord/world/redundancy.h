@@ -15,6 +15,13 @@
 int world_redundancy_check(const struct world *world, struct monotime now, struct err *err);
 
 /*
+ * Returns 0 if the cluster is as redundant as its size and the operator's modes allow. Otherwise it
+ * returns -EAGAIN while the created Garage heals, or -EBUSY. Other storage need not spare a server.
+ */
+int world_redundancy_check_recovered(const struct world *world, struct monotime now,
+                                     struct err *err);
+
+/*
  * A server can also miss a write without a visible fault. Returns -EBUSY until each managed server
  * has finished a catch-up that began after `since`.
  */

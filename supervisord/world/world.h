@@ -22,6 +22,7 @@
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/name_lookup.h"
+#include "supervisord/settings/node_programs.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
@@ -267,6 +268,7 @@ struct world {
     /* CLOCK_REALTIME at startup and at the last periodic update, for computing ages. */
     int64_t started_wall_ns, wall_ns;
     struct world_process processes[WORLD_PROCESS_COUNT];
+    struct node_programs replaced_programs;
     size_t router_count;
     struct world_router **routers; /* One per address family of each configured virtual router. */
     size_t registry_count;

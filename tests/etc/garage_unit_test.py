@@ -75,6 +75,14 @@ class GarageUnit(unittest.TestCase):
         self.assertEqual(self.run_script("upgrade"), "")
         self.assertEqual(self.unit.read_text(), "[Service]\n")
 
+    def test_only_the_created_garage_is_managed(self):
+        self.run_script("is-managed")
+        self.unit.write_text("[Service]\n")
+        self.run_script("is-managed", status=1)
+        self.unit.write_text(self.kept[UNIT])
+        (self.root / CONFIG).write_text(self.kept[CONFIG].replace("managed_directory", "# managed_directory"))
+        self.run_script("is-managed", status=1)
+
     def test_failure_keeps_the_unit(self):
         self.assertIn("not a valid path", self.run_script("write", "/a|b", PATHS[1], status=1))
         self.template.unlink()

@@ -24,6 +24,7 @@
          "journalctl -u {name}, then run systemctl restart {name}")                                \
     CODE(PROCESS_RESTARTED, "process-restarted",                                                   \
          "journalctl -u {name}; report a crash with the output of reghactl dump support")          \
+    CODE(RESTART_NEEDED, "restart-needed", "update all nodes, then run reghactl node restart")     \
     CODE(NODE_ADDRESS_MISSING, "node-address-missing",                                             \
          "ip address, then restore the node's address or correct \"nodes\" in regha.conf")         \
     CODE(CONFIG_RELOAD_FAILED, "config-reload-failed",                                             \

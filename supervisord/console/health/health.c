@@ -317,6 +317,17 @@ static struct process_outage_impact get_process_outage_impact(struct health_repo
     return impact_by_process[kind];
 }
 
+static void check_replaced_programs(struct health_report *report)
+{
+    const char *names = report->world->replaced_programs.names;
+
+    health_report_set_current_object(report, "node", "");
+    if (names[0] != '\0')
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_RESTART_NEEDED,
+                                "these programs still run code that an update has replaced: %s",
+                                names);
+}
+
 static void check_regha_processes_health(struct health_report *report)
 {
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++) {
@@ -518,6 +529,7 @@ static void run_all_health_checks(struct health_report *report)
     check_local_node_health(report);
     check_regha_processes_health(report);
     health_proxy_report_issues(report);
+    check_replaced_programs(report);
     health_replica_report_disk_issues(report);
     for (size_t i = 0; i < world->router_count; i++)
         health_router_report_issues(report, world->routers[i]);

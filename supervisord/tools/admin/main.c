@@ -17,6 +17,7 @@
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/minio_server.h"
+#include "supervisord/settings/node_programs.h"
 #include "supervisord/tools/admin/backup/backup.h"
 #include "supervisord/tools/admin/backup/restore.h"
 #include "supervisord/tools/admin/certbot/command.h"
@@ -29,6 +30,7 @@
 #include "supervisord/tools/admin/monitor/hook.h"
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
+#include "supervisord/tools/admin/nodes/restart.h"
 #include "supervisord/tools/admin/proxy/command.h"
 #include "supervisord/tools/admin/proxy/update.h"
 #include "supervisord/tools/admin/registry/command.h"
@@ -77,6 +79,13 @@ static int run_store(struct admin_call *call, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot save the server's settings: %s", strerror(-r)) : 0;
 }
 
+static int run_programs(struct admin_call *call, struct err *err)
+{
+    const int r = call->is_dry_run ? 0 : node_programs_save_replaced("/proc", NODE_PROGRAMS_REPORT);
+
+    return r < 0 ? err_set(err, -r, "cannot save " NODE_PROGRAMS_REPORT ": %s", strerror(-r)) : 0;
+}
+
 /* base/cli/table.c describes these commands. */
 static const struct {
     const char *name;
@@ -98,6 +107,7 @@ static const struct {
     {"node add", admin_node_add},
     {"node replace", admin_node_replace},
     {"node remove", admin_node_remove},
+    {"node restart", admin_restart_run},
     {"backup", admin_backup_run},
     {"backup init", admin_backup_run_init},
     {"backup list", admin_backup_run_list},
@@ -117,6 +127,7 @@ static const struct {
     {"init", admin_shared_create},
     {"sync", admin_writer_run},
     {"store", run_store},
+    {"programs", run_programs},
     {"prepare", run_prepare},
     {"monitor", admin_monitor_run},
     {"proxy", admin_proxy_run},

@@ -202,7 +202,7 @@ static void test_every_command_enforces_its_level(void **state)
             "show events show errors show config show version nagios "
             "wait show gc images usage verify undelete show cluster node list "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
-            "disable probe enable probe "
+            "disable probe enable probe restart-step "
             "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",
             entry.name));
     }

@@ -77,6 +77,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_PROCESS_RESTARTED:
         world->processes[WORLD_PROCESS_NET].restart_count = 1;
         return true;
+    case HEALTH_CODE_RESTART_NEEDED:
+        SET_TEXT(world->replaced_programs.names, "garage");
+        return true;
     case HEALTH_CODE_NODE_ADDRESS_MISSING:
         world->is_waiting_for_node_address = true;
         return true;

@@ -280,9 +280,33 @@ static void test_a_briefly_critical_disk_matters_only_during_deletions(void **un
     assert_int_equal(monotime_since(request.unsafe_deletion_at, fixture.now), NS_PER_S);
 }
 
+static void test_next_restart_waits_for_the_copies_but_not_for_a_drained_node(void **state)
+{
+    struct peer_status *peer = &fixture.peers[2].status;
+
+    (void)state;
+    begin();
+    for (size_t i = 0; i < world->node_count; i++) {
+        world->nodes[i]->status.replica.copies = REPLICA_COPIES_COMPLETE;
+        world->nodes[i]->status.health.spare = PEER_STATUS_SPARE_YES;
+    }
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), 0);
+    peer->health.level = PEER_STATUS_HEALTH_DOWN;
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), -EBUSY);
+    peer->operator_mode = OPERATOR_MODE_DRAINED;
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), 0);
+    peer->health.spare = PEER_STATUS_SPARE_NO_QUORUM;
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), -EBUSY);
+    peer->operator_mode = OPERATOR_MODE_MAINTENANCE;
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), 0);
+    peer->replica.copies = REPLICA_COPIES_FETCHING_BLOCKS;
+    assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), -EAGAIN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_next_restart_waits_for_the_copies_but_not_for_a_drained_node),
         cmocka_unit_test(test_a_full_store_is_no_reason_to_delete_beside_a_lagging_server),
         cmocka_unit_test(test_a_stale_server_starts_only_when_all_registries_are_read_only),
         cmocka_unit_test(test_a_briefly_critical_disk_matters_only_during_deletions),

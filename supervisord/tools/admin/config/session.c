@@ -11,8 +11,7 @@
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/stage.h"
 
-/* Returns NULL if this node has no valid regha.conf. */
-static struct settings *read_settings(void)
+struct settings *admin_session_read_settings(void)
 {
     CLEANUP(cleanup_fclose) FILE *errors = fopen("/dev/null", "we");
     struct settings *settings = NULL;
@@ -29,7 +28,7 @@ int admin_session_check_socket(struct err *err)
 
     if (!given || strcmp(given, PROCESS_RUNTIME_DIR "/control.sock") == 0)
         return 0;
-    CLEANUP(admin_stage_free_settings) struct settings *settings = read_settings();
+    CLEANUP(admin_stage_free_settings) struct settings *settings = admin_session_read_settings();
     const char *own = settings ? settings->control.socket_path : "";
     CLEANUP(cleanup_free_string) char *given_target = realpath(given, NULL);
     CLEANUP(cleanup_free_string) char *own_target = realpath(own, NULL);
@@ -47,6 +46,6 @@ void admin_session_finish(const struct admin_call *call, int result)
     if (!call->is_changed || call->is_dry_run || call->is_audited || call->command[0] == '\0' ||
         (result < 0 && result != -ETIMEDOUT))
         return;
-    CLEANUP(admin_stage_free_settings) struct settings *settings = read_settings();
+    CLEANUP(admin_stage_free_settings) struct settings *settings = admin_session_read_settings();
     admin_audit_log_local(call, settings ? settings_get_local_node_name(settings) : "");
 }

@@ -20,6 +20,7 @@
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/nodes/local_storage.h"
+#include "supervisord/tools/admin/nodes/states.h"
 #include "supervisord/tools/admin/shared/shared.h"
 
 #define NAME_CHARACTERS        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -55,37 +56,16 @@ static int confirm_files(struct admin_call *call, struct err *err)
     return r;
 }
 
-static const char *get_string(struct json_object *row, const char *key)
-{
-    const char *value = json_object_get_string(json_object_object_get(row, key));
-
-    return value ? value : "";
-}
-
 static int query_node_states(struct node_change *change, struct err *err)
 {
-    char *output;
-    const int r = admin_daemon_command(change->settings, &output, err, "-j show nodes");
+    struct admin_node_state states[SETTINGS_NODES_MAX];
+    const int r = admin_states_query(change->settings, states, err);
 
-    if (r < 0)
-        return r;
-    memset(change->is_reachable, 0, sizeof(change->is_reachable));
-    memset(change->is_in_service, 0, sizeof(change->is_in_service));
-    struct json_object *rows = json_tokener_parse(output);
-    const size_t count =
-        json_object_is_type(rows, json_type_array) ? json_object_array_length(rows) : 0;
-    for (size_t i = 0; i < count; i++) {
-        struct json_object *row = json_object_array_get_idx(rows, i);
-        const int node = settings_find_node(change->settings, get_string(row, "name"));
-
-        if (node == SETTINGS_NO_NODE || strcmp(get_string(row, "reachable"), "true") != 0)
-            continue;
-        change->is_reachable[node] = true;
-        change->is_in_service[node] = strcmp(get_string(row, "mode"), "ready") == 0;
+    for (size_t i = 0; r == 0 && i < change->settings->node_count; i++) {
+        change->is_reachable[i] = states[i].is_reachable;
+        change->is_in_service[i] = states[i].is_reachable && states[i].mode == OPERATOR_MODE_READY;
     }
-    json_object_put(rows);
-    free(output);
-    return count > 0 ? 0 : err_set(err, EPROTO, "reghad did not list the nodes");
+    return r;
 }
 
 static bool lacks_majority(const struct settings *settings)
@@ -96,7 +76,8 @@ static bool lacks_majority(const struct settings *settings)
     if (admin_daemon_command(settings, &output, &ignored_err, "bundle admin status") < 0)
         return false;
     struct json_object *status = json_tokener_parse(output);
-    const bool is_lacking = strcmp(get_string(status, "majority"), "false") == 0;
+    const char *majority = json_object_get_string(json_object_object_get(status, "majority"));
+    const bool is_lacking = majority && strcmp(majority, "false") == 0;
     json_object_put(status);
     free(output);
     return is_lacking;
