@@ -11,8 +11,8 @@ import os
 import script
 import stage
 from formats_record import ADOPT, CERTBOT, Stage
-from recovery_stage import BACKUP, STORE, TREE
-from recovery_test import check_images, check_push, run
+from recovery_stage import BACKUP, STORE, TREE, check_images, check_push
+from recovery_test import run
 from stage import check
 
 

@@ -35,6 +35,7 @@ import setup_stage
 import shared_stage
 import speaker
 import stage
+import states_stage
 import minio
 from gc_clients import Client, digest_of
 from lab import VIP
@@ -410,7 +411,7 @@ def write_lists(kept, tree):
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
          "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
-         "lines": lines_stage.record}
+         "lines": lines_stage.record, "states": states_stage.record}
 
 
 def main(tree, parts):

@@ -13,12 +13,12 @@ import pathlib
 
 import shared_stage
 from script import COMMAND_TIMEOUT_S
-from stage import SANITIZER
+from stage import SANITIZER, check
 
 # isort: split
 from lab import VIP
 from machine import wait_for
-from token_client import TokenClient
+from token_client import MANIFEST, TokenClient, digest_of
 
 STORE, NEW_STORE, BACKUP = "/srv/registry", "/srv/moved", "/media/backup"
 TREE = "docker/registry/v2"
@@ -91,3 +91,24 @@ class Stage(shared_stage.Stage):
 
         wait_for("the registry", answers, 60, every=0.1)
         return client
+
+
+def read(client: TokenClient, repository: str, path: str, digest: str) -> bytes:
+    scopes, headers = (f"repository:{repository}:pull",), {"Accept": f"{MANIFEST}, {INDEX}"}
+    body = client.request("GET", f"/v2/{repository}/{path}", scopes, headers=headers).body
+    check(f"{repository}/{path} is intact", digest_of(body) == digest, body[:200])
+    return body
+
+
+def check_images(client: TokenClient, images: dict) -> None:
+    """`images` also lists the children of an index."""
+    for name, digest in images.items():
+        repository, reference = name.split()
+        manifest = json.loads(read(client, repository, f"manifests/{reference}", digest))
+        for blob in (manifest["config"], *manifest["layers"]) if "config" in manifest else ():
+            read(client, repository, f"blobs/{blob['digest']}", blob["digest"])
+
+
+def check_push(client: TokenClient, expected: int) -> None:
+    status = client.push("team/new")
+    check(f"a push has status {expected}", status == expected, status)

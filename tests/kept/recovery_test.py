@@ -11,33 +11,11 @@ import sys
 import answers
 import script
 import stage
-from recovery_stage import ADOPT, BACKUP, CONFIG, INDEX, MOVE, REBUILD, STORE, Stage
+from recovery_stage import ADOPT, BACKUP, CONFIG, MOVE, REBUILD, STORE, Stage, check_images, check_push
 from stage import check
 
 # isort: split
 from machine import wait_for
-from token_client import MANIFEST, digest_of
-
-
-def read(client, repository, path, digest):
-    scopes, headers = (f"repository:{repository}:pull",), {"Accept": f"{MANIFEST}, {INDEX}"}
-    body = client.request("GET", f"/v2/{repository}/{path}", scopes, headers=headers).body
-    check(f"{repository}/{path} is intact", digest_of(body) == digest, body[:200])
-    return body
-
-
-def check_images(client, images):
-    """`images` also lists the children of an index."""
-    for name, digest in images.items():
-        repository, reference = name.split()
-        manifest = json.loads(read(client, repository, f"manifests/{reference}", digest))
-        for blob in (manifest["config"], *manifest["layers"]) if "config" in manifest else ():
-            read(client, repository, f"blobs/{blob['digest']}", blob["digest"])
-
-
-def check_push(client, expected):
-    status = client.push("team/new")
-    check(f"a push has status {expected}", status == expected, status)
 
 
 def check_grants(nodes, facts):

@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Each special state has its health code and its refusals, and a snapshot from it rebuilds into a serving cluster.
+
+states_test.py BUILD RELEASE [--all]. Without --all, only the release's snapshot of an adoption. Needs root.
+"""
+
+import json
+import sys
+
+import stage
+from formats_record import ADOPT
+from recovery_stage import BACKUP, REBUILD, STORE, check_images, check_push
+from stage import check
+from states_stage import SNAPSHOT_STATES, Stage
+
+# isort: split
+from machine import wait_for
+
+CODES = {state: f"{state}-unfinished" for state in ("adoption", "takeover", "move", "rebuild", "drill")}
+CODES["second site"] = "second-site"
+DRILL = f"reghactl setup -y --restore {BACKUP} --drill --directory /srv/moved --vip 192.0.2.101 --nodes n1=192.0.2.11"
+
+
+def wait_for_states(nodes, *expected):
+    def states():
+        health = nodes.shell("reghactl show health || true")
+        return health and {state for state, code in CODES.items() if f"[{code}" in health}
+
+    wait_for(f"the states {expected}", lambda: states() == set(expected), 60, every=0.2)
+
+
+def check_refusals(nodes, state):
+    wait_for_states(nodes, state)
+    for command in nodes.shell_json("reghactl help --json"):
+        if state in command["refusals"]:
+            output = nodes.shell(f"! reghactl {command['example']} --yes 2>&1")
+            check(f"{command['name']} is refused in a {state}", command["refusals"][state] in output, output)
+
+
+def rebuild(nodes, state, snapshot):
+    nodes.erase()
+    output = nodes.shell(f"{REBUILD} 2>&1", snapshot["key"])
+    check("only an adoption warns", ("images may be missing" in output) == (state == "adoption"), output)
+    nodes.serve()
+    check_refusals(nodes, "rebuild")
+    nodes.shell("reghactl restore")
+    if state in ("adoption", "takeover"):  # The clients trust the old registry's certificate.
+        nodes.shell(f"cp {nodes.shell_json('reghactl -j certificate show')['path']} /etc/ssl/site.crt")
+    client = nodes.log_in(snapshot["login"])
+    check_images(client, snapshot["images"])
+    check_push(client, 201)
+    nodes.shell(f"reghactl backup init {BACKUP} --key-stdin --force; reghactl backup", snapshot["key"])
+    wait_for_states(nodes)
+
+
+def kept_snapshots(nodes, facts):
+    for state in SNAPSHOT_STATES if "--all" in sys.argv else ["adoption"]:
+        nodes.load(state)
+        rebuild(nodes, state, facts[state])
+
+
+def own_snapshots(nodes, _):
+    for state in SNAPSHOT_STATES:
+        rebuild(nodes, state, nodes.write_snapshot(state))
+
+
+def refusals(nodes, facts):
+    for state in ("adoption", "move", "second site", "takeover"):
+        nodes.enter(state)
+        check_refusals(nodes, state)
+    nodes.shell("reghactl store move --yes --directory /srv/moved")
+    wait_for_states(nodes)
+    nodes.load("move")
+    nodes.shell(DRILL, facts["move"]["key"])
+    nodes.start()
+    check_refusals(nodes, "drill")
+
+
+def the_cutover_writes_a_snapshot(nodes, _):
+    key = nodes.write_snapshot("adoption")["key"]
+    nodes.shell(f"{ADOPT} --cutover")
+    nodes.erase()
+    output = nodes.shell(f"{REBUILD} --dry-run 2>&1", key)
+    check("the newest snapshot is from after the cutover", STORE in output and "cutover" not in output, output)
+
+
+def run(nodes):
+    long_parts = [own_snapshots, refusals, the_cutover_writes_a_snapshot] if "--all" in sys.argv else []
+    facts = json.loads((nodes.samples / "facts.json").read_text())
+    return stage.run_parts([kept_snapshots, *long_parts], nodes, facts)
+
+
+if __name__ == "__main__":
+    stage.main(run, "states", Stage)
