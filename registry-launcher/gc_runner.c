@@ -8,6 +8,8 @@
 #include "base/cleanup.h"
 #include "base/log.h"
 #include "base/os/process.h"
+#include "base/os/trace.h"
+#include "base/strbuf.h"
 #include "registry-launcher/instance_state.h"
 #include "registry-launcher/spawn/allowlist.h"
 
@@ -48,6 +50,18 @@ static void handle_gc_exit(void *owner, const struct registry_program_result *ex
                     "registry=%s %s=%d output=\"%s\"", gc_runner->name,
                     exit_info->was_signaled ? "signal" : "code", exit_info->status_or_signal,
                     log_quote(exit_info->output, quoted_output, sizeof(quoted_output)));
+}
+
+static bool log_trace_line(void *owner, const char *line)
+{
+    const struct registry_gc_runner *gc_runner = owner;
+    char quoted_line[REGISTRY_PROGRAM_OUTPUT_BYTES_MAX];
+
+    if (!string_has_prefix(line, TRACE_PREFIX))
+        return false;
+    log_info("gc has accessed the storage", "registry=%s output=\"%s\"", gc_runner->name,
+             log_quote(line, quoted_line, sizeof(quoted_line)));
+    return true;
 }
 
 static int start_gc_process(struct registry_gc_runner *gc_runner,
@@ -149,6 +163,7 @@ void registry_gc_runner_init(struct registry_gc_runner *gc_runner, struct loop *
     for (size_t i = 0; i < 2; i++) {
         registry_program_runner_init(&gc_runner->runners[i], loop, "collector", gc_runner);
         gc_runner->runners[i].on_done = handle_gc_exit;
+        gc_runner->runners[i].take_line = log_trace_line;
     }
 }
 

@@ -53,11 +53,25 @@ static int child_main(void *argument)
     return REGISTRY_PROGRAM_EXIT_EXEC_FAILED;
 }
 
+static bool offer_last_line(struct registry_program_runner *runner)
+{
+    const char *newline = memrchr(runner->output, '\n', runner->output_bytes);
+    const char *line = newline ? newline + 1 : runner->output;
+
+    runner->output[runner->output_bytes] = '\0';
+    if (!runner->take_line || !runner->take_line(runner->owner, line))
+        return false;
+    runner->output_bytes = (size_t)(line - runner->output);
+    return true;
+}
+
 static void append_output(struct registry_program_runner *runner, const char *bytes, size_t length)
 {
     for (size_t i = 0; i < length; i++) {
         const unsigned char byte = (unsigned char)bytes[i];
 
+        if (byte == '\n' && offer_last_line(runner))
+            continue;
         if (runner->output_bytes == REGISTRY_PROGRAM_OUTPUT_BYTES_MAX)
             runner->dropped_output_bytes++;
         else
@@ -73,7 +87,7 @@ static void append_output(struct registry_program_runner *runner, const char *by
  */
 static bool read_output(struct registry_program_runner *runner)
 {
-    char bytes[4096];
+    char bytes[64 * 1024]; /* All that a pipe holds, so that one call gets the final output. */
     const ssize_t length = read(runner->output_io.fd, bytes, sizeof(bytes));
 
     if (length > 0)

@@ -45,6 +45,8 @@ struct registry_program_runner {
     void *owner;
     void (*on_done)(void *owner, const struct registry_program_result *exit_info,
                     struct monotime now);
+    /* Optional. Gets each line of the output, and returns true if the line need not be kept. */
+    bool (*take_line)(void *owner, const char *line);
     struct registry_process process;
     struct loop_io output_io;
     struct loop_io exit_io;

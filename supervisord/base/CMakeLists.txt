@@ -5,13 +5,13 @@ regha_pure(supervisord/base bundle net/checksum duration edit_distance event_id
 add_library(base STATIC net/address.c arena.c ipc/bundle_builder.c ipc/channel.c os/privileges.c digest.c err.c file.c
   log.c loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c net/tcp_probe.c net/tcp_statistics.c
   registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c
-  os/memory.c os/mount.c os/secrets.c os/version.c net/listener.c
+  os/memory.c os/mount.c os/secrets.c os/trace.c os/version.c net/listener.c
   net/ca_store.c net/port_owner.c net/tcp_sockets.c cli/help.c)
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})
 target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)
 # Separate, so that only the programs that send S3 requests link libcurl.
-add_library(s3 STATIC net/ca_store_curl.c net/s3.c)
+add_library(s3 STATIC net/ca_store_curl.c net/s3.c net/trace_curl.c)
 target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::CRYPTO PkgConfig::SODIUM)
 target_compile_definitions(s3 PRIVATE OPENSSL_API_COMPAT=0x10100000L) # MD5() is deprecated in 3.0.
 # Separate, so that only the programs that read certificates link libcrypto.

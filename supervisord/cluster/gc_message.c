@@ -52,6 +52,7 @@ static const struct wire_field job_fields[] = {
     WIRE_TEXT_FIELD(gc_job, restore.digest),
     WIRE_BOUNDED_INT_FIELD(gc_job, restore.run_s, INT64_MAX),
     WIRE_TEXT_FIELD(gc_job, report_pattern),
+    WIRE_BOOL_FIELD(gc_job, is_traced),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -61,6 +61,7 @@ struct gc_job {
     bool should_repair;
     bool is_confirmed; /* The operator has confirmed a removal that needs confirmation. */
     bool is_scheduled;
+    bool is_traced; /* --verbose */
     /* These three shape reghad's reply; regha-gc gets only the second. An empty pattern matches all. */
     bool wants_details;
     char report_pattern[GC_MESSAGE_REPOSITORY_BYTES];

@@ -99,6 +99,7 @@ static struct gc_options get_options(const struct command_call *call, enum gc_ta
         .job.is_confirmed = cli_line_has(line, "--confirm"),
         .job.remove_dangling_tags = cli_line_has(line, "--remove-dangling-tags"),
         .job.wants_details = cli_line_has(line, "--details"),
+        .job.is_traced = cli_line_has(line, "--verbose"),
         .job.is_deep = cli_line_has(line, "--deep"),
         .job.should_repair = cli_line_has(line, "--repair"),
         .job.should_remove_unreadable = cli_line_has(line, "--remove-unreadable"),
@@ -231,6 +232,8 @@ static int start_job(struct command_call *call, struct world_registry *registry,
                               display_sanitize_text(err.text));
         return write_refusal(call, text);
     }
+    if (job->is_traced && !call->wants_json)
+        fputs("the trace is in this node's log: journalctl -u regha-launcher\n", call->out);
     call->gc_run_serial = gc_coordinator_get_run(call->context->core)->serial;
     return command_call_set_pending(call, poll_started_run, GC_COMMAND_TIMEOUT_NS,
                                     "starting regha-gc");

@@ -29,7 +29,8 @@ def format_options(command: dict, details: dict[str, str]) -> str:
         if group and command["name"] != "setup":
             shared.append(f"`{option['name']}`")
             continue
-        text += f"- `{option['synopsis']}`: {option['help'][0].upper()}{option['help'][1:]}.\n"
+        sentence = re.sub(r"--[\w-]+|gc\.\w+", r"`\g<0>`", option["help"][0].upper() + option["help"][1:])
+        text += f"- `{option['synopsis']}`: {sentence}.\n"
         text += details.pop(option["name"], "")
     if shared:
         item = f"- As for setup: {', '.join(shared)}."

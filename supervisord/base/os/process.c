@@ -19,6 +19,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/system.h"
+#include "base/os/trace.h"
 #include "base/os/version.h"
 #include "base/strbuf.h"
 
@@ -391,6 +392,7 @@ int process_run(const char *const *arguments, int stdout_fd, int stderr_fd)
 
     if (r != 0)
         return -r;
+    trace_program(arguments);
     memcpy(&argv, &arguments, sizeof(argv)); /* Casts away const; the strings are only read. */
     r = posix_spawn_file_actions_adddup2(&actions, stdout_fd, STDOUT_FILENO);
     if (r == 0)
@@ -403,5 +405,7 @@ int process_run(const char *const *arguments, int stdout_fd, int stderr_fd)
     while (waitpid(pid, &status, 0) < 0)
         if (errno != EINTR)
             return -errno;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+    r = WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+    trace_write("%s: status %d", arguments[0], r);
+    return r;
 }

@@ -12,6 +12,7 @@
 #include "base/cli/help.h"
 #include "base/macro.h"
 #include "base/os/secrets.h"
+#include "base/os/trace.h"
 #include "base/os/version.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/applied.h"
@@ -232,6 +233,8 @@ static int run_line(const struct cli_line *line, char **argv)
     }
     while (*++argv) /* No command takes a secret as an argument. */
         strbuf_add_item(&text, " ", "%s", *argv);
+    if (cli_line_has(line, "--verbose"))
+        trace_enable();
     umask(022);
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */
     const int status = run_command(&call);

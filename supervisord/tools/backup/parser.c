@@ -13,6 +13,7 @@
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/os/system.h"
+#include "base/os/trace.h"
 
 #define PARSER_USER "nobody"
 
@@ -127,6 +128,7 @@ int backup_parser_start(struct backup_parser **ret_parser, struct err *err)
         return err_set_from_errno(err, "cannot create a socket");
     launch.socket_fd = fds[1];
     struct backup_parser *parser = malloc(sizeof(*parser));
+    trace_program((const char *[]){launch.program, BACKUP_PARSER_COMMAND, NULL});
     const int exit_fd = parser ? process_start_child(execute, &launch, NULL) : -ENOMEM;
     close(fds[1]);
     if (exit_fd < 0) {

@@ -18,6 +18,7 @@
 #include "base/os/mount.h"
 #include "base/os/options.h"
 #include "base/os/secrets.h"
+#include "base/os/trace.h"
 #include "base/registry_environment.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
@@ -166,6 +167,8 @@ static int run_gc_job(int argc, char **argv)
     struct err err = {""};
     int r = gc_run_receive_job(STDIN_FILENO, &job, rules, &err);
 
+    if (r == 0 && job.is_traced)
+        trace_enable();
     if (r == 0)
         r = read_registry_storage_config(argc, argv, &config, &err);
     if (r == 0)

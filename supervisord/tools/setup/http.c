@@ -15,6 +15,7 @@
 #include "base/net/curl_options.h"
 #include "base/net/s3.h"
 #include "base/net/s3_response.h"
+#include "base/net/trace_curl.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
@@ -174,6 +175,7 @@ static int run_transfer(CURL *curl, const char *endpoint, struct setup_http_resp
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, curl_error);
     const CURLcode curl_result = curl_easy_perform(curl);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
+    trace_curl_write(curl, curl_result, false);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
     curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     reply->retry_after_s = retry_after_s;

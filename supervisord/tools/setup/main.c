@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/secrets.h"
+#include "base/os/trace.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/setup/setup.h"
@@ -66,6 +67,8 @@ static int run(const struct setup_options *options, char **argv, struct err *err
 
     if (geteuid() != 0)
         return err_set(err, EPERM, "this command must run as root");
+    if (options->is_verbose)
+        trace_enable();
     umask(022);
     setup_interrupt_init();
     setvbuf(stdout, NULL, _IOLBF, 0); /* Progress must appear in order with errors. */

@@ -14,6 +14,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/os/trace.h"
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 
@@ -392,6 +393,7 @@ static int copy_file(struct store *store, const char *source_key, const char *ta
     char path[STORE_KEY_BYTES + sizeof(".new")];
     int r = scope.result < 0 ? scope.result : store_begin_request(store);
 
+    trace_write("copy %s to %s", source_key, target_key);
     (void)size_bytes;
     if (r < 0)
         return r;
@@ -456,6 +458,7 @@ static int complete_upload(struct store *store, struct store_upload *upload)
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
+    trace_write("complete %s", upload->key);
     if (scope.result < 0)
         return scope.result;
     if (fsync(upload->fd) < 0 || rename(get_upload_path(upload).text, upload->key) < 0)
@@ -479,9 +482,19 @@ static void abort_upload(struct store *store, struct store_upload *upload)
 /* Each file was flushed before it got its name, but the directories were not. */
 static int flush(struct store *store)
 {
+    trace_write("flush the directory");
     return syncfs(((struct directory_store *)store)->tree_fd) < 0
                ? err_set_from_errno(store->err, "cannot flush the storage's file system")
                : 0;
+}
+
+static const char *describe_request(const struct store_request *request)
+{
+    if (request->verb == STORE_DELETE)
+        return "delete";
+    if (request->verb == STORE_WRITE || request->verb == STORE_WRITE_PART)
+        return "write";
+    return request->verb == STORE_READ || store_get_range_length(request) > 0 ? "read" : "list";
 }
 
 static int run_request(struct store *store, struct store_request *request,
@@ -489,6 +502,7 @@ static int run_request(struct store *store, struct store_request *request,
 {
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
+    trace_write("%s %s", describe_request(request), request->key);
     if (scope.result < 0)
         return scope.result;
     if (request->verb == STORE_DELETE)
@@ -529,6 +543,7 @@ static int write_file(struct store *store, const char *key, const char *content)
                                                .flags = FILE_REPLACE_FSYNC_FILE};
     CLEANUP(leave_scope) const struct scope scope = enter_tree(store);
 
+    trace_write("write %s", key);
     if (scope.result < 0)
         return scope.result;
     const int r = has_lock || store->policy.allows_unlocked_writes

@@ -12,6 +12,7 @@
 
 #include "base/macro.h"
 #include "base/net/ca_store_curl.h"
+#include "base/net/trace_curl.h"
 #include "base/strbuf.h"
 
 #define REQUEST_TIMEOUT_NS   (30 * NS_PER_S)
@@ -243,6 +244,7 @@ void store_http_finish(struct store_http_client *http, CURLcode code)
 {
     int64_t time_ns;
 
+    trace_curl_write(http->curl, code, true); /* The signature is in a header. */
     http->response.curl_result = code;
     if (code == CURLE_OK)
         curl_easy_getinfo(http->curl, CURLINFO_RESPONSE_CODE, &http->response.status);

@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/net/curl_options.h"
+#include "base/net/trace_curl.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
 #include "supervisord/settings/managed_store.h"
@@ -52,6 +53,7 @@ static CURLcode perform(const struct admin_api *api, const char *call, const cha
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
     const CURLcode code = curl_easy_perform(curl);
     curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, ret_status);
+    trace_curl_write(curl, code, false);
     curl_easy_cleanup(curl);
     return code;
 }

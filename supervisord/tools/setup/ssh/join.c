@@ -7,6 +7,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
+#include "base/os/trace.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/prompt.h"
 
@@ -26,6 +27,7 @@ static int execute_script(const struct script *script, struct err *err)
     CLEANUP(cleanup_close) const int write_fd = fds[1];
     if (dprintf(write_fd, "%s\n", script->token) < 0 || dup2(read_fd, STDIN_FILENO) < 0)
         return err_set_from_errno(err, "cannot pass the token to join-nodes");
+    trace_program((const char *const *)script->argv);
     execv(script->path, script->argv);
     return err_set_from_errno(err, "cannot run join-nodes");
 }

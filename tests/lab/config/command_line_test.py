@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The syntax that all commands share, the warning for an empty argument, and --verbose, with real programs."""
+
+import json
+import re
+
+import pytest
+
+import registry
+from garage import GarageCluster
+from machine import wait_for
+from shared_config import COMMAND_S, path_of
+
+pytestmark = pytest.mark.cluster(make=GarageCluster)
+
+
+def ctl(cluster, *words):
+    return cluster.nodes[0].ctl(*words, seconds=COMMAND_S)
+
+
+def test_an_empty_argument_keeps_its_meaning_and_warns(cluster):
+    done = ctl(cluster, "pause", "", "30m")
+    assert "paused until" in done.stdout and done.stderr.endswith("without NODE, pause uses this node, n1.\n")
+    assert "without FOR, pause uses no time limit" in ctl(cluster, "pause", "n1", "").stderr
+    assert "all registries" in ctl(cluster, "clear", "failures", "").stderr
+    assert "the only registry, registry" in ctl(cluster, "gc", "", "--dry-run").stderr
+    for words in (("resume", "", "n1"), ("resume", "n1", ""), ("show", "probes", "")):
+        assert not ctl(cluster, *words).stderr
+
+
+def test_json_can_precede_or_follow_the_command(cluster):
+    for line in ("show version", "configcheck", "user list"):
+        before, after = ctl(cluster, "--json", *line.split()), ctl(cluster, *line.split(), "--json")
+        assert json.loads(before.stdout) == json.loads(after.stdout)
+    assert [node["name"] for node in json.loads(ctl(cluster, "node", "list", "--json").stdout)] == ["n1", "n2", "n3"]
+    assert json.loads(ctl(cluster, "key", "check", "/etc/regha/cluster.key", "--json").stdout)["fingerprint"]
+
+
+def test_verbose_traces_without_secrets(cluster):
+    node = cluster.nodes[0]
+    node.run("mkdir", "/media/backup")
+    key = json.loads(ctl(cluster, "backup", "init", "/media/backup", "--json").stdout)["recovery_key"]
+    assert "trace " not in ctl(cluster, "backup").stderr
+    trace = ctl(cluster, "backup", "--verbose").stderr
+    assert re.search(r"Z GET \S+prefix=\S+: status 200", trace) and "Z write " in trace and "Z run " in trace, trace
+    ctl(cluster, "gc", "--grace=1h", "--dry-run", "--verbose")
+    wait_for("the trace of gc", lambda: "Z GET " in node.log_text(), 30)
+    secret = re.search(r"secretkey: \W?([\w-]+)", path_of(node, registry.PATH).read_text())[1]
+    assert not any(text in trace + node.log_text() for text in (key, secret))
