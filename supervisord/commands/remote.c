@@ -24,29 +24,30 @@ static void add_word(struct strbuf *line, const char *word)
     strbuf_add(line, "\"");
 }
 
-/* Older nodes need the table's order, and know neither "--name=value" nor the general options. */
+/* Older nodes know neither "--name=value" nor --yes, and need the arguments first and a reason last. */
 static void format_command_line(const struct command_call *call, struct strbuf *line)
 {
-    const struct cli_table_options accepted = cli_table_list_options(call->line.command);
+    const char *last_option = NULL, *word;
 
     strbuf_add(line, call->definition->name);
     for (size_t i = 0; i < call->line.argument_count; i++)
         add_word(line, call->line.arguments[i]);
-    for (size_t i = 0; i < accepted.specific_count; i++) {
-        const struct cli_option *option = accepted.options[i];
-        const char *value = cli_line_get(&call->line, option->name);
+    for (size_t i = 0; i < call->line.option_count; i++) {
+        const struct cli_option *option = call->line.options[i].option;
 
-        if (!value)
-            continue;
-        add_word(line, option->name);
         if (option->type == CLI_WORDS) {
-            for (size_t cursor = 0;
-                 (value = cli_line_get_next(&call->line, option->name, &cursor));)
-                add_word(line, value);
-        } else if (option->placeholder) {
-            add_word(line, value);
+            last_option = option->name;
+        } else if (strcmp(option->name, "--yes") != 0) {
+            add_word(line, option->name);
+            if (option->placeholder)
+                add_word(line, call->line.options[i].value);
         }
     }
+    if (!last_option)
+        return;
+    add_word(line, last_option);
+    for (size_t cursor = 0; (word = cli_line_get_next(&call->line, last_option, &cursor));)
+        add_word(line, word);
 }
 
 /* Copies the reply, replacing control characters because it is shown on terminals. */

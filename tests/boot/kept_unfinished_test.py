@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """This build finishes an adoption, a move and a rebuild that an earlier release began for the recommended cluster."""
 
+import json
+
 import pytest
 
 from kept_store import (
@@ -72,3 +74,19 @@ def test_rebuild(cluster, part):
     first.shell("reghactl wait 1h redundant; reghactl restore")
     cluster.log_in((part / "password").read_text().strip())
     check_images(cluster, part)
+
+
+@pytest.mark.parametrize("part", [ROOT / "tests/kept/6e95bff9/move"], ids=["6e95bff9"])
+def test_snapshot_of_a_move_rebuilds_into_the_prepared_garage(cluster, part):
+    first = cluster.nodes["n1"]
+    wait_for("move-unfinished", lambda: "move-unfinished" in first.try_shell("reghactl -j show health")[1], 180, 1)
+    renew_certificate(first)
+    first.shell("mkdir /run/backup; reghactl -j backup init /run/backup >init.json; reghactl backup")
+    key = json.loads(first.read("/root/init.json"))["recovery_key"]
+    cluster.on_all(lambda node: node.shell(f"reghactl reset --yes --force; rm -rf {OLD_DIRECTORY}/docker"))
+    output = first.shell(f"echo {key} | reghactl setup --yes --restore /run/backup")
+    cluster.paste_join_line(output, *FIRST_NODES[1:])
+    first.shell("reghactl wait 4m redundant; reghactl restore")
+    cluster.log_in((part / "password").read_text().strip())
+    check_images(cluster, part)
+    assert not first.path(f"{OLD_DIRECTORY}/docker").exists()

@@ -40,7 +40,7 @@ def check_refusals(nodes, state):
 
 def rebuild(nodes, state, snapshot):
     nodes.erase()
-    output = nodes.shell(f"{REBUILD} 2>&1", snapshot["key"])
+    output = nodes.shell(f"reghactl setup --yes --restore {BACKUP} 2>&1", snapshot["key"])
     check("only an adoption warns", ("images may be missing" in output) == (state == "adoption"), output)
     nodes.serve()
     check_refusals(nodes, "rebuild")
@@ -85,8 +85,28 @@ def the_cutover_writes_a_snapshot(nodes, _):
     check("the newest snapshot is from after the cutover", STORE in output and "cutover" not in output, output)
 
 
+def an_adoption_for_port_443_rebuilds_with_the_node_proxy(nodes, _):
+    """The lab has no nginx, so only the files are checked."""
+    config = "/etc/regha/registry/config.yml"
+    key = nodes.write_snapshot("adoption")["key"]
+    nodes.shell(rf"sed -i 's/^\( *\)reghaport: .*/\1reghaport: 443\n\1reghaproxy: true/' {config}")
+    nodes.shell("reghactl apply; reghactl backup")
+    nodes.erase()
+    nodes.shell(f"unshare -m sh -ec 'mount -t tmpfs sbin /usr/sbin; cp /bin/true /usr/sbin/nginx; {REBUILD}'", key)
+    text = nodes.path(config).read_text()
+    check("the node proxy serves pushes", "nodeproxy: true" in text and "readonly" not in text, text)
+
+
+LONG_PARTS = (
+    own_snapshots,
+    refusals,
+    the_cutover_writes_a_snapshot,
+    an_adoption_for_port_443_rebuilds_with_the_node_proxy,
+)
+
+
 def run(nodes):
-    long_parts = [own_snapshots, refusals, the_cutover_writes_a_snapshot] if "--all" in sys.argv else []
+    long_parts = LONG_PARTS if "--all" in sys.argv else []
     facts = json.loads((nodes.samples / "facts.json").read_text())
     return stage.run_parts([kept_snapshots, *long_parts], nodes, facts)
 

@@ -234,7 +234,7 @@ static int read_word(struct parser *parser, const char *word)
         return read_value(parser, parser->takes_rest, word);
     if (is_argument(parser, word))
         return read_argument(parser, word);
-    if (strcmp(word, "--") == 0) {
+    if (parser->has_getopt_rules && strcmp(word, "--") == 0) {
         parser->have_options_ended = true;
         return 0;
     }

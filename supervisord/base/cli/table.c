@@ -203,7 +203,7 @@ const struct cli_command cli_table_entries[] = {
      .summary = "list the deleted images that can be restored, or restore them",
      .example = "undelete ci/app:v1",
      .arguments = {OPTIONAL_REGISTRY,
-                   {"IMAGE", CLI_TEXT, .is_optional = true, .if_empty = "all deleted images"}},
+                   {"IMAGE", CLI_TEXT, .is_optional = true, .if_empty = "all that the options select"}},
      .options = CLI_OPTIONS(
         {"--run", "RUN", .help = "restore what one run of garbage collection removed"},
         {"--dry-run", .help = "only list what would be restored"},

@@ -2,10 +2,12 @@
 #include "supervisord/tools/ctl/empty.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include <json-c/json.h>
 
 #include "base/cleanup.h"
+#include "base/duration.h"
 #include "supervisord/tools/ctl/client.h"
 
 #define NAME_BYTES 64
@@ -50,34 +52,61 @@ static void warn_of_argument(const struct ctl_session *session, const struct cli
             has_name ? name : "");
 }
 
-/* The arguments that the line lacks are taken to begin at its first empty word. */
-static void warn_of_arguments(const struct ctl_session *session, const struct cli_line *line)
+/* Whether the only argument of a command with two is the second one, as in `pause 30m`. */
+static bool omits_first_argument(const struct ctl_session *session, const struct cli_line *line)
 {
-    const size_t count = cli_table_count_arguments(line->command);
-    size_t first_empty = 0, later_count = line->surplus_word && line->surplus_word[0] != '\0';
+    const struct cli_argument *expected = line->command->arguments;
+    char name[NAME_BYTES];
+    int64_t duration_ns;
 
-    while (first_empty < line->argument_count && line->arguments[first_empty][0] != '\0')
-        first_empty++;
-    if (first_empty == line->argument_count)
-        return;
-    for (size_t i = first_empty; i < line->argument_count; i++)
-        later_count += line->arguments[i][0] != '\0';
-    for (size_t i = first_empty; i + later_count < count; i++)
-        warn_of_argument(session, line->command, &line->command->arguments[i]);
+    if (line->argument_count != 1 || cli_table_count_arguments(line->command) != 2)
+        return false;
+    if (!expected[1].is_optional)
+        return true;
+    if (expected[0].type == CLI_NODE)
+        return duration_parse(line->arguments[0], &duration_ns) == 0;
+    return query_default_name(session, expected[0].type, name) &&
+           strcmp(name, line->arguments[0]) != 0;
 }
 
-void ctl_empty_warn(const struct ctl_session *session, const struct cli_line *line)
+static void warn_of_value(const struct cli_line *line, const char *option, const char *meaning)
 {
-    if (!line->command || line->command->is_read_only)
-        return;
-    warn_of_arguments(session, line);
-    for (size_t i = 0; i < line->option_count; i++) {
-        const struct cli_option *option = line->options[i].option;
-        const char *meaning =
-            line->command->program == CLI_REGHAD ? "the next word" : option->if_empty;
+    if (meaning && meaning[0] != '\0')
+        fprintf(stderr, "Warning: the value of %s is empty, so %s uses %s.\n", option,
+                line->command->name, meaning);
+}
 
-        if (option->placeholder && line->options[i].value[0] == '\0' && meaning)
-            fprintf(stderr, "Warning: the value of %s is empty, so %s uses %s.\n", option->name,
-                    line->command->name, meaning);
+static bool is_blank(const char *word)
+{
+    return word[strspn(word, " \t")] == '\0';
+}
+
+void ctl_empty_warn_of_dropped_words(const struct ctl_session *session, char *const *words,
+                                     size_t count)
+{
+    char *sent_words[CLI_LINE_ARGUMENTS_MAX];
+    struct cli_line_input sent = {sent_words, .programs = CLI_REGHAD};
+    struct cli_line line;
+
+    for (size_t i = 0; i < count && sent.count < CLI_LINE_ARGUMENTS_MAX; i++)
+        if (!is_blank(words[i]))
+            sent_words[sent.count++] = words[i];
+    if (sent.count == count || cli_line_parse(&sent, &line) < 0 || line.command->is_read_only)
+        return;
+    for (size_t i = 1; i < count; i++)
+        if (is_blank(words[i]))
+            warn_of_value(&line, words[i - 1], cli_line_get(&line, words[i - 1]));
+    if (omits_first_argument(session, &line)) {
+        warn_of_argument(session, line.command, &line.command->arguments[0]);
+        return;
     }
+    for (size_t i = line.argument_count; i < cli_table_count_arguments(line.command); i++)
+        warn_of_argument(session, line.command, &line.command->arguments[i]);
+}
+
+void ctl_empty_warn_of_values(const struct cli_line *line)
+{
+    for (size_t i = 0; i < line->option_count; i++)
+        if (line->options[i].value[0] == '\0')
+            warn_of_value(line, line->options[i].option->name, line->options[i].option->if_empty);
 }

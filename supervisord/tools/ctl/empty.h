@@ -11,7 +11,11 @@
 #include "base/cli/line.h"
 #include "supervisord/tools/ctl/session.h"
 
-/* Writes to standard error what the command acts on instead. */
-void ctl_empty_warn(const struct ctl_session *session, const struct cli_line *line);
+/* For a command of reghad: writes to standard error what it acts on without the blank words. */
+void ctl_empty_warn_of_dropped_words(const struct ctl_session *session, char *const *words,
+                                     size_t count);
+
+/* For another program, which receives the empty words and rejects most of them. */
+void ctl_empty_warn_of_values(const struct cli_line *line);
 
 #endif

@@ -250,7 +250,7 @@ static int run_command(const struct options *options, int arg_count, char **args
                                                                        : CLI_PROGRAMS_OF_REGHACTL};
     struct cli_line line;
 
-    if (strcmp(args[0], "complete") == 0)
+    if (strcmp(args[0], "complete") == 0 && (arg_count != 2 || strcmp(args[1], "--help") != 0))
         return ctl_completion_print(args + 1, input.count - 1);
     (void)cli_line_parse(&input, &line); /* The program that runs the command reports an error. */
     const int help_status = ctl_help_run(&line, arg_count, args);
@@ -258,9 +258,11 @@ static int run_command(const struct options *options, int arg_count, char **args
         return help_status;
     if (!line.command && !may_be_for_reghad(args[0]))
         return report_unknown_command(arg_count, args);
-    ctl_empty_warn(&options->session, &line);
-    if (line.command && !is_for_reghad(&line))
+    if (line.command && !is_for_reghad(&line)) {
+        ctl_empty_warn_of_values(&line);
         return run_local_command(options, &line, arg_count, args);
+    }
+    ctl_empty_warn_of_dropped_words(&options->session, args, input.count);
     if (options->watch_interval_ns > 0)
         return ctl_session_repeat_command(&options->session, args, arg_count,
                                           options->watch_interval_ns);

@@ -174,6 +174,19 @@ static const struct setup_directory *get_directory(const struct setup_plan *plan
     return plan->directory.path ? &plan->directory : NULL;
 }
 
+/* The operator may mount the directory of a rebuilt cluster only after setup. */
+static bool can_restore_into(const char *path, const char *user)
+{
+    struct setup_directory directory = {.path = path, .user = user};
+    struct err err;
+
+    if (setup_directory_inspect(&directory, &err) == 0)
+        return true;
+    fprintf(stderr, "Warning: %s\nCorrect that, and run `reghactl setup --directory %s`.\n",
+            err.text, path);
+    return false;
+}
+
 /*
  * Returns the directory to manage, or NULL. A directory that was configured by hand is left alone,
  * unless "--directory" names it or this node is new.
@@ -192,6 +205,8 @@ static const char *choose_directory(const struct setup_plan *plan, bool has_drop
         return plan->choices->answers.directory;
     if (strcmp(plan->registry.storage_driver, "filesystem") != 0 || configured[0] == '\0')
         return NULL;
+    if (plan->step == SETUP_STEP_RESTORE && !has_drop_ins)
+        return can_restore_into(configured, settings->registries[0].user) ? configured : NULL;
     return is_new_node || has_drop_ins ? configured : NULL;
 }
 

@@ -22,9 +22,11 @@ def test_an_empty_argument_keeps_its_meaning_and_warns(cluster):
     done = ctl(cluster, "pause", "", "30m")
     assert "paused until" in done.stdout and done.stderr.endswith("without NODE, pause uses this node, n1.\n")
     assert "without FOR, pause uses no time limit" in ctl(cluster, "pause", "n1", "").stderr
+    assert "this node, n1" in ctl(cluster, "pause", "30m", " ").stderr
+    assert "--grace is empty, so gc uses 1h" in ctl(cluster, "gc", "--dry-run", "--grace", "", "1h").stderr
     assert "all registries" in ctl(cluster, "clear", "failures", "").stderr
     assert "the only registry, registry" in ctl(cluster, "gc", "", "--dry-run").stderr
-    for words in (("resume", "", "n1"), ("resume", "n1", ""), ("show", "probes", "")):
+    for words in (("resume", "", "", "n1"), ("resume", "n1", ""), ("show", "probes", "")):
         assert not ctl(cluster, *words).stderr
 
 
@@ -33,15 +35,23 @@ def test_json_can_precede_or_follow_the_command(cluster):
         before, after = ctl(cluster, "--json", *line.split()), ctl(cluster, *line.split(), "--json")
         assert json.loads(before.stdout) == json.loads(after.stdout)
     assert [node["name"] for node in json.loads(ctl(cluster, "node", "list", "--json").stdout)] == ["n1", "n2", "n3"]
-    assert json.loads(ctl(cluster, "key", "check", "/etc/regha/cluster.key", "--json").stdout)["fingerprint"]
+    assert json.loads(ctl(cluster, "key", "create", "/etc/new.key", "--json").stdout)["fingerprint"]
+
+
+def test_a_forwarded_command_has_the_syntax_of_older_nodes(cluster):
+    active = cluster.wait_primary()
+    other = next(node for node in cluster.nodes if node is not active)
+    assert json.loads(other.ctl("failover", "--force=test", "to", active.name, "--yes", "--json").stdout)["status"] == 0
+    expected = f"command=failover registry to {active.name} --force test\n"
+    wait_for("the received line", lambda: expected in re.sub(r'["\\]', "", active.log_text()), 30)
 
 
 def test_verbose_traces_without_secrets(cluster):
     node = cluster.nodes[0]
     node.run("mkdir", "/media/backup")
     key = json.loads(ctl(cluster, "backup", "init", "/media/backup", "--json").stdout)["recovery_key"]
-    assert "trace " not in ctl(cluster, "backup").stderr
-    trace = ctl(cluster, "backup", "--verbose").stderr
+    assert "trace " not in ctl(cluster, "backup", "--confirm").stderr
+    trace = ctl(cluster, "backup", "--confirm", "--verbose").stderr
     assert re.search(r"Z GET \S+prefix=\S+: status 200", trace) and "Z write " in trace and "Z run " in trace, trace
     ctl(cluster, "gc", "--grace=1h", "--dry-run", "--verbose")
     wait_for("the trace of gc", lambda: "Z GET " in node.log_text(), 30)

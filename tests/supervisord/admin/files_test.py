@@ -281,7 +281,7 @@ def wrong_arguments_and_help_change_nothing(stage):
     before = state()
     commands = names(stage.sh("reghactl help --all").stdout) - names((ROOT / "tests/golden/help.txt").read_text())
     expect({"apply", "stop", "setup", "key rotate"} <= commands, f"the commands: {commands}")
-    for name in sorted(commands):
+    for name in sorted(commands - {"complete"}):  # That one takes any words.
         example = re.search(r"^Example: reghactl ([^>\n]*)", stage.sh(f"reghactl {name} --help").stdout, re.M)[1]
         example = example.replace(" --dry-run", "")
         stage.sh(f"reghactl {example} --help; reghactl {name} -h")

@@ -67,12 +67,16 @@ static void test_secrets_are_neither_recorded_nor_restored(void **state)
                 "storage: {s3: {secretkey: hidden}, new: {x: hidden}}\n"
                 "http: {secret: hidden, headers: {X-Token: [hidden]}}\n"
                 "notifications: {endpoints: [{headers: {X-Sig: [hidden]}}]}\n"
-                "health: {http: [{uri: 'http://u:hidden@localhost'}]}\n")};
+                "health: {http: [{uri: 'http://localhost/hidden'}]}\n")};
 
     (void)state;
     assert_null(memmem(plan.wanted.bytes, plan.wanted.length, "hidden", 6));
     assert_true(admin_values_is_withheld(admin_values_find(plan.wanted, YAML "http.secret")));
     assert_null(admin_plan_find_change(&plan));
+
+    const struct admin_values patterns = flatten(
+        "gc = { retention = ( { keep_tags = ( \"*-passed\", \"latest\" ); } ); };", "version: 0.1");
+    assert_non_null(memmem(patterns.bytes, patterns.length, "latest", 6));
 }
 
 static void test_access_store_and_state_stay_in_both_directions(void **state)

@@ -136,6 +136,7 @@ static void test_errors_name_the_wrong_word(void **unused)
     static const char *const cases[][2] = {
         {"user add ci --rol=pull", "unknown option \"--rol\"; the closest match is --role"},
         {"node remove n3 --dryrun", "unknown option \"--dryrun\"; the closest match is --dry-run"},
+        {"node remove -- n3 --dry-run", "unknown option \"--\""},
         {"drain -force", "unknown option \"-force\"; the closest match is --force"},
         {"backup lst", "unexpected argument \"lst\"; the closest match is list"},
         {"registry restrat", "unexpected argument \"restrat\"; the closest match is restart"},

@@ -76,14 +76,16 @@ static bool may_be_secret(const char *key, const char *value)
     const enum admin_rule rule = admin_rule_find(key);
     CLEANUP(cleanup_free_string) char *redacted = redact_copy(value);
 
+    /* A pattern such as "*-auth" looks like an option with a secret. */
+    if (rule == ADMIN_RULE_RESTORE && strstr(key, "].gc."))
+        return false;
     if (rule == ADMIN_RULE_NONE || rule == ADMIN_RULE_SECRET || !redacted ||
         strcmp(redacted, value) != 0)
         return true;
     if (!string_has_prefix(key, ADMIN_VALUES_YAML_LIST))
         return false;
-    /* A request header of a webhook or a health check can carry a secret under any name. */
     const char *name = strrchr(key, '.');
-    return redact_is_secret_name(name, strlen(name)) || strstr(value, "\"headers\":");
+    return redact_is_secret_name(name, strlen(name));
 }
 
 static void add_value(struct writer *writer, const char *key, const char *value)

@@ -67,6 +67,8 @@ static const struct row {
     /* Drivers and plugins define their own keys, so an unlisted key may hold a secret. */
     {"config.yml.", ADMIN_RULE_KEEP,
      "version compatibility validation policy proxy.remoteurl proxy.ttl"},
+    /* The URL or any header of a request can be a secret. */
+    {"config.yml.", ADMIN_RULE_SECRET, "notifications.endpoints health.http"},
     {"config.yml.", ADMIN_RULE_RESTORE, "loglevel notifications health catalog tags"},
     {"config.yml.log.", ADMIN_RULE_RESTORE, "level formatter fields accesslog reportcaller"},
     {"config.yml.auth.", ADMIN_RULE_KEEP, "htpasswd token.realm token.service token.issuer"},

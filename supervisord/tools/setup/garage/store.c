@@ -237,8 +237,8 @@ static int choose_for_takeover(const struct setup_machine *machine, struct setup
 static bool rebuilds_into_prepared_garage(const struct setup_machine *machine,
                                           const struct setup_choices *choices)
 {
-    return setup_machine_is_being_rebuilt(machine) && !uses_created_garage(machine) &&
-           choices->answers.directory[0] == '\0' &&
+    return setup_machine_is_being_rebuilt(machine) && !admin_shared_is_enabled() &&
+           !uses_created_garage(machine) && choices->answers.directory[0] == '\0' &&
            !setup_edits_changes_storage(machine, &choices->answers);
 }
 

@@ -13,6 +13,17 @@ static size_t count_nodes(const struct admin_target *target, const struct setup_
     return given->answers.node_count > 0 ? given->answers.node_count : target->settings->node_count;
 }
 
+/* A Garage that the registry does not use yet has no `store.kind`. It needs three nodes. */
+static bool abandons_prepared_garage(const struct admin_target *target,
+                                     const struct setup_choices *given)
+{
+    const struct settings_store *store = &target->registry->store;
+
+    return store->managed_directory[0] != '\0' && store->kind != STORE_KIND_GARAGE &&
+           (given->answers.directory[0] != '\0' || given->answers.minio_url[0] != '\0' ||
+            count_nodes(target, given) < MANAGED_STORE_COPIES);
+}
+
 /* Several nodes cannot use the old registry's directory, so without another storage the move remains. */
 static int end_takeover(const struct admin_target *target, const struct setup_choices *given,
                         struct err *err)
@@ -70,10 +81,7 @@ int setup_rebuild_states_end(struct admin_target *target, const struct setup_cho
     for (enum cli_state state = 0; r == 0 && state < CLI_STATE_COUNT; state++)
         if (cluster_state_is(target->registry, state))
             r = end_state(state, target, given, is_source, err);
-    /* A growing cluster has only prepared its Garage, which cannot work on so few nodes. */
-    if (r == 0 && target->registry->store.managed_directory[0] != '\0' &&
-        target->settings->node_count < MANAGED_STORE_COPIES &&
-        count_nodes(target, given) < MANAGED_STORE_COPIES)
+    if (r == 0 && abandons_prepared_garage(target, given))
         r = admin_target_set_conf(target, "store.managed_directory", NULL, err);
     return r;
 }

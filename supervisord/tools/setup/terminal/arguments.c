@@ -179,17 +179,18 @@ static int convert_values(const struct parser *parser)
 
     if (copy_values(&parser->line, given, &err) < 0)
         return report_usage_error(parser, err.text);
-    if (is_command(&parser->line, "store move") &&
-        setup_choices_name_storage(given) == cli_line_has(&parser->line, "--end"))
-        return report_usage_error(
-            parser, "give either a new storage (--create-store, --directory or --s3) or --end");
     setup_answers_normalize_url(&given->answers);
     setup_answers_remove_trailing_slashes(given->metadata_directory);
     given->constrains_ca = given->requires_constrained_ca;
     given->enables[SETUP_FEATURE_TLS] |= given->certificate_path || given->dns_name_count > 0 ||
                                          given->public_name[0] != '\0' || given->constrains_ca;
     given->enables[SETUP_FEATURE_LOGIN] = given->login_user[0] != '\0';
-    return read_secret_key(parser);
+    const int status = read_secret_key(parser);
+    if (status == 0 && is_command(&parser->line, "store move") &&
+        setup_choices_name_storage(given) == cli_line_has(&parser->line, "--end"))
+        return report_usage_error(
+            parser, "give either a new storage (--create-store, --directory or --s3) or --end");
+    return status;
 }
 
 /* Combinations of options. */
