@@ -23,6 +23,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->text[0] = '\0';
     state->cause_text_offset = 0;
     state->certificate_expiry_s = 0;
+    state->certificate_lifetime_s = 0;
     state->client_view = (struct probe_client_view){.is_open = false};
     state->has_offline_storage_nodes = false;
     state->storage_test_skipped = state->are_credentials_rejected = false;

@@ -160,6 +160,7 @@ struct probe_state {
     bool are_credentials_rejected; /* The registry did not accept the probe's credentials. */
     /* Registry and http probes: expiry of the server's certificate as Unix time; 0 if unknown. */
     int64_t certificate_expiry_s;
+    int64_t certificate_lifetime_s;
     struct probe_client_view client_view; /* Only if `params.registry_name` is set. */
     bool is_applicable;
     /*

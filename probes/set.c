@@ -102,6 +102,7 @@ static bool end_step(struct probe *probe, enum probe_transfer_result transfer_re
     }
     if (observation.http != NULL && verdict.server_responded) {
         probe->state.certificate_expiry_s = observation.http->certificate_expiry_s;
+        probe->state.certificate_lifetime_s = observation.http->certificate_lifetime_s;
         probe->state.client_view = observation.http->client_view;
     }
     probe->prober->ops->stop(probe->prober, now);

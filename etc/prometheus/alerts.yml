@@ -248,6 +248,24 @@ groups:
           description: "Anyone who reaches it can pull, push and delete images. Restore the auth section of config.yml."
           runbook: "man regha-troubleshoot, entry ReghaLoginLost"
           runbook_url: "man/regha-troubleshoot.7.md#reghaloginlost"
+      - alert: ReghaCertificateExpiring
+        expr: regha_certificate_expiry_timestamp_seconds - time() < clamp_max(0.35 * regha_certificate_lifetime_seconds, 21 * 86400)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of registry {{ $labels.registry }} on {{ $labels.instance }} expires soon"
+          description: "Clients reject an expired certificate. 'reghactl show health' gives the cause of a failed renewal."
+          runbook: "man regha-troubleshoot, entry ReghaCertificateExpiring"
+          runbook_url: "man/regha-troubleshoot.7.md#reghacertificateexpiring"
+      - alert: ReghaRenewalFailed
+        expr: regha_health_issues{code="renewal-failed"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has failed to renew the certificate"
+          description: "No other node has renewed it since. 'reghactl show health' gives the reason."
+          runbook: "man regha-troubleshoot, entry ReghaRenewalFailed"
+          runbook_url: "man/regha-troubleshoot.7.md#regharenewalfailed"
       - alert: ReghaBackupFailed
         expr: regha_health_issues{code=~"backup-failed|backup-overdue|second-site-behind"} > 0
         for: 15m

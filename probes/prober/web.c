@@ -212,6 +212,7 @@ static void inspect_server(struct http_prober *http, const struct probe_reply *r
     if (chain == NULL)
         return;
     http->observation.certificate_expiry_s = certificate_read_expiry(chain, strlen(chain));
+    http->observation.certificate_lifetime_s = certificate_read_lifetime(chain, strlen(chain));
     if (params->test_image_pull)
         check_certificate_name(http, chain);
     if (params->pins_registry_key && http->step == PROBE_STEP_FIRST_REQUEST &&
@@ -442,6 +443,7 @@ static void begin_attempt(struct http_prober *http, struct monotime now)
         .token_state = get_token_state(http->token, now),
         .cert_name_mismatch = http->observation.cert_name_mismatch,
         .client_view = http->observation.client_view,
+        .certificate_lifetime_s = http->observation.certificate_lifetime_s,
         .certificate_expiry_s = http->observation.certificate_expiry_s};
 
     if (next.reuses_challenge)

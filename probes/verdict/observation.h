@@ -102,6 +102,7 @@ struct probe_http_observation {
      */
     bool cert_name_mismatch;
     int64_t certificate_expiry_s; /* Expiry of that certificate as Unix time; 0 if unknown. */
+    int64_t certificate_lifetime_s;
     struct probe_client_view client_view;
     bool expects_pinned_key; /* The registry's key is known, and all nodes should serve it. */
     /* Result of checking the body of this step. */

@@ -120,6 +120,7 @@ enum tag {
     TLV_FOLLOWED_TIMES = 52,    /* Like TLV_GC_TIMES. */
     TLV_PROXY_FILES = 57,       /* The members of struct proxy_report_hashes (4 bytes each). */
     TLV_BACKUP_FAILURES = 61,   /* Like TLV_GC_POSTPONEMENTS. */
+    TLV_CERTBOT_FAILURES = 73,  /* Like TLV_GC_TIMES. */
 };
 
 #define REGISTRY_OFFSET(member) offsetof(struct peer_status_registry, member)
@@ -486,6 +487,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_times(&writer, status, TLV_FOLLOWED_TIMES, REGISTRY_OFFSET(followed_s));
     encode_flags(&writer, status, TLV_BACKUP_FAILURES, REGISTRY_OFFSET(cannot_back_up));
     encode_flags(&writer, status, TLV_FROZEN_REGISTRIES, REGISTRY_OFFSET(is_frozen));
+    encode_times(&writer, status, TLV_CERTBOT_FAILURES, REGISTRY_OFFSET(certbot_failure_s));
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
     tlv_put_number(&writer, status->gc_removal_name_hash, 4);
@@ -789,6 +791,8 @@ static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct pee
         parse_flags(tlv, status, REGISTRY_OFFSET(is_frozen));
     else if (tag == TLV_FOLLOWED_TIMES)
         parse_times(tlv, status, REGISTRY_OFFSET(followed_s));
+    else if (tag == TLV_CERTBOT_FAILURES)
+        parse_times(tlv, status, REGISTRY_OFFSET(certbot_failure_s));
 }
 
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)

@@ -79,6 +79,8 @@ struct peer_status_registry {
     uint32_t gc_success_s;     /* End of the cluster's last successful collection; 0 if unknown. */
     uint32_t followed_s;       /* Time of the snapshot that a second site serves; 0 if unknown. */
     uint32_t backup_success_s; /* Start of the cluster's last successful backup; 0 if unknown. */
+    /* When certbot last failed on this node for the current certificate, or 0. */
+    uint32_t certbot_failure_s;
 };
 
 /* A node's result for a probe of a resource that all nodes use, such as the storage. */

@@ -331,7 +331,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     host_watch_poll_edits(core, now);
     name_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);
-    core_renewal_request_if_expired(core, now);
+    core_renewal_poll(core, now);
     gc_coordinator_run_periodic_checks(core, now);
     core_backup_poll(&core->world, now);
     other_vrrp_daemon_poll(core, now);

@@ -133,6 +133,9 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
         registry->cannot_back_up = world->registries[i]->backup_findings.needs_other_node;
+        if (world->registries[i]->renewal_failure.needs_other_node)
+            registry->certbot_failure_s =
+                (uint32_t)(world->registries[i]->renewal_failure.wall_ns / NS_PER_S);
         registry->is_frozen = freeze_is_registry_frozen(core, world->registries[i]);
         registry->followed_s = (uint32_t)(world->registries[i]->followed_wall_ns / NS_PER_S);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* renewal - has root renew a certificate that has expired, as after a long shutdown. */
+/*
+ * renewal - collects the nodes' failed renewals, and has root renew a certificate outside the hourly
+ * timer: if it has expired, as after a long shutdown, or if this node stands in (policy/renewal.h).
+ */
 #ifndef SUPERVISORD_CORE_RENEWAL_H
 #define SUPERVISORD_CORE_RENEWAL_H
 
 #include "supervisord/core/state/state.h"
 
-/* Call every second. Only the Active node requests the renewal, once a majority can commit it. */
-void core_renewal_request_if_expired(struct core *core, struct monotime now);
+void core_renewal_poll(struct core *core, struct monotime now); /* Call once per second. */
 
 #endif

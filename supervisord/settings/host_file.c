@@ -38,8 +38,10 @@ static int file_read_check(void *argument)
     reply.result = file_read(request->path, FILE_BYTES_MAX, &file, &err);
     const int64_t expiry_s =
         reply.result == 0 ? certificate_read_expiry(file.bytes, file.length_bytes) : 0;
-    if (expiry_s != 0)
-        reply.cert_validity_s = expiry_s - (int64_t)time(NULL);
+    const int64_t remaining_s = expiry_s - (int64_t)time(NULL);
+    if (expiry_s != 0 && remaining_s < certificate_get_warning_s(certificate_read_lifetime(
+                                           file.bytes, file.length_bytes)))
+        reply.cert_validity_s = remaining_s;
     /* The child exits now, which frees the file's buffer. */
     return write(request->reply_fd, &reply, sizeof(reply)) != sizeof(reply);
 }

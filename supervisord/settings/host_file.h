@@ -12,8 +12,8 @@
 
 /*
  * Returns 0 if `user` can read the file, a negative errno such as -ENOENT, -EACCES or -EISDIR if
- * not, or -ENOSYS if the check is not possible. For a certificate, `ret_cert_validity_s` is its
- * remaining validity, negative if it has expired; for other files it is INT64_MAX.
+ * not, or -ENOSYS if the check is not possible. For a certificate that expires soon,
+ * `ret_cert_validity_s` is its remaining validity, negative if it has expired; otherwise INT64_MAX.
  */
 int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cert_validity_s);
 

@@ -63,6 +63,7 @@ struct world_node {
     struct address unlisted_sender;
     /* When `unlisted_sender` was last seen; 0 means never. */
     struct monotime unlisted_sender_seen_at;
+    struct monotime renewal_offered_at; /* The last handover to this node for a renewal, or 0. */
     size_t active_router_count;
     /* The virtual routers for which the node is Active, according to its heartbeats. */
     struct world_node_active_router active_routers[VRRP_PEER_ROUTERS_MAX];

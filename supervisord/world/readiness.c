@@ -97,8 +97,8 @@ const struct probe_state *world_readiness_find_bucket_probe(const struct world *
     return NULL;
 }
 
-int64_t world_readiness_get_certificate_expiry(const struct world *world,
-                                               const struct world_registry *registry)
+static const struct probe_state *find_probe_with_certificate(const struct world *world,
+                                                             const struct world_registry *registry)
 {
     const struct probe_state *local = world_readiness_find_probe(world, registry);
     const struct probe_state *vip =
@@ -106,9 +106,26 @@ int64_t world_readiness_get_certificate_expiry(const struct world *world,
                       : NULL;
 
     if (local && local->certificate_expiry_s != 0)
-        return local->certificate_expiry_s;
-    if (vip && vip->certificate_expiry_s != 0)
-        return vip->certificate_expiry_s;
+        return local;
+    return vip && vip->certificate_expiry_s != 0 ? vip : NULL;
+}
+
+int64_t world_readiness_get_certificate_lifetime(const struct world *world,
+                                                 const struct world_registry *registry)
+{
+    const struct probe_state *probe = find_probe_with_certificate(world, registry);
+
+    return probe ? probe->certificate_lifetime_s : 0;
+}
+
+int64_t world_readiness_get_certificate_expiry(const struct world *world,
+                                               const struct world_registry *registry)
+{
+    const struct probe_state *local = world_readiness_find_probe(world, registry);
+    const struct probe_state *probe = find_probe_with_certificate(world, registry);
+
+    if (probe)
+        return probe->certificate_expiry_s;
     /* The registry serves plain HTTP, or it has just started and the next attempt will show. */
     if (local && local->params.type == PROBE_TYPE_REGISTRY && local->health != PROBE_HEALTH_DOWN &&
         world_readiness_is_registry_alive(registry))

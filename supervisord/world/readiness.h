@@ -67,6 +67,10 @@ bool world_readiness_is_registry_unstartable(const struct world *world,
 int64_t world_readiness_get_certificate_expiry(const struct world *world,
                                                const struct world_registry *registry);
 
+/* Returns that certificate's lifetime in seconds, or 0 if no probe can see the certificate. */
+int64_t world_readiness_get_certificate_lifetime(const struct world *world,
+                                                 const struct world_registry *registry);
+
 /* Whether the registry serves, but too slowly for its readiness probe to be up. */
 bool world_readiness_is_registry_slow(const struct world *world,
                                       const struct world_registry *registry);

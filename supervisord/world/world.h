@@ -23,6 +23,7 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/settings/node_programs.h"
+#include "supervisord/settings/renewal_report.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
@@ -176,6 +177,9 @@ struct world_registry {
     int64_t followed_wall_ns;  /* Time of the snapshot that a second site serves; 0 if unknown. */
     struct err backup_failure; /* On this node; empty if any node has succeeded since. */
     struct backup_findings backup_findings; /* Zero if another node has succeeded since. */
+    struct renewal_report
+        renewal_failure; /* On this node; zero once the certificate is replaced. */
+    struct monotime stand_in_requested_at; /* When root was last started to renew for a peer. */
     /* The current process or a draining one may have an in-memory blob descriptor cache. */
     bool may_use_cache, is_cache_use_known;
     int64_t cache_user_pid;     /* The latest process that was seen with that cache. */

@@ -23,7 +23,7 @@ from traffic import in_namespace
 
 ACME_PORT, PEBBLE_MANAGEMENT_PORT, DNS_MANAGEMENT_PORT = 14000, 15000, 8055
 SERVER = f"https://{CLIENT_ADDRESS}:{ACME_PORT}/dir"
-TURN_ON, RENEW_NOW = (block.strip() for block in blocks("Renew with certbot", "sh"))
+TURN_ON, RENEW_NOW, REHEARSE = (block.strip() for block in blocks("Renew with certbot", "sh"))
 TAKE_OVER = f"reghactl certificate certbot --from /etc/letsencrypt/renewal/{NAME}.conf"
 # Pebble cannot backdate a certificate, so this one stands for a certificate of 90 days with 20 days left.
 MAKE_DUE_CERTIFICATE = f"""
@@ -123,6 +123,18 @@ def has_expiry_warning(node):
     return "certificate-expiring" in node.output("reghactl", "-j", "show", "health")[1]
 
 
+def has_failed_renewal(node):
+    return node.status("test", "-e", "/run/regha/renewal-registry.report") == 0
+
+
+def health(node):
+    return node.output("reghactl", "-j", "show", "health")[1]
+
+
+def count_handovers(cluster):
+    return sum(node.run("journalctl", "-u", "reghad").count("because certbot has failed") for node in cluster.members)
+
+
 def get_served_certificate(cluster, tls, address, port):
     """Returns None unless the certificate is valid for the name."""
     connection = http.client.HTTPConnection(address, port, timeout=5)
@@ -157,10 +169,15 @@ def test_turning_on_needs_no_challenge(cluster, pebble):
     assert all("secp384r1" in node.read("/etc/regha/certbot/registry.ini") for node in cluster.members)
 
 
-def test_failing_renewal_is_reported(cluster, pebble):
+def test_failing_renewal_is_reported_and_each_node_tries_once(cluster, pebble):
     pebble.point_names_to(CLIENT_ADDRESS)
     active = cluster.active()
+    active.shell(f"{TURN_ON} --server {SERVER}")  # The copied account has a valid authorization.
     assert not run_hourly_check(active)
+    wait_for("an attempt on every node", lambda: all(map(has_failed_renewal, cluster.members)), 300, 1)
+    wait_for("the cause", lambda: "renewal-failed" in health(active) and "refused" in health(active), 60, 1)
+    assert not run_hourly_check(cluster.active())
+    assert count_handovers(cluster) == len(cluster.members) - 1
     assert "challenges have failed" in journal(active), journal(active)
     for node in cluster.members:
         wait_for("the health issue", lambda node=node: has_expiry_warning(node), 60, 1)
@@ -203,6 +220,37 @@ def test_guide_replaces_a_certificate_of_the_own_ca(cluster, pebble):
     assert pebble.count_orders() == order_count
     assert "Renewal by certbot" in active.shell(RENEW_NOW)
     wait_until_served(cluster, pebble, cluster.members)
+
+
+def test_rehearsal_answers_a_challenge_and_changes_nothing(cluster, pebble):
+    active, before = cluster.active(), wait_until_served(cluster, pebble, cluster.members)
+    pebble.point_names_to(CLIENT_ADDRESS)
+    status, output = active.try_shell(REHEARSE)
+    assert (status, "refused" in output, has_failed_renewal(active)) == (1, True, False), output
+    pebble.point_names_to(VIP)
+    assert "has succeeded" in active.shell(REHEARSE)
+    assert wait_until_served(cluster, pebble, cluster.members) == before
+    status, output = next(node for node in cluster.members if node is not active).try_shell(REHEARSE)
+    assert (status, "reghactl switchover to" in output) == (6, True), output
+
+
+def test_another_node_stands_in_and_reuses_the_key(cluster, pebble):
+    active = cluster.active()
+    active.shell(f"rm -f index*\n{MAKE_DUE_CERTIFICATE}\nreghactl certificate install due.crt due.key")
+    active.shell("echo 'reuse-key = True' >>/etc/regha/certbot/registry.ini; reghactl apply")
+    cluster.wait_healthy()
+    active, order_count, handover_count = cluster.active(), pebble.count_orders(), count_handovers(cluster)
+    key, certificate = (active.read(f"/etc/docker/registry/tls.{kind}") for kind in ("key", "crt"))
+    active.shell("mv /usr/bin/certbot /root/certbot")
+    assert not run_hourly_check(active)
+    active.shell("mv /root/certbot /usr/bin/certbot")
+    wait_for("the renewal", lambda: active.read("/etc/docker/registry/tls.crt") != certificate, 300, 1)
+    wait_until_served(cluster, pebble, cluster.members)
+    cluster.wait_healthy()
+    wait_for("the end of the renewal", lambda: cluster.active().show("regha-renew.service", "ActiveState") == "inactive", 300, 1)
+    assert cluster.active() is not active
+    assert (pebble.count_orders(), count_handovers(cluster)) == (order_count + 1, handover_count + 1)
+    assert active.read("/etc/docker/registry/tls.key") == key
 
 
 def test_dns_plugin_reads_its_credentials(cluster, pebble):

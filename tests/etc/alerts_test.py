@@ -43,6 +43,8 @@ WELL = dict(
         each("regha_registry_exits_total", "0+1x100", registry="registry", cause="asked"),
         each("regha_health_issues", "0x100", code="gc-failed"), each("regha_health_issues", "1x100", code="process-restarted"),
         each("regha_gc_postponed", "0x70 1x30", registry="registry"),  # a short delay is normal
+        each("regha_certificate_expiry_timestamp_seconds", f"{3 * 86400}x100", registry="registry"),
+        each("regha_certificate_lifetime_seconds", f"{6 * 86400}x100", registry="registry"),
         each("regha_gc_retention_skipped", "0x100", registry="registry"),
         each("regha_bundle_info", "1x100", registry="registry", digest="a"),
         each("regha_reload_success", "1x100"), each("regha_bundle_returned", "0x100", registry="registry"),
@@ -92,6 +94,8 @@ ROWS = {
     "ReghaLoginLost": (only("regha_health_issues", "n1", "1x100", code="registry-login-lost"), 1),
     "ReghaBackupDamaged": (only("regha_health_issues", "n1", "1x100", code="backup-damaged"), 1),
     "ReghaBackupFailed": (only("regha_health_issues", "n1", "1x100", code="backup-overdue"), 1),
+    "ReghaCertificateExpiring": (only("regha_certificate_expiry_timestamp_seconds", "n1", f"{2 * 86400}x100", registry="registry"), 1),
+    "ReghaRenewalFailed": (only("regha_health_issues", "n1", "1x100", code="renewal-failed"), 1),
     "ReghaGcFailed": (only("regha_health_issues", "n1", "1x100", code="gc-failed"), 1),
     "ReghaGcPostponed": (only("regha_gc_postponed", "n1", "1x100", registry="registry"), 1),
     "ReghaGcRetentionSkipped": (only("regha_gc_retention_skipped", "n1", "1x100", registry="registry"), 1),

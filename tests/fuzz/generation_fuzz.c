@@ -20,7 +20,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static void check_revision(const char *bytes, size_t size)
 {
     const size_t half = size < 128 ? size / 2 : 64;
-    const struct admin_plan plan = {{bytes, half}, {bytes + size - half, half}};
+    const struct admin_plan plan = {.current = {bytes, half},
+                                    .wanted = {bytes + size - half, half}};
     const char *key = admin_plan_find_change(&plan);
     char user[16];
 

@@ -292,6 +292,8 @@ const struct cli_command cli_table_entries[] = {
      .options = CLI_OPTIONS(
         {"--key-stdin",
          .help = "also take the main site's DNS name, CA, certificate, users and anonymous access"},
+        {"--all-settings", .needs = "--key-stdin",
+         .help = "also take all other settings and shared files, except for this site's own"},
         {"--confirm", .needs = "--key-stdin",
          .help = "let --key-stdin work on a cluster that is not a second site"},
         {"--force", .help = "let --key-stdin use a snapshot that was altered or renamed"})},
@@ -376,6 +378,8 @@ const struct cli_command cli_table_entries[] = {
          .help = "check all registries, and renew only a certificate that is due"},
         {"--if-active", .needs = "--if-due",
          .help = "with --if-due, skip a registry for which this node is not Active"},
+        {"--rehearse", .excludes = "--if-due",
+         .help = "test a renewal on this node, and keep the current certificate"},
         {"--force", .help = "issue the certificate even if this node's clock looks wrong"})},
     {"certificate install", CLI_ADMIN, &cli_state_any,
      .summary = "turn TLS on with your certificate, or with regha's CA",

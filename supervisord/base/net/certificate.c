@@ -14,6 +14,9 @@
 #include "base/net/ca_store.h"
 #include "base/strbuf.h"
 
+#define WARNING_MAX_S   (21 * 24 * 3600)
+#define WARNING_PERCENT 35
+
 #define RSA_BITS_MIN           2048
 #define CHAIN_CERTIFICATES_MAX 16
 
@@ -50,6 +53,28 @@ int64_t certificate_read_expiry(const char *bytes, size_t length_bytes)
     CLEANUP(free_certificate) X509 *certificate = read_certificate(bytes, length_bytes);
 
     return certificate ? get_seconds(X509_get0_notAfter(certificate)) : 0;
+}
+
+int64_t certificate_read_lifetime(const char *bytes, size_t length_bytes)
+{
+    CLEANUP(free_certificate) X509 *certificate = read_certificate(bytes, length_bytes);
+
+    if (!certificate)
+        return 0;
+    return get_seconds(X509_get0_notAfter(certificate)) -
+           get_seconds(X509_get0_notBefore(certificate));
+}
+
+int64_t certificate_get_warning_s(int64_t lifetime_s)
+{
+    const int64_t share_s = lifetime_s * WARNING_PERCENT / 100;
+
+    return lifetime_s > 0 && share_s < WARNING_MAX_S ? share_s : WARNING_MAX_S;
+}
+
+int64_t certificate_get_urgent_warning_s(int64_t lifetime_s)
+{
+    return certificate_get_warning_s(lifetime_s) / 3;
 }
 
 /* RFC 9525 section 6.3: a wildcard matches only the first label. */

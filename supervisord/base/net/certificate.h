@@ -13,16 +13,20 @@
 #include <time.h>
 
 /*
- * Expiry within this time deserves a warning, because automatic renewal should have happened
- * already.
+ * Returns the remaining time below which a certificate deserves a warning, because an automatic
+ * renewal should have happened already: 21 days, or 35% of a lifetime below 60 days. A `lifetime_s`
+ * of 0 stands for an unknown one. The alert ReghaCertificateExpiring has the same rule.
  */
-#define CERTIFICATE_EXPIRY_WARNING_S        (21 * 24 * 3600)
-#define CERTIFICATE_EXPIRY_URGENT_WARNING_S (7 * 24 * 3600)
+int64_t certificate_get_warning_s(int64_t lifetime_s);
+int64_t certificate_get_urgent_warning_s(int64_t lifetime_s); /* A third of that time. */
 
 /*
  * Returns the expiry in seconds since 1970, or 0 if there is no certificate or it cannot be parsed.
  */
 int64_t certificate_read_expiry(const char *bytes, size_t length_bytes);
+
+/* Returns the seconds from the start of the validity to the expiry, or 0 as above. */
+int64_t certificate_read_lifetime(const char *bytes, size_t length_bytes);
 
 struct certificate_host {
     const char *name; /* DNS name to look for; NULL matches any name except "localhost". */

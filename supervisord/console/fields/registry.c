@@ -2,6 +2,7 @@
 #include "supervisord/console/fields/registry.h"
 
 #include "supervisord/console/format/display.h"
+#include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
 void fields_registry_visit_all_registries(struct field_iterator *iterator)
@@ -54,6 +55,11 @@ static const char *get_hook_state_name(int state)
 
 FIELD_DEFINE_NUMBER_GETTER(is_upload_purging_enabled, world_registry,
                            !object->status.disable_upload_purging)
+
+FIELD_DEFINE_NUMBER_GETTER(get_certificate_expiry, world_registry,
+                           world_readiness_get_certificate_expiry(ctx->world, object))
+FIELD_DEFINE_NUMBER_GETTER(get_certificate_lifetime, world_registry,
+                           world_readiness_get_certificate_lifetime(ctx->world, object))
 
 static void write_draining_processes(const struct field_context *ctx, FILE *out)
 {
@@ -247,6 +253,12 @@ static const struct field registry_fields[] = {
     {FIELD_FROM_MEMBER(WALL_TIME, world_registry, followed_wall_ns),
      FIELD_GAUGE_METRIC("regha_backup_followed_timestamp_seconds"),
      .help = "The time of the snapshot that a second site serves."},
+    {FIELD_FROM_GETTER(NONZERO_NUMBER, get_certificate_expiry),
+     FIELD_GAUGE_METRIC("regha_certificate_expiry_timestamp_seconds"),
+     .help = "When the registry's TLS certificate expires."},
+    {FIELD_FROM_GETTER(NONZERO_NUMBER, get_certificate_lifetime),
+     FIELD_GAUGE_METRIC("regha_certificate_lifetime_seconds"),
+     .help = "The whole period for which the registry's TLS certificate is valid."},
     {.help = NULL},
 };
 

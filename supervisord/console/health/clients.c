@@ -119,8 +119,8 @@ static void check_node_proxy(struct health_report *report, const struct world_re
                              const struct probe_state *probe)
 {
     const int64_t expiry_s = probe->certificate_expiry_s;
-    const bool expires_soon =
-        expiry_s - report->world->wall_ns / NS_PER_S < CERTIFICATE_EXPIRY_WARNING_S;
+    const bool expires_soon = expiry_s - report->world->wall_ns / NS_PER_S <
+                              certificate_get_warning_s(probe->certificate_lifetime_s);
 
     health_report_set_current_object(report, "probe", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN)

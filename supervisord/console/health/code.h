@@ -201,6 +201,8 @@
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
     CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(RENEWAL_FAILED, "renewal-failed",                                                         \
+         "journalctl -u regha-renew -u regha-certbot, then run reghactl certificate renew")        \
     CODE(NAME_MISSING, "name-missing",                                                             \
          "CLIENTS in regha-install(7), then run reghactl setup --public-name NAME")                \
     CODE(NAME_UNRESOLVED, "name-unresolved",                                                       \

@@ -586,11 +586,12 @@ static void check_certificate_expiry(struct health_report *report,
                                      const struct world_registry *registry)
 {
     const int64_t expiry_s = world_readiness_get_certificate_expiry(report->world, registry);
+    const int64_t lifetime_s = world_readiness_get_certificate_lifetime(report->world, registry);
     const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (expiry_s == 0 || remaining_s >= CERTIFICATE_EXPIRY_WARNING_S)
+    if (expiry_s == 0 || remaining_s >= certificate_get_warning_s(lifetime_s))
         return;
     health_report_set_hint_detail(report, "%s", registry->settings.params.config_path);
     if (remaining_s < 0)
@@ -601,11 +602,20 @@ static void check_certificate_expiry(struct health_report *report,
             display_format_duration(-remaining_s * NS_PER_S, duration));
     else
         health_report_add_issue(report,
-                                remaining_s < CERTIFICATE_EXPIRY_URGENT_WARNING_S ? HEALTH_DEGRADED
-                                                                                  : HEALTH_NOTICE,
+                                remaining_s < certificate_get_urgent_warning_s(lifetime_s)
+                                    ? HEALTH_DEGRADED
+                                    : HEALTH_NOTICE,
                                 HEALTH_CODE_CERTIFICATE_EXPIRING,
                                 "the TLS certificate of registry \"%s\" expires in %s", name,
                                 display_format_duration(remaining_s * NS_PER_S, duration));
+}
+
+static void check_renewal(const struct health_report *report, const struct world_registry *registry)
+{
+    if (registry->renewal_failure.wall_ns != 0)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_RENEWAL_FAILED,
+                                "the certificate was not renewed: %s",
+                                registry->renewal_failure.cause.text);
 }
 
 static void check_client_view(struct health_report *report, const struct world_registry *registry)
@@ -703,6 +713,7 @@ static void check_registry_health(struct health_report *report,
     check_vip_reachability(report, registry);
     report->is_cluster_wide = false;
     health_report_set_current_object(report, "registry", name);
+    check_renewal(report, registry);
     check_certificate_expiry(report, registry);
     check_client_view(report, registry);
     check_garbage_collection(report, registry);

@@ -2,6 +2,7 @@
 #include "supervisord/core/handover/preempt.h"
 
 #include "supervisord/core/handover/handover.h"
+#include "supervisord/core/handover/stand_in.h"
 #include "supervisord/core/lb/outliers.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
@@ -58,6 +59,7 @@ bool core_preempt_uses_plain_vrrp(const struct core *core, const struct world_ro
 /*
  * Whether a handover to a higher-priority node may start. It may not if:
  * - a forced handover has pinned the router to this node, or an operator has paused this node;
+ * - this node renews the certificate for a peer;
  * - a handover has failed recently, because the other node's registry may be unable to start.
  */
 static bool may_start_preemption_handover(const struct core *core,
@@ -72,6 +74,7 @@ static bool may_start_preemption_handover(const struct core *core,
            world->overrides.mode == OPERATOR_MODE_READY &&
            !operator_is_paused(&world->overrides, world->wall_ns) &&
            monotime_is_deadline_reached(router->pinned_until, now) &&
+           !core_stand_in_delays_preemption(world, router, now) &&
            !handover_is_in_progress(handover) &&
            (handover->phase != HANDOVER_FAILED ||
             handover->phase_started_at.ns < router->status.state_changed_ns ||

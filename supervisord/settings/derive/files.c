@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "base/net/certificate.h"
 #include "base/string_list.h"
 
 #define SECONDS_PER_DAY (24 * 3600)
@@ -18,7 +17,7 @@ static void warn_cert_expiry(struct defaults_context *defaults,
         report_config_warning(defaults, config_path,
                               "the certificate %s expired %lld days ago, so clients reject it",
                               path, (long long)(-cert_validity_s / SECONDS_PER_DAY));
-    else if (cert_validity_s < CERTIFICATE_EXPIRY_WARNING_S)
+    else if (cert_validity_s != INT64_MAX)
         report_config_warning(defaults, config_path, "the certificate %s expires in %lld days",
                               path, (long long)(cert_validity_s / SECONDS_PER_DAY));
 }

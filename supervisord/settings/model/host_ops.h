@@ -68,7 +68,7 @@ struct settings_host_ops {
     /*
      * Checks that `user` can read a file of the registry. Returns 0, -ENOENT, -EACCES, -EISDIR, or
      * -ENOSYS if the check is not possible. `ret_cert_validity_s` is a certificate's remaining
-     * validity, or INT64_MAX. Optional.
+     * validity if that deserves a warning, or INT64_MAX. Optional.
      */
     int (*check_file_as_user)(void *owner, const char *user, const char *path,
                               int64_t *ret_cert_validity_s);

@@ -13,6 +13,7 @@
 #include "base/macro.h"
 #include "base/os/process.h"
 #include "supervisord/tools/admin/certbot/certbot.h"
+#include "supervisord/tools/admin/certbot/failure.h"
 
 static struct admin_certbot_parameters parameters;
 static struct err err;
@@ -93,9 +94,21 @@ static void test_finds_the_renewal_file_of_a_certificate(void **state)
     run_in(dir, "rm -r \"$0\"");
 }
 
+static void test_a_failure_shows_its_cause_but_no_secret(void **state)
+{
+    char error[] = "Error: 403 for ?key=hunter22\x1b\nmore", key[] = "-----BEGIN PRIVATE KEY-----";
+
+    (void)state;
+    assert_int_equal(admin_failure_describe(error, "dns_key = \"hunter22\"\n", &err), -EIO);
+    assert_non_null(strstr(err.text, "(403 for ?key=********?)"));
+    assert_int_equal(admin_failure_describe(key, NULL, &err), -EIO);
+    assert_null(strstr(err.text, "KEY"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_failure_shows_its_cause_but_no_secret),
         cmocka_unit_test(test_reads_only_the_section_of_the_parameters),
         cmocka_unit_test(test_rejects_files_without_authenticator_and_odd_values),
         cmocka_unit_test(test_finds_the_renewal_file_of_a_certificate),

@@ -62,12 +62,12 @@ static void test_every_key_has_a_rule(void **state)
 static void test_secrets_are_neither_recorded_nor_restored(void **state)
 {
     const struct admin_plan plan = {
-        flatten("", "version: 0.1"),
-        flatten("environment = (\"A=hidden\");",
-                "storage: {s3: {secretkey: hidden}, new: {x: hidden}}\n"
-                "http: {secret: hidden, headers: {X-Token: [hidden]}}\n"
-                "notifications: {endpoints: [{headers: {X-Sig: [hidden]}}]}\n"
-                "health: {http: [{uri: 'http://localhost/hidden'}]}\n")};
+        .current = flatten("", "version: 0.1"),
+        .wanted = flatten("environment = (\"A=hidden\");",
+                          "storage: {s3: {secretkey: hidden}, new: {x: hidden}}\n"
+                          "http: {secret: hidden, headers: {X-Token: [hidden]}}\n"
+                          "notifications: {endpoints: [{headers: {X-Sig: [hidden]}}]}\n"
+                          "health: {http: [{uri: 'http://localhost/hidden'}]}\n")};
 
     (void)state;
     assert_null(memmem(plan.wanted.bytes, plan.wanted.length, "hidden", 6));
@@ -90,8 +90,8 @@ static void test_access_store_and_state_stay_in_both_directions(void **state)
         "http: {addr: ':1', tls: {clientcas: [/c]}, headers: {Access-Control-Allow-Origin: [a]}}\n");
 
     (void)state;
-    assert_null(admin_plan_find_change(&(struct admin_plan){plain, other}));
-    assert_null(admin_plan_find_change(&(struct admin_plan){other, plain}));
+    assert_null(admin_plan_find_change(&(struct admin_plan){.current = plain, .wanted = other}));
+    assert_null(admin_plan_find_change(&(struct admin_plan){.current = other, .wanted = plain}));
 }
 
 static void test_a_registry_is_neither_added_nor_removed(void **state)
@@ -99,16 +99,16 @@ static void test_a_registry_is_neither_added_nor_removed(void **state)
     const struct admin_values none = {"", 0}, one = flatten("share = true;", "loglevel: info");
 
     (void)state;
-    assert_null(admin_plan_find_change(&(struct admin_plan){none, one}));
-    assert_null(admin_plan_find_change(&(struct admin_plan){one, none}));
+    assert_null(admin_plan_find_change(&(struct admin_plan){.current = none, .wanted = one}));
+    assert_null(admin_plan_find_change(&(struct admin_plan){.current = one, .wanted = none}));
 }
 
 static void test_only_an_emptied_section_is_removed(void **state)
 {
     const struct admin_plan plan = {
-        flatten("",
-                "storage: {maintenance: {readonly: {enabled: true}, uploadpurging: {age: 1h}}}"),
-        flatten("", "version: 0.1")};
+        .current = flatten(
+            "", "storage: {maintenance: {readonly: {enabled: true}, uploadpurging: {age: 1h}}}"),
+        .wanted = flatten("", "version: 0.1")};
 
     (void)state;
     assert_int_equal(admin_plan_measure_removal(&plan, admin_plan_find_change(&plan)),

@@ -315,6 +315,16 @@ def certbot_takes_the_settings_of_a_renewal_file(stage):
     expect((copy.read_text(), copy.stat().st_mode & 0o777) == ("token\n", 0o600), "the copy of the credentials")
     stage.ctl(f"{command} --authenticator standalone")
     expect(not copy.exists(), "unused credentials stay")
+    write_renewal_file("authenticator = nginx", "server = https://ca.test/dir", "account = 1f", "reuse_key = True",
+                       "required_profile = shortlived")
+    account = "le/accounts/ca.test/dir/1f"
+    stage.sh(f"mkdir -p {account}; for part in regr private_key meta; do echo $part >{account}/$part.json; done")
+    stage.ctl(command)
+    expect(options()[-2:] == ["required-profile = shortlived", "reuse-key = True"], options())
+    copy = copy.with_suffix(".account")
+    expect(copy.read_text().split() == ["ca.test/dir/1f", "regr", "private_key", "meta"], "the copy of the account")
+    stage.ctl(f"{command} --server https://other.test/dir")
+    expect(not copy.exists(), "the account at another server stays")
     stage.ctl("certificate certbot --off")
     expect("certbot_renews" not in stage.ctl("certificate show"), "still on")
 

@@ -45,6 +45,23 @@ def secure(*words):
     admin("user", "enable-roles")
 
 
+def use_certbot(age_days=1):
+    """The certificate has a lifetime of 90 days."""
+    shell(rf"""cd "$(mktemp -dp /run)"; touch index; echo 01 >serial; echo token >/run/dns.ini; exec 2>errors
+        printf '[ca]\ndatabase=index\nserial=serial\npolicy=any\ncopy_extensions=copy\n[any]\nCN=optional\n' >ca.cnf
+        openssl req -new -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=test \
+            -addext subjectAltName=DNS:{NAME} -keyout /run/own.key -out request
+        openssl ca -batch -notext -config ca.cnf -name ca -md sha256 -outdir . -selfsign -keyfile /run/own.key \
+            -in request -out /run/own.crt -startdate "$(date -ud '{-age_days} days' +%y%m%d%H%M%SZ)" \
+            -enddate "$(date -ud '{90 - age_days} days' +%y%m%d%H%M%SZ)" """)
+    admin("certificate", "install", "/run/own.crt", "/run/own.key", "--force")
+    admin("certificate", "certbot", "--name", NAME, "--authenticator", "dns-ovh", "--credentials", "/run/dns.ini")
+
+
+def certbot_files():
+    return {path.suffix: (path.read_text(), path.stat().st_mode) for path in REGHA_CONF.parent.glob("certbot/*")}
+
+
 def users():
     return {line for line in CONFIG_YML.with_name("htpasswd").read_text().splitlines() if "regha-probe" not in line}
 
@@ -65,6 +82,15 @@ class Recovery(Case):
 
 
 class Rebuilds(Recovery):
+    def test_renewal_survives(self):
+        use_certbot()
+        files = certbot_files()
+        admin("backup")
+        one_node.erase()
+        self.rebuild()
+        self.assertEqual(certbot_files(), files)
+        self.assertIn("domains in /etc/regha/certbot/", setup("--public-name", "new.example.org", status=1)["error"])
+
     def test_restore_uses_the_source_and_snapshot_of_setup(self):
         good = admin("backup")["snapshot"]
         push(self.store, "v1")
@@ -119,6 +145,19 @@ class Rebuilds(Recovery):
 
 
 class Drills(Recovery):
+    def test_expired_certificate_is_replaced_without_certbot(self):
+        use_certbot(age_days=100)
+        admin("backup")
+        one_node.erase()
+        result = self.rebuild("--drill", "--vip", OTHER_VIP, "--directory", self.new_directory().root)
+        self.assertIn("the saved certificate expired", result["output"])
+        self.assertTrue(verifies("-verify_hostname", NAME))
+        self.assertEqual(certbot_files(), {})
+        certificate = CERTIFICATE.read_text()
+        self.assertFalse(admin("certificate", "renew", "--rehearse")["changed"])
+        self.assertEqual(CERTIFICATE.read_text(), certificate)
+        admin("restore")
+
     def test_drill_shares_nothing_with_production(self):
         admin("backup")
         own = ("--drill", "--vip", OTHER_VIP, "--directory", self.new_directory().root)
@@ -179,6 +218,48 @@ class TwoSites(Recovery):
 
 
 class Promotions(TwoSites):
+    def test_each_setting_is_carried_or_listed(self):
+        hook = REGHA_CONF.with_name("notify")
+        secure("--public-name", NAME)
+        use_certbot()
+        shell(f"echo '#!/bin/sh' >{hook}; chmod 755 {hook}")
+        edit(REGHA_CONF, "config =", f'on_transition = ( "{hook}" ); gc = {{ untagged = "72h"; }}; config =')
+        webhook = "{name: ci, url: 'http://127.0.0.1:9', headers: {Authorization: [hunter22]}}"
+        edit(CONFIG_YML, "http:\n", f"notifications:\n  endpoints: [{webhook}]\nhttp:\n")
+        files = certbot_files()
+        self.become_second_site()
+        edit(REGHA_CONF, "config =", 'stall_timeout = "77s"; config =')
+        keys = [f"registries[registry].{key}" for key in ("on_transition", "stall_timeout")]
+        keys += ["config.yml[registry].notifications.endpoints", str(hook)]
+
+        result = self.promote()
+        self.assertEqual(certbot_files(), files)
+        self.assertCountEqual(result["not_carried"], keys)
+        self.assertIn('gc.untagged (main site: "72h")', result["output"])
+        self.assertFalse(hook.exists())
+
+        result = self.promote("--all-settings", "--confirm")
+        self.assertCountEqual(result["carried"], keys)
+        self.assertNotIn("hunter22", result["output"])
+        self.assertIn("hunter22", CONFIG_YML.read_text())
+        self.assertIn(str(self.mirror.root), CONFIG_YML.read_text())
+        self.assertTrue(os.access(hook, os.X_OK))
+        self.assertIn(OTHER_VIP, REGHA_CONF.read_text())
+        self.assertNotRegex(REGHA_CONF.read_text(), "untagged|stall_timeout")
+        self.assertEqual(self.promote("--all-settings", "--confirm")["carried"], [])
+
+    def test_all_settings_include_a_token_server(self):
+        use_certbot()
+        shell(f"cp /run/own.crt {(bundle := CONFIG_YML.with_name('sso.crt'))}")
+        token = f"{{realm: 'https://127.0.0.1:9/token', service: a, issuer: b, rootcertbundle: {bundle}}}"
+        edit(CONFIG_YML, "http:\n", f"auth:\n  token: {token}\nhttp:\n")
+        self.become_second_site()
+        secure("--tls")
+        self.promote("--all-settings")
+        self.assertIn("127.0.0.1:9/token", CONFIG_YML.read_text())
+        self.assertNotRegex(CONFIG_YML.read_text(), "htpasswd|readonly")
+        self.assertTrue(bundle.exists())
+
     def test_site_gets_the_name_certificate_and_users_without_the_backup(self):
         secure("--public-name", NAME)
         admin("user", "add", "bob", "--role", "pull")

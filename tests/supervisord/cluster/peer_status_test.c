@@ -86,6 +86,7 @@ static void all_fields_round_trip(void **unused)
     status.registries[1].followed_s = 1700000000;
     status.registries[1].is_frozen = true;
     status.registries[2].cannot_back_up = true;
+    status.registries[2].certbot_failure_s = 1800000000;
     status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};
     status.registries[2].mount = (struct nfs_policy_report){false, true, 0x41, true};
     status.lb_ports_not_ready = true;

@@ -592,14 +592,18 @@ static void test_explains_why_router_cannot_advertise(void **state)
 static void test_reports_certificate_expiry(void **state)
 {
     static const struct {
-        int64_t left_s;
+        int64_t lifetime_s, left_s;
         int want;
         const char *line;
     } rows[] = {
-        {22 * DAY_S, 0, ""},
-        {20 * DAY_S, 0, "note: the TLS certificate of registry \"registry\" expires in "},
-        {6 * DAY_S, 1, "degraded: the TLS certificate of registry \"registry\" expires in "},
-        {-DAY_S, 2, "down: the TLS certificate of registry \"registry\" expired "},
+        {6 * DAY_S, 3 * DAY_S, 0, ""},
+        {6 * DAY_S, 2 * DAY_S, 0, "note: the TLS certificate of registry \"registry\" expires in "},
+        {6 * DAY_S, DAY_S / 2, 1, "degraded: the TLS certificate of registry "},
+        {90 * DAY_S, 22 * DAY_S, 0, ""},
+        {90 * DAY_S, 20 * DAY_S, 0,
+         "note: the TLS certificate of registry \"registry\" expires in "},
+        {0, 6 * DAY_S, 1, "degraded: the TLS certificate of registry \"registry\" expires in "},
+        {0, -DAY_S, 2, "down: the TLS certificate of registry \"registry\" expired "},
     };
 
     (void)state;
@@ -611,6 +615,7 @@ static void test_reports_certificate_expiry(void **state)
         fixture.registries[0].status.certificate_expiry_s =
             now_s + (rows[i].left_s < 0 ? 90 * DAY_S : -DAY_S);
         fixture.probes.states[3].certificate_expiry_s = now_s + rows[i].left_s;
+        fixture.probes.states[3].certificate_lifetime_s = rows[i].lifetime_s;
         expect_issue(rows[i].want, rows[i].line);
     }
 }

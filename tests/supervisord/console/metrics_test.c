@@ -187,6 +187,8 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
 DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
 DEFINE_CHANGE(backup, REGISTRY.backup.success_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS_PER_S)
+DEFINE_CHANGE(certificate, (fixture.probes.states[3].certificate_expiry_s = 2000,
+                            fixture.probes.states[3].certificate_lifetime_s = 500))
 DEFINE_CHANGE(followed, REGISTRY.followed_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){.registry_name = "registry",
                                                                         .is_in_effect = true}))
@@ -479,6 +481,10 @@ static const struct {
      "regha_repository_last_push_timestamp_seconds{registry=\"registry\",repository=\"a/b\"} 1000"},
     {"regha_gc_last_success_timestamp_seconds", change_gc, NULL,
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
+    {"regha_certificate_expiry_timestamp_seconds", change_certificate, NULL,
+     "regha_certificate_expiry_timestamp_seconds{registry=\"registry\"} 2000"},
+    {"regha_certificate_lifetime_seconds", change_certificate, NULL,
+     "regha_certificate_lifetime_seconds{registry=\"registry\"} 500"},
     {"regha_backup_followed_timestamp_seconds", change_followed, NULL,
      "regha_backup_followed_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_backup_last_check_timestamp_seconds", change_backup_check, NULL,

@@ -104,6 +104,23 @@ static void hands_over_after_preempt_delay(void **state)
     assert_true(hands_over_at(context, DELAY_NS));
 }
 
+static void waits_while_this_node_renews_for_the_candidate(void **state)
+{
+    struct context *context = *state;
+    struct world *world = &context->core.world;
+    struct peer_status *status = &world->nodes[0]->status;
+
+    context->fixture.routers[0].settings.params.preempt_delay_ns = 0;
+    world->wall_ns = 1800000000 * NS_PER_S;
+    world->nodes[0]->status_received_at = context->fixture.now;
+    status->registry_count = 1;
+    status->registries[0].name_hash = peer_status_hash_name("registry");
+    status->registries[0].certbot_failure_s = (uint32_t)(world->wall_ns / NS_PER_S);
+    assert_false(hands_over_at(context, 0));
+    status->registries[0].certbot_failure_s -= 3600;
+    assert_true(hands_over_at(context, 0));
+}
+
 static void delay_restarts_if_candidate_becomes_unfit(void **state)
 {
     struct context *context = *state;
@@ -231,6 +248,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ROW(hands_over_after_preempt_delay),
+        ROW(waits_while_this_node_renews_for_the_candidate),
         ROW(delay_restarts_if_candidate_becomes_unfit),
         ROW(waits_until_the_storage_of_the_candidate_is_warm),
         ROW(waits_while_the_candidate_blocks_outlier_handovers),

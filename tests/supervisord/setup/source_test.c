@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "supervisord/tools/setup/adopt/names.h"
 #include "supervisord/tools/setup/source/config.h"
 #include "supervisord/tools/setup/source/nginx.h"
 #include "supervisord/tools/setup/source/starter.h"
@@ -265,9 +266,25 @@ static int free_arena(void **arena)
     return 0;
 }
 
+static void test_renewal_keeps_the_names_of_the_site_only(void **unused)
+{
+    static const char *const site[] = {"a.test", "B.test",           "x.c.test", ".d.test",
+                                       "_",      "uncertified.test", NULL};
+    static const struct admin_ca_names certified = {
+        {"a.test", "b.test", "*.c.test", "d.test", "x.d.test", "blog.test"}, 6};
+    struct admin_ca_names names = {.count = 0};
+
+    (void)unused;
+    setup_adopt_names_add_common(site, &certified, &names);
+    assert_int_equal(names.count, 5);
+    assert_true(setup_adopt_names_cover(&names, "x.c.test"));
+    assert_false(setup_adopt_names_cover(&names, "blog.test"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_renewal_keeps_the_names_of_the_site_only),
         cmocka_unit_test(test_variables_override_the_file),
         cmocka_unit_test(test_settings_that_clients_notice_are_carried_over),
         cmocka_unit_test(test_other_settings_are_refused_with_the_reason),

@@ -43,6 +43,14 @@ void admin_identity_fini(struct admin_identity *identity)
     admin_change_free(identity->source.change);
 }
 
+bool admin_identity_has_external_login(const struct admin_identity *identity)
+{
+    const struct registry_config_info *info = &identity->source.info;
+
+    return info->auth_backend[0] != '\0' && strcmp(info->auth_backend, "htpasswd") != 0 &&
+           !info->has_roles;
+}
+
 void admin_identity_warn(const struct admin_identity *identity, const struct admin_target *target)
 {
     const struct registry_config_info *saved = &identity->source.info, *own = &target->info;
@@ -53,7 +61,7 @@ void admin_identity_warn(const struct admin_identity *identity, const struct adm
               out);
     if (saved->has_node_proxy && !own->is_behind_proxy)
         fputs(
-            "Warning: the main site serves port 443 through the node proxy, but this site does not; see \"Only port 443\" in regha-install(7)\n",
+            "Warning: the main site serves port 443 through the node proxy, but this site does not; run `reghactl setup --node-proxy`\n",
             out);
     else if (saved->is_behind_proxy && !own->is_behind_proxy)
         fputs("Warning: the main site is behind a reverse proxy, but this site is not\n", out);
@@ -134,7 +142,7 @@ int admin_identity_stage(const struct admin_identity *identity, struct admin_tar
     if (identity->name[0] != '\0')
         target->change->public_name = identity->name;
     int r = source->info.uses_tls ? admin_certificate_import(target, source, err) : 0;
-    if (r >= 0)
+    if (r >= 0 && !(identity->takes_all_settings && admin_identity_has_external_login(identity)))
         r = copy_users(source, target, err);
     /* Without roles, every user would be an admin. */
     if (r >= 0 && source->info.has_roles)

@@ -5,9 +5,13 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/carry.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/backup/identity.h"
+#include "supervisord/tools/admin/certbot/certbot.h"
+#include "supervisord/tools/admin/tls/proxy.h"
+#include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/mirror.h"
 
@@ -53,6 +57,63 @@ static int load_identity(struct admin_backup_task *task, struct admin_saved *sav
     return 0;
 }
 
+static int take_renewal(const struct admin_identity *identity, const struct admin_target *target,
+                        struct err *err)
+{
+    const int r = admin_certbot_import(target, &identity->source, err);
+
+    if (r > 0)
+        fputs(
+            "This site takes over the renewal with certbot. Run `reghactl setup` to prepare the nodes,\n"
+            "and `reghactl certificate renew --rehearse` once DNS points to this site.\n",
+            target->change->call->out);
+    return r < 0 ? r : 0;
+}
+
+/* A node without a running nginx could not become Active, so --force does not skip this check. */
+static bool do_nodes_run_proxy(const struct admin_target *target)
+{
+    struct admin_call *call = target->change->call;
+    const bool is_forced = call->is_forced;
+    struct err ignored_err;
+
+    call->is_forced = false;
+    const int r = admin_proxy_check_nodes(target, &ignored_err);
+    call->is_forced = is_forced;
+    return r == 0;
+}
+
+/* If the nodes are not ready, the promotion continues, and admin_identity_warn() names the remedy. */
+static int take_node_proxy(const struct admin_identity *identity, struct admin_target *target,
+                           struct err *err)
+{
+    const struct admin_roles_realm realm = {.uses_node_proxy = true, .skips_node_checks = true};
+
+    if (!identity->source.info.has_node_proxy || target->info.is_behind_proxy ||
+        !do_nodes_run_proxy(target))
+        return 0;
+    return admin_roles_set(target, &realm, err);
+}
+
+static int take_settings(const struct admin_identity *identity, struct admin_target *target,
+                         struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target result = {.change = NULL};
+    int r = admin_identity_stage(identity, target, err);
+
+    if (r >= 0)
+        r = take_renewal(identity, target, err);
+    if (r >= 0 && identity->takes_all_settings)
+        r = take_node_proxy(identity, target, err);
+    if (r >= 0)
+        r = admin_carry_settings(identity, target, err);
+    if (r >= 0)
+        r = admin_target_open(target->change, target->registry->params.name, &result, err);
+    if (r >= 0)
+        admin_identity_warn(identity, &result);
+    return r;
+}
+
 /* `argument` is the identity, or NULL. */
 static int commit_promotion(struct admin_target *target, const void *argument, struct err *err)
 {
@@ -63,10 +124,8 @@ static int commit_promotion(struct admin_target *target, const void *argument, s
         if (r == 0)
             r = admin_freeze_set(target, false, err);
     }
-    if (r == 0 && argument) {
-        admin_identity_warn(argument, target);
-        r = admin_identity_stage(argument, target, err);
-    }
+    if (r == 0 && argument)
+        r = take_settings(argument, target, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -87,8 +146,9 @@ static void print_next_steps(struct admin_backup_task *task, const char *name)
     if (!task->reads_key)
         admin_backup_task_print(
             task,
-            "This site keeps its own certificate and users. To use the main site's instead, run:\n"
-            "  reghactl backup promote --confirm --key-stdin <recovery.key");
+            "This site keeps its own certificate and users. Without the recovery key, it can neither take\n"
+            "nor list the main site's settings, such as the certificate's renewal. To take them, run:\n"
+            "  reghactl backup promote --confirm --key-stdin --all-settings <recovery.key");
     else if (name[0] != '\0')
         admin_backup_task_print(task, "Point %s to this site in DNS.", name);
     admin_backup_task_print(
@@ -114,6 +174,7 @@ int admin_promote_run(struct admin_backup_task *task)
                 task, "With --confirm, it still takes the other site's certificate and users.");
         return 0;
     }
+    identity.takes_all_settings = cli_line_has(task->call->line, "--all-settings");
     int r = admin_backup_task_locate_store(task);
     if (r == 0 && task->reads_key)
         r = load_identity(task, &saved, &identity);

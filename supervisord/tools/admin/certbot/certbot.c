@@ -6,9 +6,10 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/admin/certbot/account.h"
 
-#define SHARED_DIR        ADMIN_REGHA_DIR "/certbot"
 #define FILE_BYTES_MAX    65536
 #define STANDALONE        "standalone"
 #define DNS_PLUGIN_PREFIX "dns-"
@@ -89,6 +90,8 @@ static int apply_options(const struct admin_certbot_options *options,
         [ADMIN_CERTBOT_SERVER] = options->server,
         [ADMIN_CERTBOT_CREDENTIALS] = options->credentials_path};
 
+    if (options->server && strcmp(options->server, parameters->values[ADMIN_CERTBOT_SERVER]) != 0)
+        parameters->values[ADMIN_CERTBOT_ACCOUNT][0] = '\0';
     if (options->authenticator &&
         strcmp(options->authenticator, parameters->values[ADMIN_CERTBOT_AUTHENTICATOR]) != 0) {
         parameters->values[ADMIN_CERTBOT_PROPAGATION_SECONDS][0] = '\0';
@@ -170,6 +173,13 @@ int admin_certbot_load_settings(const struct admin_certbot_options *options,
         r = validate(ret_settings, err);
     if (r == 0 && credentials_path[0] != '\0')
         r = read_text(credentials_path, &ret_settings->credentials, err);
+    if (r == 0 && options->renewal_path && admin_account_is_needed(&ret_settings->parameters) &&
+        admin_account_read(options->renewal_path, &ret_settings->parameters, &ret_settings->account,
+                           err) < 0)
+        fprintf(stderr,
+                "Warning: the ACME account is not copied, so a CA that requires an external "
+                "account binding will refuse the nodes: %s\n",
+                err->text);
     return r;
 }
 
@@ -177,6 +187,8 @@ void admin_certbot_free_settings(struct admin_certbot_settings *settings)
 {
     free(settings->credentials);
     settings->credentials = NULL;
+    free(settings->account);
+    settings->account = NULL;
 }
 
 static void print_names(const struct admin_ca_names *names, FILE *out)
@@ -192,8 +204,11 @@ void admin_certbot_print_requirements(const struct admin_certbot_settings *setti
 
     fputs("certbot on the Active node renews the certificate for ", out);
     print_names(&settings->names, out);
-    fprintf(out, ".\nEach node registers with %s and accepts its terms of service.\n",
-            server[0] != '\0' ? server : "Let's Encrypt");
+    if (settings->account)
+        fprintf(out, ".\nEvery node gets a copy of the account at %s.\n", server);
+    else
+        fprintf(out, ".\nEach node registers with %s and accepts its terms of service.\n",
+                server[0] != '\0' ? server : "Let's Encrypt");
     if (uses_dns_plugin(settings))
         fprintf(out, "Install certbot and its plugin %s on every node.\n",
                 parameters->values[ADMIN_CERTBOT_AUTHENTICATOR]);
@@ -201,6 +216,9 @@ void admin_certbot_print_requirements(const struct admin_certbot_settings *setti
         fputs("Install certbot on every node, and keep TCP port 80 free and open there.\n"
               "By the time of the renewal, each name must point to the VIP.\n",
               out);
+    if (parameters->values[ADMIN_CERTBOT_PREFERRED_PROFILE][0] != '\0' ||
+        parameters->values[ADMIN_CERTBOT_REQUIRED_PROFILE][0] != '\0')
+        fputs("The certificate's profile needs certbot 4.0 or later on every node.\n", out);
     if (settings->credentials)
         fprintf(out, "Every node gets a copy of %s.\n",
                 parameters->values[ADMIN_CERTBOT_CREDENTIALS]);
@@ -222,7 +240,7 @@ static int format_config(const struct admin_certbot_settings *settings, char **r
     for (enum admin_certbot_parameter i = 0; i < ADMIN_CERTBOT_PARAMETER_COUNT; i++) {
         const char *value = settings->parameters.values[i];
 
-        if (value[0] != '\0')
+        if (value[0] != '\0' && i != ADMIN_CERTBOT_ACCOUNT)
             fprintf(out, "%s = %s\n",
                     admin_renewal_file_get_option_name(&settings->parameters, i).text,
                     i == ADMIN_CERTBOT_CREDENTIALS ? ADMIN_CERTBOT_RUN_CREDENTIALS_PATH : value);
@@ -233,7 +251,7 @@ static int format_config(const struct admin_certbot_settings *settings, char **r
 static const char *format_path(const struct admin_target *target, const char *suffix,
                                char path[PATH_MAX])
 {
-    snprintf(path, PATH_MAX, SHARED_DIR "/%s.%s", target->registry->params.name, suffix);
+    snprintf(path, PATH_MAX, ADMIN_CERTBOT_DIR "/%s.%s", target->registry->params.name, suffix);
     return path;
 }
 
@@ -252,6 +270,24 @@ static int stage_file(const struct admin_target *target, const char *suffix, con
     return 1;
 }
 
+static int stage_files(const struct admin_target *target, const char *config,
+                       const char *credentials, const char *account, struct err *err)
+{
+    const struct {
+        const char *suffix, *text;
+    } files[] = {{"ini", config}, {"credentials", credentials}, {"account", account}};
+    bool is_changed = false;
+
+    for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+        const int r = stage_file(target, files[i].suffix, files[i].text, err);
+
+        if (r < 0)
+            return r;
+        is_changed |= r > 0;
+    }
+    return is_changed;
+}
+
 int admin_certbot_stage_settings(struct admin_change *change, const char *registry,
                                  const struct admin_certbot_settings *settings, struct err *err)
 {
@@ -263,13 +299,23 @@ int admin_certbot_stage_settings(struct admin_change *change, const char *regist
         r = err_set(err, EPERM, "remove http.tls.letsencrypt from config.yml first");
     if (r == 0 && settings)
         r = format_config(settings, &text, err);
-    if (r == 0)
-        r = stage_file(&target, "ini", text, err);
     if (r < 0)
         return r;
-    const int credentials =
-        stage_file(&target, "credentials", settings ? settings->credentials : NULL, err);
-    return credentials < 0 ? credentials : r || credentials;
+    return settings ? stage_files(&target, text, settings->credentials, settings->account, err)
+                    : stage_files(&target, NULL, NULL, NULL, err);
+}
+
+int admin_certbot_import(const struct admin_target *target, const struct admin_target *source,
+                         struct err *err)
+{
+    const struct admin_file *config = admin_certbot_get_config(source);
+    const struct admin_file *credentials = admin_certbot_get_credentials(source);
+    const struct admin_file *account = admin_certbot_get_account(source);
+
+    if (!config)
+        return 0;
+    return stage_files(target, config->data, credentials ? credentials->data : NULL,
+                       account ? account->data : NULL, err);
 }
 
 const struct admin_file *admin_certbot_get_config(const struct admin_target *target)
@@ -284,4 +330,11 @@ const struct admin_file *admin_certbot_get_credentials(const struct admin_target
     char path[PATH_MAX];
 
     return admin_change_get(target->change, format_path(target, "credentials", path));
+}
+
+const struct admin_file *admin_certbot_get_account(const struct admin_target *target)
+{
+    char path[PATH_MAX];
+
+    return admin_change_get(target->change, format_path(target, "account", path));
 }

@@ -26,6 +26,7 @@ struct admin_certbot_settings {
     struct admin_certbot_parameters parameters;
     struct admin_ca_names names;
     char *credentials; /* Allocated: the content of the DNS plugin's file, or NULL. */
+    char *account;     /* Allocated: see account.h. NULL if each node registers its own. */
 };
 
 /* Finds DIR/renewal/NAME.conf for a path that is, or links to, a file in DIR/live/NAME. */
@@ -46,8 +47,13 @@ void admin_certbot_print_requirements(const struct admin_certbot_settings *setti
 int admin_certbot_stage_settings(struct admin_change *change, const char *registry,
                                  const struct admin_certbot_settings *settings, struct err *err);
 
+/* Gives `target` the renewal of another cluster's registry. Returns as the function above does. */
+int admin_certbot_import(const struct admin_target *target, const struct admin_target *source,
+                         struct err *err);
+
 /* These return the target's files, or NULL. The renewal is on if the first one exists. */
 const struct admin_file *admin_certbot_get_config(const struct admin_target *target);
 const struct admin_file *admin_certbot_get_credentials(const struct admin_target *target);
+const struct admin_file *admin_certbot_get_account(const struct admin_target *target);
 
 #endif

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
+#include "supervisord/settings/renewal_report.h"
 #include "supervisord/tools/admin/certbot/certbot.h"
 #include "supervisord/tools/admin/certbot/request.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -20,7 +21,9 @@ static void print_next_steps(const struct admin_target *target,
             "the first certificate.\n",
             out);
     else
-        fputs("To test the renewal, run `reghactl certificate renew` on the Active node.\n", out);
+        fputs(
+            "To test the renewal, run `reghactl certificate renew --rehearse` on the Active node.\n",
+            out);
     if (admin_daemon_is_running(target->settings) &&
         !admin_daemon_are_nodes_at_least(target->settings, "0.4.0"))
         fputs(
@@ -35,6 +38,8 @@ static int set_and_commit(struct admin_target *target, const void *settings, str
 
     if (r >= 0)
         r = admin_change_commit(target->change, err);
+    if (r == 0 && !settings && !target->change->call->is_dry_run)
+        renewal_report_remove(target->registry->params.name);
     if (r == 0 && settings)
         print_next_steps(target, settings);
     return r;

@@ -23,6 +23,10 @@ admin_renewal_file_get_option_name(const struct admin_certbot_parameters *parame
         [ADMIN_CERTBOT_RSA_KEY_SIZE] = "rsa-key-size",
         [ADMIN_CERTBOT_ELLIPTIC_CURVE] = "elliptic-curve",
         [ADMIN_CERTBOT_PREFERRED_CHAIN] = "preferred-chain",
+        [ADMIN_CERTBOT_PREFERRED_PROFILE] = "preferred-profile",
+        [ADMIN_CERTBOT_REQUIRED_PROFILE] = "required-profile",
+        [ADMIN_CERTBOT_REUSE_KEY] = "reuse-key",
+        [ADMIN_CERTBOT_ACCOUNT] = "account",
         [ADMIN_CERTBOT_PROPAGATION_SECONDS] = "-propagation-seconds",
         [ADMIN_CERTBOT_CREDENTIALS] = "-credentials"};
     const bool is_of_plugin = parameter >= ADMIN_CERTBOT_PROPAGATION_SECONDS;
@@ -102,7 +106,7 @@ int admin_renewal_file_parse(const char *text, struct admin_certbot_parameters *
         if (!start)
             continue;
         copy_value(start, value);
-        if (strcmp(value, "None") != 0 &&
+        if (strcmp(value, "None") != 0 && strcmp(value, "False") != 0 &&
             admin_renewal_file_set_parameter(ret_parameters, i, value, err) < 0)
             return -EINVAL;
     }

@@ -2,7 +2,7 @@
 /*
  * renewal_file - reads the parameters of a certificate from certbot's renewal/NAME.conf.
  *
- * Hooks, the installer and the account are ignored, because they belong to the old machine.
+ * Hooks and the installer are ignored, because they belong to the old machine.
  */
 #ifndef SUPERVISORD_ADMIN_CERTBOT_RENEWAL_FILE_H
 #define SUPERVISORD_ADMIN_CERTBOT_RENEWAL_FILE_H
@@ -18,6 +18,10 @@ enum admin_certbot_parameter {
     ADMIN_CERTBOT_RSA_KEY_SIZE,
     ADMIN_CERTBOT_ELLIPTIC_CURVE,
     ADMIN_CERTBOT_PREFERRED_CHAIN,
+    ADMIN_CERTBOT_PREFERRED_PROFILE,
+    ADMIN_CERTBOT_REQUIRED_PROFILE,
+    ADMIN_CERTBOT_REUSE_KEY,
+    ADMIN_CERTBOT_ACCOUNT,
     /* These belong to a DNS plugin, whose name is the prefix of their options. */
     ADMIN_CERTBOT_PROPAGATION_SECONDS,
     ADMIN_CERTBOT_CREDENTIALS,

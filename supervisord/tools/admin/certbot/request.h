@@ -18,9 +18,11 @@ time_t admin_certbot_request_get_due_time(const struct admin_target *target);
 
 /*
  * Renews the certificate of `registry` now; NULL stands for the only registry. Returns 1, 0 if certbot
- * is off for that registry, or a negative errno.
+ * is off for that registry, or a negative errno. A rehearsal is certbot's dry run, which answers a
+ * real challenge, and installs nothing.
  */
-int admin_certbot_request_now(struct admin_call *call, const char *registry, struct err *err);
+int admin_certbot_request_now(struct admin_call *call, const char *registry, bool is_rehearsal,
+                              struct err *err);
 
 /* Renews each certificate that is due, if this node is Active for its registry. */
 int admin_certbot_request_if_due(struct admin_call *call, struct err *err);

@@ -199,6 +199,7 @@ static int read_file_if_used(struct admin_snapshot *snapshot, struct arena *aren
         ADMIN_REGHA_DIR "/ca.crt",      ADMIN_REGHA_DIR "/ca.key",
         ADMIN_REGHA_DIR "/next-ca.crt", ADMIN_REGHA_DIR "/next-ca.key"};
     bool is_used = admin_snapshot_is_below(path, ADMIN_CREDENTIALS_DIR) ||
+                   admin_snapshot_is_below(path, ADMIN_CERTBOT_DIR) ||
                    admin_snapshot_is_below(path, ADMIN_BACKUP_DIR) || is_named(snapshot, path);
 
     for (size_t i = 0; i < ARRAY_SIZE(default_paths); i++)

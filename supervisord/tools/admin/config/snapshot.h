@@ -10,6 +10,7 @@
 
 #define ADMIN_REGHA_DIR       "/etc/regha"
 #define ADMIN_REGHA_CONF      ADMIN_REGHA_DIR "/regha.conf"
+#define ADMIN_CERTBOT_DIR     ADMIN_REGHA_DIR "/certbot"
 #define ADMIN_LOCAL_DIR       ADMIN_REGHA_DIR "/local"
 #define ADMIN_BACKUP_DIR      ADMIN_REGHA_DIR "/backup"
 #define ADMIN_CREDENTIALS_DIR ADMIN_REGHA_DIR "/credentials"

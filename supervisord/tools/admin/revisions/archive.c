@@ -21,8 +21,8 @@
 static size_t select_revision_to_drop(const struct admin_archive *archive)
 {
     for (size_t i = 1; i + ADMIN_ARCHIVE_RECENT_COUNT <= archive->count; i++) {
-        const struct admin_plan plan = {archive->revisions[i].values,
-                                        archive->revisions[i - 1].values};
+        const struct admin_plan plan = {.current = archive->revisions[i].values,
+                                        .wanted = archive->revisions[i - 1].values};
 
         if (!admin_plan_find_change(&plan))
             return i;

@@ -16,7 +16,7 @@
 struct writer {
     const struct settings *settings;
     FILE *out;
-    bool has_failed;
+    bool includes_secrets, has_failed;
 };
 
 const char *admin_flatten_get_element_name(const struct settings *settings, const char *list,
@@ -67,7 +67,7 @@ static void add_withheld(struct writer *writer, const char *key, const char *dat
     char value[16];
 
     snprintf(value, sizeof(value), ADMIN_VALUES_WITHHELD_PREFIX "%04x",
-             (hash >> 16) ^ (hash & 0xffff));
+             writer->includes_secrets ? hash : (hash >> 16) ^ (hash & 0xffff));
     add_entry(writer, key, value);
 }
 
@@ -92,7 +92,7 @@ static void add_value(struct writer *writer, const char *key, const char *value)
 {
     if (!value)
         writer->has_failed = true;
-    else if (may_be_secret(key, value))
+    else if (!writer->includes_secrets && may_be_secret(key, value))
         add_withheld(writer, key, value, strlen(value));
     else
         add_entry(writer, key, value);
@@ -238,13 +238,14 @@ static void add_registry_config(struct writer *writer, const char *name,
     yaml_tree_for_each(root, add_yaml_item, &(struct section){writer, key, root});
 }
 
-int admin_flatten_files(const struct admin_snapshot *files, const struct settings *settings,
-                        struct arena *arena, struct admin_values *ret_values, struct err *err)
+static int flatten(struct writer writer, const struct admin_snapshot *files, struct arena *arena,
+                   struct admin_values *ret_values, struct err *err)
 {
+    const struct settings *settings = writer.settings;
     CLEANUP(cleanup_free_string) char *bytes = NULL;
     size_t length;
-    struct writer writer = {settings, open_memstream(&bytes, &length), false};
 
+    writer.out = open_memstream(&bytes, &length);
     if (!writer.out)
         return err_set(err, ENOMEM, "out of memory");
     add_regha_conf(&writer);
@@ -263,4 +264,18 @@ int admin_flatten_files(const struct admin_snapshot *files, const struct setting
         return err_set(err, ENOMEM, "out of memory");
     *ret_values = (struct admin_values){memcpy(copy, bytes, length), length};
     return 0;
+}
+
+int admin_flatten_files(const struct admin_snapshot *files, const struct settings *settings,
+                        struct arena *arena, struct admin_values *ret_values, struct err *err)
+{
+    return flatten((struct writer){.settings = settings}, files, arena, ret_values, err);
+}
+
+int admin_flatten_files_with_secrets(const struct admin_snapshot *files,
+                                     const struct settings *settings, struct arena *arena,
+                                     struct admin_values *ret_values, struct err *err)
+{
+    return flatten((struct writer){.settings = settings, .includes_secrets = true}, files, arena,
+                   ret_values, err);
 }

@@ -11,6 +11,11 @@
 int admin_flatten_files(const struct admin_snapshot *files, const struct settings *settings,
                         struct arena *arena, struct admin_values *ret_values, struct err *err);
 
+/* Like admin_flatten_files(), with the secret values of settings. Neither store nor print the result. */
+int admin_flatten_files_with_secrets(const struct admin_snapshot *files,
+                                     const struct settings *settings, struct arena *arena,
+                                     struct admin_values *ret_values, struct err *err);
+
 /* Returns NULL after the last element, and for a list that is a single value. */
 const char *admin_flatten_get_element_name(const struct settings *settings, const char *list,
                                            size_t index);

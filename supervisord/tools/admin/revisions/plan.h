@@ -1,19 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * plan - decides which differences from an earlier revision a restore undoes.
+ * plan - decides which differences from an earlier revision a restore undoes, and which differences from
+ * the main site a promotion does.
  *
  * Pure: no I/O, clock or global state.
  */
 #ifndef SUPERVISORD_ADMIN_REVISIONS_PLAN_H
 #define SUPERVISORD_ADMIN_REVISIONS_PLAN_H
 
+#include "supervisord/tools/admin/revisions/rule.h"
 #include "supervisord/tools/admin/revisions/values.h"
 
 struct admin_plan {
     struct admin_values current, wanted;
+    const char *promoted_registry; /* NULL in a restore. A promotion's values include secrets. */
+    bool carries_login;            /* See ADMIN_SITE_LOGIN. */
 };
 
-/* Whether `key` gets the wanted value. Otherwise it keeps the current one. */
+/* For a promotion. Never returns ADMIN_SITE_LOGIN. */
+enum admin_site_rule admin_plan_find_site_rule(const struct admin_plan *plan, const char *key);
+
+/* Whether `key` gets the wanted value. Otherwise it keeps the current one. False for a file. */
 bool admin_plan_restores(const struct admin_plan *plan, const char *key);
 
 /* Returns the first key that the restore changes, or NULL. */

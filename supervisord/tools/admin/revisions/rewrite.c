@@ -128,12 +128,15 @@ static int edit_all(struct admin_change *change, const struct admin_plan *plan, 
 int admin_rewrite_files(struct admin_change *change, const struct admin_plan *plan,
                         struct settings **ret_settings, struct err *err)
 {
-    struct admin_plan remainder = {.wanted = plan->wanted};
+    struct admin_plan remainder = *plan;
     int r = edit_all(change, plan, err);
 
     if (r == 0)
         r = admin_stage_parse(&change->files, change->call->out, ret_settings, err);
-    if (r == 0)
+    if (r == 0 && plan->promoted_registry)
+        r = admin_flatten_files_with_secrets(&change->files, *ret_settings, change->arena,
+                                             &remainder.current, err);
+    else if (r == 0)
         r = admin_flatten_files(&change->files, *ret_settings, change->arena, &remainder.current,
                                 err);
     if (r < 0)

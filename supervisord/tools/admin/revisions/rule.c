@@ -84,6 +84,41 @@ static const struct row {
     {"config.yml.storage.", ADMIN_RULE_RESTORE, "delete maintenance.uploadpurging tag"},
 };
 
+/* The site's own settings, in the same notation. A promotion carries all others. See regha-recover(7). */
+static const struct site_row {
+    const char *prefix;
+    enum admin_site_rule rule;
+    const char *names;
+} site_settings[] = {
+    {"", ADMIN_SITE_INTERNAL, "cluster.key_files"},
+    {"config.yml.", ADMIN_SITE_INTERNAL,
+     "http.secret http.tls.certificate http.tls.key storage.maintenance.readonly"},
+    {"config.yml.", ADMIN_SITE_LOGIN, "auth"},
+    {"/etc/regha/", ADMIN_SITE_INTERNAL,
+     "cluster.key rotation http.secret retired adoption ca.crt ca.key next-ca certbot/* garage/* "
+     "backup/*"},
+
+    /* Addresses, with the network and the machines behind them. */
+    {"", ADMIN_SITE_OWN, "nodes cluster.name cluster.port control.socket policy.gateway probes*"},
+    {"virtual_routers.", ADMIN_SITE_OWN,
+     "name vrid addresses interface version priorities foreign legacy_password "
+     "legacy_password_file group transport checksum virtual_mac share requires"},
+    {"registries.", ADMIN_SITE_OWN,
+     "name config follows command user backend ready credentials trusted_proxies"},
+    {"config.yml.http.", ADMIN_SITE_OWN, "addr net host debug.addr tls.letsencrypt"},
+    {"/etc/regha/", ADMIN_SITE_OWN, "credentials/*"},
+
+    /* Storage. The environment and the extra files can hold its address, keys and CA. */
+    {"", ADMIN_SITE_OWN, "breaker"},
+    {"registries.", ADMIN_SITE_OWN,
+     "store mode share environment environment_file files local_files"},
+    {"config.yml.", ADMIN_SITE_OWN, "storage redis middleware.storage"},
+    {"/etc/regha/", ADMIN_SITE_OWN, "storage-ca.crt"},
+
+    /* Backup and deletion. */
+    {"registries.", ADMIN_SITE_OWN, "backup gc"},
+};
+
 /* Returns the rest of `key`, or NULL if it does not start with `pattern`. HTTP headers have any case. */
 static const char *skip_pattern(const char *key, const char *pattern, size_t length)
 {
@@ -121,4 +156,16 @@ enum admin_rule admin_rule_find(const char *key)
             return rows[i].rule;
     }
     return ADMIN_RULE_NONE;
+}
+
+enum admin_site_rule admin_rule_find_for_site(const char *key)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(site_settings); i++) {
+        const struct site_row *row = &site_settings[i];
+        const char *rest = skip_pattern(key, row->prefix, strlen(row->prefix));
+
+        if (rest && is_listed(rest, row->names))
+            return row->rule;
+    }
+    return ADMIN_SITE_CARRY;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rule - the table of the settings that a restore changes and of those that it keeps.
+ * rule - the tables of the settings that a restore or a promotion changes, and of those that it keeps.
  *
  * Pure: no I/O, clock or global state.
  */
@@ -18,5 +18,15 @@ enum admin_rule {
 
 /* `key` is written as in values.h. The name in brackets may be left out. */
 enum admin_rule admin_rule_find(const char *key);
+
+/* What a promotion with --all-settings does with a setting or a file of the main site. */
+enum admin_site_rule {
+    ADMIN_SITE_CARRY,
+    ADMIN_SITE_OWN,      /* Kept, and listed as a difference. */
+    ADMIN_SITE_INTERNAL, /* Not compared: a cluster's keys, or what the promotion sets itself. */
+    ADMIN_SITE_LOGIN,    /* Internal, unless another server checks the main site's logins. */
+};
+
+enum admin_site_rule admin_rule_find_for_site(const char *key);
 
 #endif

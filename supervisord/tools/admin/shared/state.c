@@ -15,6 +15,7 @@
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "supervisord/cluster/join_server.h"
+#include "supervisord/settings/renewal_report.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
@@ -495,6 +496,10 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     if ((next.flags & ADMIN_GENERATION_DISRUPTIVE) ||
         admin_snapshot_differs(&next.replaced, files, ADMIN_GENERATION_KEYS_ENTRY))
         admin_ticket_revoke_all(JOIN_SERVER_TICKET_DIR);
+    /* A failure of certbot proves nothing about its new settings. */
+    if (admin_snapshot_differs(&next.replaced, files, ADMIN_CERTBOT_DIR "/"))
+        for (size_t i = 0; i < settings->registry_count; i++)
+            renewal_report_remove(settings->registries[i].params.name);
     if (was_installing)
         keep_unwritten_versions(&state->generation, &next);
     next.flags |= ADMIN_GENERATION_INSTALLING;

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/net/certificate.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/admin/certbot/certbot.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/tls/client.h"
 #include "supervisord/tools/admin/tls/public_name.h"
@@ -35,6 +37,14 @@ void admin_certificate_free(struct admin_certificate_files *files)
 {
     admin_pem_free_pair(&files->ca);
     admin_pem_free_pair(&files->server);
+}
+
+int64_t admin_certificate_get_expiry(const struct admin_target *target)
+{
+    const char *path = target->info.certificate_path;
+    const struct admin_file *file = path[0] != '\0' ? admin_change_get(target->change, path) : NULL;
+
+    return file ? certificate_read_expiry(file->data, file->length) : 0;
 }
 
 /* Returns the VIP `index` of the registry's virtual router, or of all if it follows none; or NULL. */
@@ -274,8 +284,15 @@ static int update_certificate(struct admin_target *target,
         return r;
     if (!target->info.uses_tls || files.is_from_own_ca || options->replaces_user_certificate)
         return issue_from_own_ca(target, &files, options, err);
-    if (!find_missing_name(target, options) && !options->renews_early)
+    const char *missing = find_missing_name(target, options);
+    if (!missing && !options->renews_early)
         return 0;
+    const struct admin_file *certbot = admin_certbot_get_config(target);
+    if (missing && certbot)
+        return err_set(err, EPERM,
+                       "certbot's certificate lacks %s; first add that name to the domains in %s, "
+                       "and run `reghactl apply` and `reghactl certificate renew`",
+                       missing, certbot->path);
     return err_set(err, EPERM,
                    "regha's CA did not issue %s; replace it with `reghactl certificate install "
                    "CERT KEY` or `reghactl certificate install --own-ca`",

@@ -21,6 +21,9 @@ int admin_certificate_load(const struct admin_target *target, struct admin_certi
                            struct err *err);
 void admin_certificate_free(struct admin_certificate_files *files);
 
+/* Returns the expiry of the target's certificate as Unix time, or 0. */
+int64_t admin_certificate_get_expiry(const struct admin_target *target);
+
 struct admin_certificate_options {
     /* The user's pair. If the paths are NULL, the own CA issues a certificate for the VIPs. */
     const char *certificate_path, *key_path;

@@ -11,6 +11,8 @@
 
 #include "base/cleanup.h"
 #include "base/net/certificate.h"
+#include "base/wall_clock.h"
+#include "supervisord/settings/renewal_report.h"
 #include "supervisord/tools/admin/certbot/request.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/client.h"
@@ -199,6 +201,36 @@ static int set_and_commit(struct admin_target *target, const void *argument, str
     return r < 0 ? r : show(target, NULL, err);
 }
 
+static int report_failure_if_due(struct admin_target *target, const void *cause, struct err *err)
+{
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    const struct renewal_report report = {.wall_ns = wall_clock_ns(),
+                                          .expiry_s = admin_certificate_get_expiry(target),
+                                          .cause = *(const struct err *)cause};
+    const int r = admin_certificate_load(target, &files, err);
+
+    if (r < 0 || !files.is_from_own_ca)
+        return r;
+    CLEANUP(admin_pem_free_objects)
+    struct admin_pem_objects server = admin_pem_decode_leniently(files.server.certificate, NULL);
+    if (admin_ca_get_renewal_time(server.certificates[0]) > time(NULL))
+        return 0;
+    return renewal_report_save(target->registry->params.name, &report);
+}
+
+/* This needs a new change, because the failed one may have replaced the certificates. */
+static void report_failure_of_own_ca(struct admin_call *call, const struct err *cause)
+{
+    struct admin_change *change;
+    struct err ignored_err;
+
+    if (call->is_dry_run || admin_change_begin(call, &change, &ignored_err) < 0)
+        return;
+    (void)admin_target_for_each(change, report_failure_if_due, cause, &ignored_err);
+    admin_change_free(change);
+}
+
 /* Prints nothing unless it renews, because a timer runs it on every node. */
 static int renew_due(struct admin_call *call, bool only_if_active, struct err *err)
 {
@@ -212,17 +244,46 @@ static int renew_due(struct admin_call *call, bool only_if_active, struct err *e
     if (r > 0)
         r = admin_change_commit(change, err);
     admin_change_free(change);
+    if (r < 0)
+        report_failure_of_own_ca(call, err);
     return r < 0 ? r : admin_certbot_request_if_due(call, err);
 }
 
 static int renew_now(struct admin_call *call, const char *registry, struct err *err)
 {
     const struct set_arguments own_ca = {.options.renews_early = true};
-    const int r = admin_certbot_request_now(call, registry, err);
+    const int r = admin_certbot_request_now(call, registry, false, err);
 
     if (r == 0)
         return admin_target_run(call, registry, set_and_commit, &own_ca, err);
     return r < 0 ? r : admin_target_run(call, registry, show, NULL, err);
+}
+
+static int rehearse_with_own_ca(struct admin_target *target, const void *unused, struct err *err)
+{
+    const struct admin_certificate_options options = {.renews_early = true};
+
+    (void)unused;
+    if (!target->info.uses_tls)
+        return err_set(err, EPERM, NO_TLS_MESSAGE);
+    const int r = admin_certificate_set(target, &options, err);
+    return r < 0 ? r : admin_change_commit(target->change, err);
+}
+
+static int rehearse(struct admin_call *call, const char *registry, struct err *err)
+{
+    struct admin_call dry_run = *call;
+    int r = admin_certbot_request_now(call, registry, true, err);
+
+    dry_run.is_dry_run = dry_run.is_brief = true;
+    if (r == 0)
+        r = admin_target_run(&dry_run, registry, rehearse_with_own_ca, NULL, err);
+    if (r < 0)
+        return r;
+    if (!call->is_dry_run)
+        fputs("The rehearsal has succeeded on this node. The certificate is unchanged.\n",
+              call->out);
+    return 0;
 }
 
 static int replace_ca(struct admin_call *call, bool finishes,
@@ -261,6 +322,8 @@ int admin_certificate_command_renew(struct admin_call *call, struct err *err)
 {
     if (cli_line_has(call->line, "--if-due"))
         return renew_due(call, cli_line_has(call->line, "--if-active"), err);
+    if (cli_line_has(call->line, "--rehearse"))
+        return rehearse(call, cli_line_get(call->line, "--registry"), err);
     return renew_now(call, cli_line_get(call->line, "--registry"), err);
 }
 

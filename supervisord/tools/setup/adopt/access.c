@@ -8,6 +8,7 @@
 #include "base/net/node_proxy.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/tls/public_name.h"
+#include "supervisord/tools/setup/adopt/names.h"
 #include "supervisord/tools/setup/prompt.h"
 
 static bool lacks_client_settings(const struct setup_source *source)
@@ -122,14 +123,13 @@ static int complete_name(const struct setup_source *source, const struct setup_o
                          struct setup_adopt_access *access, struct err *err)
 {
     const bool uses_tls = access->certificate_path[0] != '\0';
-    struct admin_ca_names certificate_names = {.count = 0};
     char *name = access->public_name;
-    const int r = uses_tls ? read_certificate_names(access, &certificate_names, err) : 0;
+    const int r = uses_tls ? read_certificate_names(access, &access->certificate_names, err) : 0;
 
     if (r < 0)
         return r;
     if (strbuf_format_exact(name, URL_HOST_BYTES, "%s",
-                            find_name(source, options, &certificate_names)) < 0)
+                            find_name(source, options, &access->certificate_names)) < 0)
         return err_set(err, ENAMETOOLONG, "the registry's name is too long");
     if (name[0] == '\0' && setup_prompt_is_interactive(options) &&
         setup_prompt_text(uses_tls ? "Name that clients use"
@@ -146,7 +146,8 @@ static int complete_name(const struct setup_source *source, const struct setup_o
 }
 
 /* The old certificate may also name other sites, which stay where they are. */
-static int find_certbot(struct setup_adopt_access *access, struct err *err)
+static int find_certbot(const struct setup_source *source, struct setup_adopt_access *access,
+                        struct err *err)
 {
     char path[PATH_MAX];
     struct admin_certbot_options options = {.renewal_path = path};
@@ -154,9 +155,12 @@ static int find_certbot(struct setup_adopt_access *access, struct err *err)
     if (access->certificate_path[0] == '\0' ||
         !admin_certbot_find_renewal_file(access->certificate_path, path))
         return 0;
-    const int r = admin_ca_add_name(&options.names, access->public_name, err);
-    if (r < 0)
-        return r;
+    if (source->site_names)
+        setup_adopt_names_add_common(source->site_names, &access->certificate_names,
+                                     &options.names);
+    if (!setup_adopt_names_cover(&options.names, access->public_name) &&
+        admin_ca_add_name(&options.names, access->public_name, err) < 0)
+        return -EINVAL;
     access->uses_certbot = admin_certbot_load_settings(&options, &access->certbot, err) == 0;
     if (!access->uses_certbot)
         fprintf(stderr, "Warning: the cluster cannot renew the certificate: %s\n", err->text);
@@ -215,7 +219,7 @@ int setup_adopt_access_complete(const struct setup_source *source,
     if (r == 0)
         r = complete_name(source, options, access, err);
     if (r == 0)
-        r = find_certbot(access, err);
+        r = find_certbot(source, access, err);
     if (r == 0)
         r = setup_adopt_users_complete(source, options, &access->users, err);
     if (r == 0 && access->users.has_token_server)

@@ -18,6 +18,7 @@ struct setup_adopt_access {
     char public_name[URL_HOST_BYTES]; /* "" if clients use none. */
     uint16_t port;
     char certificate_path[PATH_MAX], key_path[PATH_MAX]; /* "" without TLS. */
+    struct admin_ca_names certificate_names;
     bool uses_certbot;
     struct admin_certbot_settings certbot;
 

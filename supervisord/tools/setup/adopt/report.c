@@ -102,6 +102,14 @@ static void print_renewal(const struct setup_adopt_access *access, FILE *out)
     }
     fputs("\nThe cluster will renew the certificate with certbot.\n", out);
     admin_certbot_print_requirements(&access->certbot, out);
+    for (size_t i = 0; i < access->certificate_names.count; i++)
+        if (!admin_ca_has_name(&access->certbot.names, access->certificate_names.names[i]))
+            fprintf(
+                out,
+                "The renewal omits %s, which may belong to another site. If the registry's clients\n"
+                "use that name, add it to the domains in %s, and run `reghactl apply`.\n",
+                access->certificate_names.names[i], ADMIN_CERTBOT_DIR);
+    fputs("After you have changed DNS, run `reghactl certificate renew --rehearse`.\n", out);
 }
 
 void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/net/certificate.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/store/directory.h"
 
@@ -137,6 +139,26 @@ void setup_drill_fini(struct setup_drill *drill)
     setup_rebuild_source_fini(&drill->source);
 }
 
+/* An old snapshot's certificate may have expired, and a drill must not contact production's CA. */
+static int replace_unusable_certificate(struct admin_target *target, struct err *err)
+{
+    const struct admin_certificate_options own_ca = {.replaces_user_certificate = true};
+    const struct admin_file *file =
+        target->info.uses_tls ? admin_change_get(target->change, target->info.certificate_path)
+                              : NULL;
+
+    if (!file)
+        return 0;
+    const struct certificate_report report = certificate_verify(file->data, time(NULL), NULL);
+    if (report.verdict < CERTIFICATE_EXPIRED)
+        return 0;
+    fprintf(target->change->call->out,
+            "Warning: the saved certificate %s, so the drill uses one from its own CA\n",
+            report.reason);
+    const int r = admin_certificate_set(target, &own_ca, err);
+    return r < 0 ? r : 0;
+}
+
 int setup_drill_stage(const struct setup_drill *drill, struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
@@ -150,5 +172,7 @@ int setup_drill_stage(const struct setup_drill *drill, struct admin_change *chan
         r = admin_target_set_conf(&target, "backup.drill", "true", err);
     if (r == 0) /* Health would otherwise advise a backup. */
         r = admin_target_set_conf_string(&target, "backup.every", "0s", err);
-    return r < 0 ? r : admin_identity_stage(&drill->identity, &target, err);
+    if (r == 0)
+        r = admin_identity_stage(&drill->identity, &target, err);
+    return r < 0 ? r : replace_unusable_certificate(&target, err);
 }

@@ -337,6 +337,27 @@ static int resolve_file(const struct search *search, const char *path, const cha
     return *ret_path ? 0 : err_set(search->err, ENOMEM, "out of memory");
 }
 
+static int collect_names(const struct search *search, struct setup_nginx_site *site)
+{
+    size_t capacity = 1, count = 0;
+
+    FOR_EACH_CHILD (directive, search->server)
+        capacity += is(directive, "server_name") ? directive->argument_count : 0;
+    const char **names = arena_allocate(search->arena, capacity, sizeof(*names));
+    if (!names)
+        return err_set(search->err, ENOMEM, "out of memory");
+    FOR_EACH_CHILD (directive, search->server) {
+        if (!is(directive, "server_name"))
+            continue;
+        for (size_t i = 0; i < directive->argument_count && i < SETUP_NGINX_SYNTAX_ARGUMENTS_MAX;
+             i++)
+            names[count++] = directive->arguments[i];
+    }
+    names[count] = NULL;
+    site->names = names;
+    return 0;
+}
+
 static int describe_site(const struct search *search, struct setup_nginx_site *site)
 {
     const struct setup_nginx_directive *server = search->server;
@@ -354,6 +375,8 @@ static int describe_site(const struct search *search, struct setup_nginx_site *s
         r = resolve_file(search, find_inherited(server, "ssl_certificate_key"), &site->key_path);
     if (r == 0 && users)
         r = resolve_file(search, users, &site->users_path);
+    if (r == 0)
+        r = collect_names(search, site);
     return r < 0 ? r : choose_removal(search, site);
 }
 

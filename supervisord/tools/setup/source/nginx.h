@@ -25,8 +25,9 @@ enum setup_nginx_removal {
 /* The strings belong to the arena. */
 struct setup_nginx_site {
     const char *file;
-    const char *name; /* The first server_name, or "". */
-    const char *host; /* The `listen` if it names one address, or "". */
+    const char *name;         /* The first server_name, or "". */
+    const char *const *names; /* Each server_name, and then NULL. */
+    const char *host;         /* The `listen` if it names one address, or "". */
     uint16_t port;
     const char *certificate_path, *key_path; /* NULL without TLS. */
     const char *users_path;                  /* NULL without a login. */

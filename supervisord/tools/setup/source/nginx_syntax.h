@@ -12,7 +12,7 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-#define SETUP_NGINX_SYNTAX_ARGUMENTS_MAX 8 /* Further arguments are counted, but not stored. */
+#define SETUP_NGINX_SYNTAX_ARGUMENTS_MAX 32 /* Further arguments are counted, but not stored. */
 
 struct setup_nginx_directive {
     const char *name;

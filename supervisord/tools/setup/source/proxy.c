@@ -57,6 +57,7 @@ static int use_site(struct setup_source *source, const struct setup_nginx_site *
     source->has_unknown_proxy = false;
     source->port = site->port;
     source->public_name = site->name;
+    source->site_names = site->names;
     source->client_host = site->host;
     source->certificate_path = site->certificate_path;
     source->key_path = site->key_path;

@@ -39,10 +39,11 @@ struct setup_source {
     uint16_t port;
     const char *client_host; /* The only address at which they reach it, or "". */
     const char *public_name, *certificate_path, *key_path, *users_path;
-    const char *proxy_file;       /* The site of this machine's nginx, or NULL. */
-    bool has_unknown_proxy;       /* Other machines cannot reach the registry itself. */
-    bool may_have_login_in_proxy; /* nginx was refused, and its configuration mentions a login. */
-    bool has_users_in_proxy;      /* nginx has checked the logins. */
+    const char *const *site_names; /* See `names` in nginx.h. NULL without nginx. */
+    const char *proxy_file;        /* The site of this machine's nginx, or NULL. */
+    bool has_unknown_proxy;        /* Other machines cannot reach the registry itself. */
+    bool may_have_login_in_proxy;  /* nginx was refused, and its configuration mentions a login. */
+    bool has_users_in_proxy;       /* nginx has checked the logins. */
 };
 
 /* `name` is the operator's argument, or NULL for this machine's only registry. */
