@@ -2,7 +2,7 @@
 # reghad: one library per layer, from the bottom up. Each links only lower layers.
 regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bundle_step policy/bundle_trial
   cluster/join_frame cluster/peer_status cluster/request_frame cluster/tlv
-  commands/line settings/derive/endpoint_rule
+  commands/line settings/derive/endpoint_rule settings/model/requirements
   console/health/cause core/state/push_activity settings/model/cluster_state settings/model/protection
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
   distribution/registry_version tools/admin/proxy/tar tools/setup/registry/choice

@@ -110,9 +110,11 @@ enum tag {
      * end the item after the text or the code, and stop reading at the NUL there.
      */
     TLV_HEALTH_ISSUE = 33,
-    TLV_STORE_DISK = 34,     /* Used and free bytes (8 each). */
-    TLV_PUSH_TOKENS = 44,    /* No value. Present while a token of the node permits pushes. */
-    TLV_SUPPORTS_PROXY = 48, /* supports_node_proxy (1 byte, only if set). */
+    TLV_STORE_DISK = 34,      /* Used and free bytes (8 each). */
+    TLV_REQUIREMENTS = 38,    /* separate_mounts, root_mounts, total_gap_count (1 byte each). */
+    TLV_REQUIREMENT_GAP = 39, /* Text, NUL, remedy. */
+    TLV_PUSH_TOKENS = 44,     /* No value. Present while a token of the node permits pushes. */
+    TLV_SUPPORTS_PROXY = 48,  /* supports_node_proxy (1 byte, only if set). */
     /* Seconds since 1970 (4 bytes) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_GC_TIMES = 49,
     TLV_BACKUP_TIMES = 50,      /* Like TLV_GC_TIMES. */
@@ -441,6 +443,23 @@ static void encode_proxy_files(struct tlv_writer *writer, const struct proxy_rep
     append_tlv_if(writer, TLV_PROXY_FILES, hashes->local_rules != 0);
 }
 
+static void encode_requirements(struct tlv_writer *writer,
+                                const struct peer_status_requirements *result)
+{
+    tlv_put_number(writer, result->separate_mounts, 1);
+    tlv_put_number(writer, result->root_mounts, 1);
+    tlv_put_number(writer, result->total_gap_count, 1);
+    append_tlv_if(writer, TLV_REQUIREMENTS,
+                  result->separate_mounts != 0 || result->root_mounts != 0 ||
+                      result->total_gap_count > 0);
+    for (size_t i = 0; i < result->gap_count; i++) {
+        tlv_put_text(writer, result->gaps[i].text);
+        tlv_put_number(writer, '\0', 1);
+        tlv_put_text(writer, result->gaps[i].remedy);
+        append_tlv(writer, TLV_REQUIREMENT_GAP);
+    }
+}
+
 static void encode_store_disk(struct tlv_writer *writer, const struct peer_status_disk *disk)
 {
     tlv_put_number(writer, disk->used_bytes, 8);
@@ -504,6 +523,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(&writer, &status->health.issues[i]);
+    encode_requirements(&writer, &status->requirements);
     return writer.used_bytes;
 }
 
@@ -612,6 +632,22 @@ static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
     pause->duration_ms = tlv_get_number(tlv, 4);
     if (pause->pause_id == 0) /* There is no pause, so the other fields have no meaning. */
         *pause = (struct peer_status_gc_pause){.pause_id = 0};
+}
+
+static void parse_requirements(struct tlv *tlv, struct peer_status_requirements *result)
+{
+    result->separate_mounts = (uint8_t)tlv_get_number(tlv, 1);
+    result->root_mounts = (uint8_t)tlv_get_number(tlv, 1);
+    result->total_gap_count = (uint8_t)tlv_get_number(tlv, 1);
+}
+
+static void parse_requirement_gap(struct tlv *tlv, struct peer_status_requirements *result)
+{
+    if (result->gap_count == PEER_STATUS_GAPS_MAX)
+        return;
+    struct peer_status_gap *gap = &result->gaps[result->gap_count++];
+    tlv_get_text(tlv, gap->text, sizeof(gap->text));
+    tlv_get_text(tlv, gap->remedy, sizeof(gap->remedy));
 }
 
 static void parse_proxy_support(struct tlv *tlv, struct peer_status *status)
@@ -815,6 +851,10 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_registry_status(tlv, status);
     else if (tag == TLV_STORAGE_MOUNT)
         parse_storage_mount(tlv, status);
+    else if (tag == TLV_REQUIREMENTS)
+        parse_requirements(tlv, &status->requirements);
+    else if (tag == TLV_REQUIREMENT_GAP)
+        parse_requirement_gap(tlv, &status->requirements);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
     else if (tag == TLV_UNRECOVERED_GC_PAUSE)

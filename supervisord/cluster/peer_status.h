@@ -207,6 +207,19 @@ struct peer_status_issue {
     char hint_detail[PEER_STATUS_ISSUE_DETAIL_BYTES];
 };
 
+#define PEER_STATUS_GAPS_MAX 4
+
+/* The result of checking a node against settings/model/requirements.h. */
+struct peer_status_requirements {
+    /* A bit for each enum requirement_mount, by the file system that has the directory. */
+    uint8_t separate_mounts, root_mounts;
+    uint8_t total_gap_count, gap_count;
+    /* The first unmet requirements. Untrusted; sanitize them before display. */
+    struct peer_status_gap {
+        char text[160], remedy[96];
+    } gaps[PEER_STATUS_GAPS_MAX];
+};
+
 /* A node's health, for display and `reghactl wait`. Failover decisions must not use it. */
 struct peer_status_health {
     uint8_t level;   /* An enum peer_status_health_level. Problems of other hosts do not count. */
@@ -287,6 +300,7 @@ struct peer_status {
     struct peer_status_gc_pause unrecovered_pause;
     uint32_t gc_removal_name_hash; /* The registry in which gc has begun to delete; 0 if none. */
     struct peer_status_replica replica;
+    struct peer_status_requirements requirements;
     struct peer_status_health health;
     struct peer_status_disk disk;
 };

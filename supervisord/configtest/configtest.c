@@ -50,7 +50,8 @@ static void write_cluster_key_summary(const struct settings *settings, FILE *out
     fputc('\n', out);
 }
 
-static void write_success_summary(const char *path, const struct settings *settings, FILE *out)
+static void write_success_summary(const char *path, const struct settings *settings,
+                                  const struct settings_host_ops *host, FILE *out)
 {
     if (settings->self_index == SETTINGS_NO_NODE)
         fprintf(out, "%s: configuration is valid\n", path);
@@ -59,7 +60,7 @@ static void write_success_summary(const char *path, const struct settings *setti
                 settings->nodes[settings->self_index].name);
     write_cluster_key_summary(settings, out);
     fputs("ports to open:\n", out);
-    settings_write_firewall_ports(settings, out);
+    settings_write_firewall_ports(settings, host, out);
 }
 
 /*
@@ -190,7 +191,7 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
     warn_about_host_problems(settings, host, err);
     for (size_t i = 0; i < settings->registry_count; i++)
         suggest_registry_tuning(&settings->registries[i], host, err);
-    write_success_summary(path, settings, should_dump_config ? err : out);
+    write_success_summary(path, settings, host, should_dump_config ? err : out);
     if (should_dump_config)
         settings_dump(settings, out);
     settings_free(settings);

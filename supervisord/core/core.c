@@ -13,6 +13,7 @@
 #include "supervisord/bundle/replication.h"
 #include "supervisord/bundle/server.h"
 #include "supervisord/bundle/shared.h"
+#include "supervisord/cluster/requirements_report.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/core/backup.h"
 #include "supervisord/core/breaker/breakers.h"
@@ -328,6 +329,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
         node_programs_load_replaced(NODE_PROGRAMS_REPORT, core->world.replica.request.is_managed);
     host_watch_poll_missing_address(core);
     proxy_watch_poll(&core->world);
+    requirements_report_load(&core->world.requirements);
     host_watch_poll_edits(core, now);
     name_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);

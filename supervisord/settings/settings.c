@@ -6,13 +6,15 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "base/file.h"
 #include "base/string_list.h"
-#include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/derive/defaults.h"
 #include "supervisord/settings/dump.h"
 #include "supervisord/settings/keys.h"
-#include "supervisord/settings/model/router_family.h"
+#include "supervisord/settings/model/requirements.h"
 #include "supervisord/settings/syntax/parse.h"
+
+#define CERTBOT_OPTIONS_BYTES 16384
 
 /* State while one configuration file is loaded. */
 struct settings_loader {
@@ -224,58 +226,48 @@ void settings_write_allowlist(const struct settings *settings, FILE *out)
     free(writer.text);
 }
 
-static void write_registry_port(const struct settings *settings,
-                                const struct settings_registry *registry, FILE *out)
+static void write_tcp_port(const struct requirement *item, unsigned port, FILE *out)
 {
-    const char *colon = strrchr(registry->params.listen_address, ':');
-    const struct settings_router *router = settings_find_router(settings, registry->router_name);
-    char text[ADDRESS_TEXT_BYTES];
-    struct registry_endpoint endpoint;
+    char vip[ADDRESS_TEXT_BYTES];
 
-    /* Skip a loopback address, which clients cannot reach. */
-    if (!colon || (registry_endpoint_parse(registry->params.listen_address, &endpoint) &&
-                   strcmp(endpoint.host, "0.0.0.0") != 0 && strcmp(endpoint.host, "::") != 0 &&
-                   registry_endpoint_is_loopback(endpoint.host)))
-        return;
-    if (router)
-        fprintf(out, "TCP %-6s from clients and nodes to %s: registry \"%s\"\n", colon + 1,
-                address_format_host(vrrp_params_client_facing_address(&router->params), text),
-                registry->params.name);
+    fprintf(out, "TCP %-6u %s", port, item->name);
+    if (item->vip.family != 0)
+        fprintf(out, " to %s", address_format_host(&item->vip, vip));
+    fprintf(out, ": %s\n", item->purpose);
 }
 
-void settings_write_firewall_ports(const struct settings *settings, FILE *out)
+static void write_ports(const struct requirements *list, FILE *out)
 {
-    bool has_ipv4_multicast = false, has_ipv6_multicast = false;
-
-    for (size_t i = 0; i < settings->router_count; i++) {
-        const struct vrrp_params *params = &settings->routers[i].params;
-        const bool uses_multicast = params->transport == VRRP_TRANSPORT_MULTICAST;
-        has_ipv4_multicast |= uses_multicast && router_family_count_addresses(params, AF_INET) > 0;
-        has_ipv6_multicast |= uses_multicast && router_family_count_addresses(params, AF_INET6) > 0;
-    }
     fprintf(out, "IP protocol 112 between the nodes%s%s: VRRP\n",
-            has_ipv4_multicast ? " and to 224.0.0.18" : "",
-            has_ipv6_multicast ? " and to ff02::12" : "");
-    if (settings->metrics.port != 0)
-        fprintf(out, "TCP %-6d from monitoring and the other nodes: metrics and status page\n",
-                settings->metrics.port);
-    fprintf(out, "UDP %-6d between the nodes: heartbeats\n", settings->cluster.port);
-    fprintf(out,
-            "TCP %-6d between the nodes: remote commands, configuration replication, "
-            "garbage collection\n",
-            settings->cluster.port);
-    for (size_t i = 0; i < settings->registry_count; i++)
-        write_registry_port(settings, &settings->registries[i], out);
-    for (size_t i = 0; i < settings->registry_count; i++)
-        if (settings->registries[i].issuer_port != 0)
-            fprintf(out,
-                    "TCP %-6u from clients and nodes, on every node: logins to registry \"%s\"\n",
-                    settings_get_login_port(&settings->registries[i]),
-                    settings->registries[i].params.name);
-    for (size_t i = 0; i < settings->lb_port_count; i++)
-        fprintf(out,
-                "TCP %-6u from clients to the IPv%d VIPs of \"%s\", on every node: "
-                "load-balanced port\n",
-                settings->lb_ports[i].port, settings->lb_ports[i].family == AF_INET6 ? 6 : 4,
-                settings->lb_ports[i].router);
+            list->ipv4.uses_multicast ? " and to 224.0.0.18" : "",
+            list->ipv6.uses_multicast ? " and to ff02::12" : "");
+    REQUIREMENTS_FOR_EACH (item, list) {
+        if (item->kind != REQUIREMENT_PORT)
+            continue;
+        if (item->service == REQUIREMENT_SERVICE_CLUSTER)
+            fprintf(out, "UDP %-6u %s: heartbeats\n", item->port, item->name);
+        for (unsigned port = item->port; port <= item->last_port; port++)
+            write_tcp_port(item, port, out);
+    }
+}
+
+void settings_write_firewall_ports(const struct settings *settings,
+                                   const struct settings_host_ops *host, FILE *out)
+{
+    struct requirements_input input = {.settings = settings};
+    char options[SETTINGS_REGISTRIES_MAX][CERTBOT_OPTIONS_BYTES], path[SETTINGS_PATH_BYTES];
+    struct requirements list;
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct registry_params *params = &settings->registries[i].params;
+        const struct registry_config_info *config;
+
+        if (host->get_registry_info(host->owner, params, &config) == 0)
+            input.registries[i].config = config;
+        snprintf(path, sizeof(path), REQUIREMENTS_CERTBOT_FORMAT, params->name);
+        if (file_read_start(path, options[i], sizeof(options[i])) > 0)
+            input.registries[i].certbot_options = options[i];
+    }
+    requirements_derive(&input, &list);
+    write_ports(&list, out);
 }

@@ -49,6 +49,7 @@ void settings_write_allowlist(const struct settings *settings, FILE *out);
  * Writes the ports that a firewall must open between the nodes and for the metrics scraper, one per
  * line.
  */
-void settings_write_firewall_ports(const struct settings *settings, FILE *out);
+void settings_write_firewall_ports(const struct settings *settings,
+                                   const struct settings_host_ops *host, FILE *out);
 
 #endif

@@ -325,6 +325,7 @@ struct world {
     struct keepalived_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
+    struct peer_status_requirements requirements; /* Of this node. */
     struct garage_watch garage;
     struct world_replica replica;
     /* `lacks_cluster_key` is set if other nodes are configured, but there is no cluster key. */

@@ -30,6 +30,7 @@ FIRST_ANSWERS = {
     "Directory for the images": "",
     "Name that clients use": "",
     "Daily backup to": "",
+    "installs nginx?": "",
     "Make these changes?": "y",
 }
 OTHER_ANSWERS = {"Change an answer?": "", "Use TLS,": "", "Require a login?": "", "first user": "", "your ssh?": "n"}

@@ -33,7 +33,7 @@ ANSWERS = {"[sudo] password for me:": PASSWORD, "ontinue? [Y/n]": "", "continue 
            "Name that clients use": "", "with your ssh? [Y/n]": "n",
            "Access key of": KEY, "secret key (not shown)": SECRET, "change it for all? [Y/n]": "",
            "for this cluster? [Y/n]": "", "login? [Y/n]": "", "first user [admin]": "", "changes? [y/N]": "y",
-           "Daily backup to": ""}
+           "Daily backup to": "", "installs nginx? [y/N]": ""}
 MINIO_SETTINGS = f"""MINIO_VOLUMES="http://10.0.0.{{11...13}}:9000/srv/minio"
 MINIO_ROOT_USER={KEY}
 MINIO_ROOT_PASSWORD={SECRET}

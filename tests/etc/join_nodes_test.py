@@ -146,6 +146,12 @@ class JoinNodes(unittest.TestCase):
         (self.stage / "nginx").touch(0o755)
         self.join("--nginx", "no-mirror", status=0)
 
+    def test_members_are_prepared_without_a_token_or_packages(self):
+        output = self.join("--prepare", "--node-proxy", "off", "member", status=1, line="")
+        self.assertIn("member: reghactl setup --yes --prepare --node-proxy\n", self.calls)
+        self.assertIn("run `reghactl setup --prepare --node-proxy` on: off\n", output)
+        self.assertNotIn(".deb", self.calls)
+
     def test_failed_hosts_are_named_and_the_others_join(self):
         output = self.join("off", "no-mirror", "n4", status=1)
         self.assertEqual(self.joined(), {"n4"})

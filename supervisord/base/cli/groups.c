@@ -5,7 +5,7 @@
 const struct cli_option_group cli_groups_cluster = {"Cluster", CLI_OPTIONS(
     {"--vip", "ADDRESS", .letter = 'a', .alias = "--address", .abbreviations = "--ad",
      .help = "the virtual IP for clients, unused and in the nodes' network"},
-    {"--nodes", "LIST", .letter = 'n',
+    {"--nodes", "LIST", .letter = 'n', .abbreviations = "--n|--no|--nod|--node",
      .help = "the addresses or host names of all nodes, each with an optional NAME="},
     {"--vrid", "NUMBER", .help = "the VRRP virtual router ID, unique in the network (default 51)"})};
 

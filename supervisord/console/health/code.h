@@ -31,6 +31,7 @@
          "reghactl configcheck, then correct regha.conf and run systemctl reload reghad")          \
     CODE(CONFIG_EMPTY, "config-empty",                                                             \
          "regha.conf(5), then complete regha.conf or run reghactl setup")                          \
+    CODE(REQUIREMENT_UNMET, "requirement-unmet", "(on {name}) {detail}")                           \
     CODE(CONFIG_OUTDATED, "config-outdated",                                                       \
          "journalctl -u regha-sync, then run systemctl start regha-sync")                          \
     CODE(CONFIG_NOT_APPLIED, "config-not-applied",                                                 \

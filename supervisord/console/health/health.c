@@ -13,6 +13,7 @@
 #include "supervisord/console/health/recommended.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/console/health/replica.h"
+#include "supervisord/console/health/requirements.h"
 #include "supervisord/console/health/router.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/readiness.h"
@@ -540,6 +541,7 @@ static void run_all_health_checks(struct health_report *report)
     check_all_peers_health(report);
     health_registry_report_breaker_issues(report);
     health_registry_report_garage_issues(report);
+    health_requirements_report_issues(report);
     health_replica_report_copy_issues(report);
     health_backup_report_issues(report);
     health_replica_report_server_issues(report);

@@ -58,6 +58,7 @@ struct setup_choices {
 
     bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
     bool selects_recommended;
+    bool uses_node_proxy;                                /* False leaves the proxy as it is. */
     char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */
 
     const struct setup_adoption *adoption; /* NULL unless `reghactl adopt` founds the cluster. */

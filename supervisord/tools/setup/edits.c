@@ -22,6 +22,7 @@
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/setup/adopt/adoption.h"
+#include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/registry/program.h"
@@ -522,6 +523,31 @@ static int stage_certificate(const struct setup_machine *machine,
                : 0;
 }
 
+static int stage_node_proxy(const struct setup_machine *machine,
+                            const struct setup_choices *choices, struct admin_change *change,
+                            struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    const bool is_running = machine->is_reghad_running;
+    const struct admin_roles_realm realm = {
+        .uses_node_proxy = true, .skips_node_checks = !is_running || change->call->is_dry_run};
+    const int r = admin_target_open(change, NULL, &target, err);
+
+    if (r < 0)
+        return r;
+    if (!setup_command_has_systemd())
+        return err_set(err, ENOTSUP, "--node-proxy needs systemd");
+    /* In a running cluster, nginx starts with the files from before this change. */
+    const struct registry_config_info *info = is_running ? &machine->registry : &target.info;
+    const bool is_shared =
+        change->is_shared || (!is_running && choices->enables[SETUP_FEATURE_SHARED_CONFIG]);
+    if (!is_shared || !info->uses_tls || !info->has_roles)
+        return err_set(err, EPERM, "--node-proxy needs TLS, roles and a shared configuration; %s",
+                       is_running ? "first run `reghactl setup --recommended`"
+                                  : "add --recommended");
+    return admin_roles_set(&target, &realm, err);
+}
+
 int setup_edits_stage(const struct setup_machine *machine, const struct setup_choices *choices,
                       struct admin_change *change, struct admin_htpasswd_password *ret_password,
                       struct err *err)
@@ -553,6 +579,8 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = admin_user_enable_login(change, choices->login_user, ret_password, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_ROLES])
         r = admin_roles_enable(change, err);
+    if (r >= 0 && choices->uses_node_proxy)
+        r = stage_node_proxy(machine, choices, change, err);
     if (r >= 0 && choices->drill)
         r = setup_drill_stage(choices->drill, change, err);
     if (r >= 0 && !setup_machine_is_configured(machine))

@@ -55,22 +55,6 @@ bool setup_machine_has_foreign_gateway(const struct setup_machine *machine)
            host->find_interface_by_prefix(host->owner, gateway, interface) < 0;
 }
 
-static bool is_adopting(const struct settings *settings,
-                        const struct registry_config_info *registry)
-{
-    return registry->adoption.node[0] != '\0' &&
-           strcmp(registry->adoption.node, settings_get_local_node_name(settings)) == 0;
-}
-
-bool setup_machine_runs_node_proxy(const struct settings *settings,
-                                   const struct registry_config_info *registry)
-{
-    if (settings_is_local_node_witness(settings))
-        return false;
-    return registry->has_node_proxy ||
-           (registry->adoption.uses_node_proxy && !is_adopting(settings, registry));
-}
-
 bool setup_machine_is_listening(uint16_t port)
 {
     const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});

@@ -58,8 +58,4 @@ bool setup_machine_is_being_rebuilt(const struct setup_machine *machine);
 /* Returns true if those files have a policy.gateway outside this machine's subnets. */
 bool setup_machine_has_foreign_gateway(const struct setup_machine *machine);
 
-/* Whether this node needs regha-proxy now. An adopting node starts it only at the cutover. */
-bool setup_machine_runs_node_proxy(const struct settings *settings,
-                                   const struct registry_config_info *registry);
-
 #endif

@@ -12,6 +12,7 @@
 #include "supervisord/tools/admin/backup/move.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/questions.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
 
 static bool has_other_change(const struct setup_choices *choices)
 {
@@ -131,7 +132,7 @@ static int copy_and_switch(struct setup_plan *plan, struct admin_call *call, str
         .stage = stage_files,
         .on_switched = update_drop_ins,
     };
-    int r = plan->opens_firewall ? setup_firewall_open(&plan->firewall, err) : 0;
+    int r = plan->opens_firewall ? setup_firewall_record_open(&plan->firewall, err) : 0;
 
     if (r == 0 && plan->choices->store_directory[0] != '\0')
         r = admin_api_create_bucket(&plan->garage.files.api, &bucket, err);

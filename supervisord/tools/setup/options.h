@@ -27,6 +27,7 @@ struct setup_options {
     bool forces_reset;
     struct setup_adopt_options adopt;
 
+    bool prepares_node, checks_node; /* See requirements/node.h. */
     bool opens_firewall;
     bool assume_yes; /* Never prompt. */
     bool dry_run;    /* Only list the changes. */

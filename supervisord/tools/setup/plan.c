@@ -23,7 +23,9 @@
 #include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/registry/program.h"
+#include "supervisord/tools/setup/ssh/join.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
 #include "supervisord/tools/setup/system/ports.h"
 #include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/terminal/admins.h"
@@ -32,8 +34,6 @@
 
 #define REGISTRY_UNIT SETUP_CONFIG_REGISTRY_UNIT
 #define REGHAD_UNIT   "reghad.service"
-#define DRAIN_UNIT    "regha-drain.service"
-#define PROXY_UNIT    "regha-proxy.service"
 
 #define PORT_LIMIT_SYSCTL "net.ipv4.ip_unprivileged_port_start"
 #define PORT_LIMIT_PATH   "/proc/sys/net/ipv4/ip_unprivileged_port_start"
@@ -67,6 +67,9 @@ static int read_result(struct setup_plan *plan, const struct admin_snapshot *fil
 
     if (r == 0)
         r = plan_garage(plan, files, err);
+    plan->needs.requested_metadata_directory = plan->choices->metadata_directory;
+    if (r == 0)
+        r = setup_needs_derive(&plan->needs, plan->settings, files, err);
     if (r < 0 || plan->settings->registry_count == 0)
         return r;
     return admin_stage_parse_registry(files, &plan->settings->registries[0].params, &plan->registry,
@@ -140,15 +143,6 @@ static uint16_t get_lowest_port(const struct registry_config_info *registry)
                : registry->port;
 }
 
-static bool is_drain_unit_masked(void)
-{
-    char state[16];
-
-    return setup_command_query(state, sizeof(state),
-                               "systemctl show --value --property=LoadState " DRAIN_UNIT) &&
-           strcmp(state, "masked\n") == 0;
-}
-
 static void plan_units(struct setup_plan *plan)
 {
     /* An adopted registry's unit is not disabled, so that the operator can return to it. */
@@ -162,11 +156,6 @@ static void plan_units(struct setup_plan *plan)
                                    (setup_command_check_unit_state("is-enabled", REGISTRY_UNIT) ||
                                     setup_command_check_unit_state("is-active", REGISTRY_UNIT));
     plan->starts_reghad = !setup_command_check_unit_state("is-active", REGHAD_UNIT);
-    plan->enables_drain_unit =
-        !setup_command_check_unit_state("is-enabled", DRAIN_UNIT) && !is_drain_unit_masked();
-    plan->enables_proxy_unit = setup_machine_runs_node_proxy(plan->settings, &plan->registry) &&
-                               !(setup_command_check_unit_state("is-enabled", PROXY_UNIT) &&
-                                 setup_command_check_unit_state("is-active", PROXY_UNIT));
 }
 
 static const struct setup_directory *get_directory(const struct setup_plan *plan)
@@ -282,6 +271,8 @@ static int check_ports(const struct setup_plan *plan, struct err *err)
 
     if (plan->is_new_node && !machine->is_reghad_running)
         return setup_ports_check_node(plan->settings, &plan->registry, err);
+    if (plan->switches_to_node_proxy && setup_ports_check_node_proxy(&plan->needs.list, err) < 0)
+        return -EADDRINUSE;
     if (machine->registry.port != 0 && plan->registry.port != machine->registry.port)
         return setup_ports_check_registry(plan->settings, &plan->registry, err);
     return 0;
@@ -307,12 +298,16 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
         !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
     plan->lowers_port_limit =
         plan->registry.port != 0 && get_lowest_port(&plan->registry) < read_port_limit();
-    setup_firewall_inspect(plan->settings, choices->answers.port, &plan->registry, &plan->firewall);
-    plan->opens_firewall = plan->options->opens_firewall && plan->firewall.command_count > 0;
+    setup_firewall_inspect(plan->settings, &plan->needs.list, &plan->firewall);
+    plan->opens_firewall = plan->options->opens_firewall && plan->firewall.missing_count > 0;
     plan->creates_shared_config =
         choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !admin_shared_is_enabled();
     plan_units(plan);
-    r = check_ports(plan, err);
+    plan->switches_to_node_proxy = choices->uses_node_proxy && plan->machine->is_reghad_running &&
+                                   !plan->machine->registry.has_node_proxy;
+    r = setup_needs_plan(&plan->needs, !plan->is_new_node && !choices->uses_node_proxy, err);
+    if (r == 0)
+        r = check_ports(plan, err);
     if (r < 0 || !plan->creates_shared_config || choices->is_correction)
         return r;
     return admin_living_cluster_check(plan->settings, err);
@@ -330,8 +325,8 @@ bool setup_plan_has_changes(const struct setup_plan *plan)
     return plan->garage.starts || plan->changes_layout || plan->creates_bucket ||
            plan->creates_directory || plan->updates_drop_ins || plan->changes_files ||
            plan->lowers_port_limit || plan->opens_firewall || plan->creates_shared_config ||
-           plan->disables_registry_unit || plan->starts_reghad || plan->enables_drain_unit ||
-           plan->enables_proxy_unit || plan->choices->move_phase != SETUP_MOVE_PHASE_NONE;
+           plan->disables_registry_unit || plan->starts_reghad || plan->needs.action_count > 0 ||
+           plan->choices->move_phase != SETUP_MOVE_PHASE_NONE;
 }
 
 static bool replaces_registry_config(const struct setup_plan *plan)
@@ -412,7 +407,7 @@ static void print_roles(const struct setup_plan *plan, FILE *out)
     const struct setup_machine *machine = plan->machine;
 
     fprintf(out, "  turn on roles: clients must also reach TCP port %u of the VIP, on every node\n",
-            plan->registry.issuer_port);
+            requirements_get_port(&plan->needs.list, REQUIREMENT_SERVICE_LOGIN));
     if (!machine->has_login)
         return;
     fputs("    (the existing users keep their passwords and become admins;\n"
@@ -448,6 +443,7 @@ static void print_side_effects(const struct setup_plan *plan, FILE *out)
         print_roles(plan, out);
     if (plan->lowers_port_limit)
         print_port_limit(plan, out);
+    setup_needs_print_packages(&plan->needs, out);
     if (plan->opens_firewall) {
         fprintf(out, "  add rules to %s:\n", plan->firewall.name);
         setup_firewall_print(&plan->firewall, "", out);
@@ -476,12 +472,9 @@ static void print_all_steps(const struct setup_plan *plan, FILE *out)
     if (plan->disables_registry_unit)
         fputs("  systemctl disable --now " REGISTRY_UNIT ", because regha starts the registry\n",
               out);
-    if (plan->enables_proxy_unit)
-        fputs("  systemctl enable --now " PROXY_UNIT ", the nginx on port 443\n", out);
     if (plan->starts_reghad)
         fputs("  systemctl enable --now " REGHAD_UNIT "\n", out);
-    if (plan->enables_drain_unit)
-        fputs("  systemctl enable --now " DRAIN_UNIT ", which drains this node at shutdown\n", out);
+    setup_needs_print_units(&plan->needs, out);
 }
 
 /* Prints the lines of the preview that are not about a file, such as warnings and the login's URL. */
@@ -581,17 +574,21 @@ static int apply_units(const struct setup_plan *plan, struct err *err)
     int r = plan->disables_registry_unit
                 ? setup_command_run(err, "systemctl --quiet disable --now " REGISTRY_UNIT)
                 : 0;
-    struct err cause;
 
-    /* systemd repeats the start until a joining node has the shared configuration. */
-    if (r == 0 && plan->enables_proxy_unit)
-        r = setup_command_run(err, "systemctl --quiet enable --now --no-block " PROXY_UNIT);
     if (r == 0 && plan->starts_reghad)
         r = setup_command_run(err, "systemctl --quiet enable --now " REGHAD_UNIT);
-    if (r == 0 && plan->enables_drain_unit &&
-        setup_command_run(&cause, "systemctl --quiet enable --now " DRAIN_UNIT) < 0)
-        fprintf(stderr, "Warning: a reboot will not drain this node: %s\n", cause.text);
-    return r;
+    return r < 0 ? r : setup_needs_enable_units(&plan->needs, false, err);
+}
+
+static int start_node_proxies(const struct setup_plan *plan, struct err *err)
+{
+    const int r = setup_needs_enable_units(&plan->needs, true, err);
+
+    if (r < 0 || plan->settings->node_count == 1 ||
+        setup_ssh_join_prepare_nodes(plan->options, plan->settings, plan->opens_firewall))
+        return r;
+    puts("Each other node must have run: reghactl setup --prepare --node-proxy");
+    return 0;
 }
 
 /* Without the directory, a Backup node does not start its registry, and no registry can store a push. */
@@ -627,14 +624,18 @@ int setup_plan_update_drop_ins(const struct setup_plan *plan, struct err *err)
 
 int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
-    int r = setup_plan_prepare_storage(plan, err);
+    int r = setup_needs_install_packages(&plan->needs, err);
 
+    if (r == 0)
+        r = setup_plan_prepare_storage(plan, err);
     if (r == 0)
         r = setup_plan_update_drop_ins(plan, err);
     if (r == 0 && plan->lowers_port_limit)
         r = lower_port_limit(get_lowest_port(&plan->registry), err);
     if (r == 0 && plan->opens_firewall)
-        r = setup_firewall_open(&plan->firewall, err);
+        r = setup_firewall_record_open(&plan->firewall, err);
+    if (r == 0 && plan->switches_to_node_proxy)
+        r = start_node_proxies(plan, err);
     if (r == 0 && plan->changes_files)
         r = apply_files(plan, call, err);
     if (r == 0 && plan->garage.settings)

@@ -8,6 +8,7 @@
 #include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/garage/store.h"
 #include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/requirements/needs.h"
 #include "supervisord/tools/setup/system/firewall.h"
 #include "supervisord/tools/setup/terminal/password.h"
 
@@ -36,7 +37,10 @@ struct setup_plan {
     bool opens_firewall;
     bool creates_shared_config;
     bool disables_registry_unit; /* The registry's own systemd service would occupy the port. */
-    bool starts_reghad, enables_drain_unit, enables_proxy_unit;
+    bool starts_reghad;
+    struct setup_needs needs;
+    bool
+        switches_to_node_proxy; /* The cluster runs, so every nginx must start before the commit. */
 
     struct setup_password password; /* Of the user that was added; empty if none was. */
 };
@@ -54,7 +58,7 @@ void setup_plan_print(const struct setup_plan *plan, FILE *out);
 /* Stops at the first failure. */
 int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);
 
-/* The first two steps of setup_plan_apply(). */
+/* Two early steps of setup_plan_apply(). */
 int setup_plan_prepare_storage(const struct setup_plan *plan, struct err *err);
 int setup_plan_update_drop_ins(const struct setup_plan *plan, struct err *err);
 

@@ -10,6 +10,7 @@
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/garage/store.h"
 #include "supervisord/tools/setup/http.h"
 #include "supervisord/tools/setup/nodes.h"
@@ -245,6 +246,20 @@ static int name_first_user(struct setup_choices *choices, bool should_prompt, st
     }
 }
 
+static bool can_use_node_proxy(const struct setup_choices *choices)
+{
+    return choices->enables[SETUP_FEATURE_SHARED_CONFIG] && choices->enables[SETUP_FEATURE_TLS] &&
+           choices->enables[SETUP_FEATURE_ROLES] && !choices->keeps_client_access &&
+           strcmp(choices->answers.port, "443") != 0 && setup_command_has_systemd();
+}
+
+static bool ask_for_node_proxy(const struct setup_choices *choices)
+{
+    return can_use_node_proxy(choices) &&
+           setup_prompt_confirm("Serve clients on port 443, which installs nginx?",
+                                choices->uses_node_proxy);
+}
+
 /* Selects each recommended feature that the cluster lacks. If `should_prompt`, the operator can decline it. */
 static int select_features(const struct setup_machine *machine, struct setup_choices *choices,
                            bool should_prompt, struct err *err)
@@ -257,8 +272,11 @@ static int select_features(const struct setup_machine *machine, struct setup_cho
         if (!choices->enables[i] && lacks_feature(machine, choices, i))
             choices->enables[i] = !question || setup_prompt_confirm(question, true);
     }
-    if (choices->enables[SETUP_FEATURE_LOGIN] && choices->login_user[0] == '\0')
-        return name_first_user(choices, should_prompt, err);
+    if (choices->enables[SETUP_FEATURE_LOGIN] && choices->login_user[0] == '\0' &&
+        name_first_user(choices, should_prompt, err) < 0)
+        return -ECANCELED;
+    if (should_prompt && !choices->uses_node_proxy)
+        choices->uses_node_proxy = ask_for_node_proxy(choices);
     return 0;
 }
 
@@ -412,6 +430,8 @@ int setup_questions_revise(const struct setup_machine *machine, struct setup_cho
         r = revise_tls(choices, err);
     if (r == 0)
         r = revise_login(choices, err);
+    if (r == 0 && choices->uses_node_proxy)
+        choices->uses_node_proxy = ask_for_node_proxy(choices);
     if (r == 0)
         r = revise_optional_text("Daily backup to (- for none)", choices->backup_location,
                                  sizeof(choices->backup_location), err);

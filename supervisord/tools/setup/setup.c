@@ -13,6 +13,7 @@
 #include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/rebuild/rebuild.h"
+#include "supervisord/tools/setup/requirements/node.h"
 #include "supervisord/tools/setup/reset/command.h"
 #include "supervisord/tools/setup/step/state.h"
 #include "supervisord/tools/setup/step/task.h"
@@ -288,6 +289,10 @@ int setup_run(const struct setup_options *options, struct admin_call *call, stru
 
     if (options->conflict)
         return err_set(err, EINVAL, "%s", options->conflict);
+    if (options->checks_node)
+        return setup_node_check(err);
+    if (options->prepares_node)
+        return setup_node_prepare(options, call, err);
     if (options->request != SETUP_REQUEST_RESET)
         setup_host_warn();
     return run_first_step(&task, setup_step_choose(options->request, setup_state_read()), err);

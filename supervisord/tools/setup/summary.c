@@ -291,13 +291,8 @@ void setup_summary_warn(const struct setup_plan *plan)
         warn_about_realm_address(plan);
         warn_about_default_realm_name(plan);
     }
-    if (plan->firewall.command_count > 0 && !plan->opens_firewall) {
-        fprintf(
-            stderr,
-            "\nWarning: %s is active and may block the other nodes and the clients. To allow them:\n",
-            plan->firewall.name);
-        setup_firewall_print(&plan->firewall, get_sudo_prefix(), stderr);
-    }
+    if (!plan->opens_firewall)
+        setup_firewall_warn(&plan->firewall, get_sudo_prefix());
     if (plan->firewall.closed_zones[0] != '\0')
         fprintf(stderr,
                 "\nNote: setup opens no port in these zones of firewalld:%s\n"

@@ -89,6 +89,11 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_CONFIG_EMPTY:
         world->router_count = world->registry_count = 0;
         return true;
+    case HEALTH_CODE_REQUIREMENT_UNMET:
+        world->requirements.root_mounts = 1;
+        for (size_t i = 0; i < world->node_count; i++)
+            world->nodes[i]->status.requirements.separate_mounts = 1;
+        return true;
     case HEALTH_CODE_CONFIG_OUTDATED:
         world->shared_config.outdated_since = AGO(60);
         return true;

@@ -318,7 +318,7 @@ static void test_port_list_names_both_multicast_groups(void **state)
 
     (void)state;
     assert_non_null(out);
-    settings_write_firewall_ports(parsed.settings, out);
+    settings_write_firewall_ports(parsed.settings, &(struct settings_host_ops){.owner = NULL}, out);
     fclose(out);
     assert_non_null(strstr(text, "between the nodes and to 224.0.0.18 and to ff02::12: VRRP"));
     free(text);

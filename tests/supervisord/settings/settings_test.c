@@ -451,7 +451,8 @@ static void test_writes_launcher_policy_and_port_list(void **state)
     assert_string_equal(text, "# name user binary\n"
                               "registry docker-registry /usr/bin/docker-registry\n");
     out = fmemopen(text, sizeof(text), "w");
-    settings_write_firewall_ports(settings, out);
+    const struct settings_host_ops host = host_fixture_settings(&fixture);
+    settings_write_firewall_ports(settings, &host, out);
     fclose(out);
     check_golden("ports.expected", text);
     free(output);

@@ -88,6 +88,22 @@ def blanks_around_an_answer_are_ignored(node):
     assert f'"{ADDRESS}"' in node.read(CONF)
 
 
+def the_node_proxy_is_offered_and_survives_a_correction(node):
+    node.refuses(f"{DRAFT.replace(' --recommended', '')} --node-proxy", "add --recommended")
+    node.shell("mkdir /run/top; touch /run/top/nginx; mount -t overlay -o lowerdir=/run/top:/usr/sbin x /usr/sbin")
+    node.shell("mount --bind /run/top/nginx /usr/sbin/nginx")
+    node.shell("printf '#!/bin/sh\\n' >sbin/apt-get; chmod +x sbin/apt-get")
+    assert "install nginx" in node.ctl(f"{DRAFT} --node-proxy", fails=True)
+    node.reset()
+    node.shell("""echo 'case $* in *nginx) chmod +x /run/top/nginx; esac' >>sbin/apt-get""")
+    dialogue = dict.fromkeys(("Share the", "Use TLS", "a login", "first user"), "")
+    dialogue |= {"port 443": "y", "Name that": NAME, "Daily backup": "", "Make these": "y"}
+    assert "install the package nginx" in node.converse(DRAFT.replace(" --recommended", ""), dialogue, "Next:")
+    node.ctl(CORRECTION)
+    assert node.realm().startswith(f"https://{NAME}/")
+    node.shell("umount -l /usr/sbin")
+
+
 def a_password_is_kept_until_it_is_shown(node):
     node.ctl(f"{DRAFT} --json >/dev/full", fails=True)
     assert "shown only now" not in node.ctl("setup --dry-run")
@@ -221,6 +237,7 @@ LONG_CASES = (
     nodes_are_resolved_and_checked,
     the_plan_is_short_and_ends_with_the_next_step,
     blanks_around_an_answer_are_ignored,
+    the_node_proxy_is_offered_and_survives_a_correction,
     a_password_is_kept_until_it_is_shown,
     a_correction_keeps_the_other_answers,
     a_correction_takes_over_only_the_backup_of_its_draft,

@@ -38,8 +38,7 @@ static int join_nodes(struct setup_task *task, struct err *err)
     int r = setup_task_inspect(task, NULL, err);
 
     if (r == 0)
-        r = setup_ssh_join_run(task->options, task->call->invite,
-                               task->machine.registry.adoption.uses_node_proxy, err);
+        r = setup_ssh_join_run(task->options, task->call->invite, err);
     if (r < 0 || is_cluster_complete(&task->machine))
         return r;
     if (!setup_prompt_is_interactive(task->options)) {

@@ -56,6 +56,7 @@ static const struct field {
     {"certificate-key", FIELD_PATH, STORAGE_ANY, MEMBER(private_key_path)},
     {"login", FIELD_TEXT, STORAGE_ANY, MEMBER(login_user)},
     {"roles", FIELD_FLAG, STORAGE_ANY, MEMBER(enables[SETUP_FEATURE_ROLES])},
+    {"node-proxy", FIELD_FLAG, STORAGE_ANY, MEMBER(uses_node_proxy)},
     {"backup", FIELD_TEXT, STORAGE_ANY, MEMBER(backup_location)},
     {"former-backup", FIELD_TEXT, STORAGE_ANY, MEMBER(former_backup_location)},
     {"correction", FIELD_FLAG, STORAGE_ANY, MEMBER(is_correction)},

@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/model/requirements.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -154,11 +155,11 @@ int setup_reset_stop(const struct setup_reset *reset, struct err *err)
                              "stop regha-init first, because this machine has no systemd")
                    : 0;
     puts("Stopping regha, which waits for running transfers.");
-    int r = stop_unit("reghad.service", err);
-    if (r == 0)
-        r = stop_unit("regha-drain.service", err);
-    if (r == 0 && setup_command_check_unit_state("is-enabled", "regha-proxy.service"))
-        r = stop_unit("regha-proxy.service", err);
+    int r = 0;
+    /* An earlier configuration may have needed any of the units. Garage must outlast the registries. */
+    for (enum requirement_unit unit = 0; r == 0 && unit < REQUIREMENT_UNIT_COUNT; unit++)
+        if (unit != REQUIREMENT_UNIT_GARAGE)
+            r = stop_unit(requirements_get_unit_name(unit), err);
     /* The registries outlive a reghad that has failed. */
     if (r == 0)
         r = setup_command_run(err, "systemctl --quiet stop regha-*.path regha-*.service");

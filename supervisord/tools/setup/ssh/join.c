@@ -12,8 +12,8 @@
 #include "supervisord/tools/setup/prompt.h"
 
 struct script {
-    char path[PATH_MAX], nginx_option[sizeof("--nginx")];
-    char *argv[SETTINGS_NODES_MAX + 3];
+    char path[PATH_MAX];
+    char *argv[SETTINGS_NODES_MAX + 5];
     const char *token;
 };
 
@@ -34,11 +34,11 @@ static int execute_script(const struct script *script, struct err *err)
 
 /* Returns false if there is nothing to offer, or the operator declines. */
 static bool offer_script(const struct setup_options *options, struct admin_invite *invite,
-                         bool needs_nginx, struct script *ret_script)
+                         struct script *ret_script)
 {
     struct err ignored_err;
 
-    *ret_script = (struct script){.nginx_option = "--nginx", .token = invite->token};
+    *ret_script = (struct script){.token = invite->token};
     if (invite->node_count == 0 || options->prints_json || !setup_prompt_is_interactive(options))
         return false;
     /* The nodes fetch their configuration from reghad. */
@@ -48,8 +48,6 @@ static bool offer_script(const struct setup_options *options, struct admin_invit
 
     char **argument = ret_script->argv;
     *argument++ = ret_script->path;
-    if (needs_nginx)
-        *argument++ = ret_script->nginx_option;
     fputs("\nSetup can install this directory's packages and run the join line on", stdout);
     for (size_t i = 0; i < invite->node_count; i++) {
         *argument++ = invite->addresses[i];
@@ -66,7 +64,7 @@ int setup_ssh_join_offer(const struct setup_options *options, struct admin_invit
 {
     struct script script;
 
-    return offer_script(options, invite, false, &script) ? execute_script(&script, err) : 0;
+    return offer_script(options, invite, &script) ? execute_script(&script, err) : 0;
 }
 
 static int run_child(void *script)
@@ -79,16 +77,50 @@ static int run_child(void *script)
     return EXIT_FAILURE;
 }
 
+static bool run_script(struct script *script)
+{
+    fflush(NULL);
+    const int fd = process_start_child(run_child, script, NULL);
+    return fd >= 0 && process_reap_child(fd) == 0;
+}
+
 int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
-                       bool needs_nginx, struct err *err)
+                       struct err *err)
 {
     struct script script;
 
-    if (!offer_script(options, invite, needs_nginx, &script))
+    if (!offer_script(options, invite, &script))
         return 0;
-    fflush(NULL);
-    const int fd = process_start_child(run_child, &script, NULL);
-    if (fd < 0 || process_reap_child(fd) != 0)
+    if (!run_script(&script))
         return err_set(err, EIO, "not all nodes have joined; repeat this command to continue");
     return 0;
+}
+
+bool setup_ssh_join_prepare_nodes(const struct setup_options *options,
+                                  const struct settings *settings, bool opens_firewall)
+{
+    char prepare[] = "--prepare", node_proxy[] = "--node-proxy", firewall[] = "--open-firewall";
+    char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES];
+    struct script script = {.token = ""};
+    char **argument = script.argv;
+    struct err ignored_err;
+
+    if (settings->node_count < 2 || options->prints_json || !setup_prompt_is_interactive(options) ||
+        process_find_program("", "join-nodes", script.path, &ignored_err) < 0)
+        return false;
+    *argument++ = script.path;
+    *argument++ = prepare;
+    if (options->given.uses_node_proxy)
+        *argument++ = node_proxy;
+    opens_firewall |= options->opens_firewall;
+    if (opens_firewall)
+        *argument++ = firewall;
+    for (size_t i = 0; i < settings->node_count; i++) {
+        address_format_host(&settings->nodes[i].address, addresses[i]);
+        if ((int)i != settings->self_index)
+            *argument++ = addresses[i];
+    }
+    printf("\nSetup can add the packages%s that the other nodes lack.\n",
+           opens_firewall ? ", units and firewall rules" : " and units");
+    return setup_prompt_confirm("Do that now, with your ssh?", true) && run_script(&script);
 }

@@ -15,6 +15,10 @@ int setup_ssh_join_offer(const struct setup_options *options, struct admin_invit
 
 /* Like setup_ssh_join_offer(), but waits for the script, and fails if a node has not joined. */
 int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
-                       bool needs_nginx, struct err *err);
+                       struct err *err);
+
+/* Offers to run `reghactl setup --prepare` on the other nodes. Returns true if all have succeeded. */
+bool setup_ssh_join_prepare_nodes(const struct setup_options *options,
+                                  const struct settings *settings, bool opens_firewall);
 
 #endif

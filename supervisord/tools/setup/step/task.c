@@ -5,6 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+#include "base/os/process.h"
+#include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
@@ -12,6 +16,9 @@
 #include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
+#include "supervisord/tools/setup/requirements/gap.h"
+#include "supervisord/tools/setup/requirements/node.h"
+#include "supervisord/tools/setup/ssh/join.h"
 #include "supervisord/tools/setup/summary.h"
 #include "supervisord/tools/setup/takeover/report.h"
 #include "supervisord/tools/setup/takeover/takeover.h"
@@ -25,7 +32,7 @@ static void offer_firewall_rules(struct setup_plan *plan)
 {
     const struct setup_options *options = plan->options;
 
-    if (plan->firewall.command_count == 0 || plan->opens_firewall || options->assume_yes ||
+    if (plan->firewall.missing_count == 0 || plan->opens_firewall || options->assume_yes ||
         options->dry_run)
         return;
     if (!setup_prompt_has_terminal() &&
@@ -48,6 +55,14 @@ static int check_issuer_reachable(const struct setup_plan *plan, struct err *err
                    plan->firewall.name, plan->registry.issuer_port);
 }
 
+/* Setup is about to create that directory, after which it would look intended. */
+static void warn_about_metadata_disk(const struct setup_plan *plan)
+{
+    REQUIREMENTS_FOR_EACH (item, &plan->needs.list)
+        if (item->kind == REQUIREMENT_MOUNT && item->mount == REQUIREMENT_MOUNT_METADATA)
+            (void)setup_gap_warn(item);
+}
+
 static void warn_about_new_node(const struct setup_plan *plan)
 {
     struct err problem;
@@ -58,6 +73,8 @@ static void warn_about_new_node(const struct setup_plan *plan)
         setup_check_warn_silent_nodes(plan->machine, &plan->choices->answers);
     if (plan->garage.settings)
         setup_check_warn_memory();
+    if (plan->machine->join)
+        warn_about_metadata_disk(plan);
     setup_check_warn_clock(plan->machine);
     if (!plan->choices->adoption)
         setup_takeover_report_abandoned_images(plan);
@@ -113,6 +130,39 @@ static int confirm_and_apply(struct setup_plan *plan, struct admin_call *call, s
     return r < 0 ? r : setup_plan_apply(plan, call, err);
 }
 
+/* Setup's own steps have reported the other requirements. */
+static void warn_about_requirements(const struct setup_plan *plan)
+{
+    REQUIREMENTS_FOR_EACH (item, &plan->needs.list)
+        if (item->package[0] != '\0' || item->kind == REQUIREMENT_PORT ||
+            (item->kind == REQUIREMENT_MOUNT && item->mount == REQUIREMENT_MOUNT_BACKUP))
+            (void)setup_gap_warn(item);
+}
+
+static bool may_other_nodes_have_gaps(const struct setup_plan *plan)
+{
+    CLEANUP(cleanup_free_string) char *health = NULL;
+    struct err ignored_err;
+
+    return plan->needs.action_count > 0 || plan->opens_firewall ||
+           admin_daemon_command(plan->settings, &health, &ignored_err, "show health") < 0 ||
+           strstr(health, "[requirement-unmet]");
+}
+
+static void finish_requirements(const struct setup_plan *plan)
+{
+    const bool is_complete_cluster = plan->step == SETUP_STEP_CHANGE &&
+                                     plan->machine->is_reghad_running &&
+                                     !plan->creates_shared_config && admin_shared_is_enabled() &&
+                                     access(PROCESS_DRAFT_PATH, F_OK) < 0;
+
+    warn_about_requirements(plan);
+    setup_node_refresh_report();
+    if (is_complete_cluster && !plan->switches_to_node_proxy &&
+        setup_prompt_is_interactive(plan->options) && may_other_nodes_have_gaps(plan))
+        (void)setup_ssh_join_prepare_nodes(plan->options, plan->settings, plan->opens_firewall);
+}
+
 static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     const struct setup_options *options = plan->options;
@@ -128,6 +178,8 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
     setup_password_report(&plan->password, call);
     if (r != -ECANCELED && plan->step != SETUP_STEP_FINISH_TAKEOVER)
         setup_summary_warn(plan);
+    if (r == 0 && has_summary)
+        finish_requirements(plan);
     if (r == 0 && options->join_source && !joins_with_token(options) && !options->dry_run &&
         !options->keeps_join_file && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);

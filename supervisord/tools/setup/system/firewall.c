@@ -5,23 +5,22 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/macro.h"
-#include "base/net/node_proxy.h"
+#include "base/file.h"
 #include "base/strbuf.h"
-#include "supervisord/settings/managed_store.h"
-#include "supervisord/settings/model/router_family.h"
-#include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/system/firewalld.h"
 
 #define RULES_BYTES 65536
 #define PORT_BYTES  16
 
+#define UFW_EARLY_RULES_PATH "/etc/ufw/before.rules"
+#define UFW_NOT_LOCAL        "-A ufw-not-local"
+#define UFW_LOCAL_RULE       UFW_NOT_LOCAL " -m addrtype --dst-type LOCAL"
+
 /* As both firewalls write them, such as "5000/tcp". */
 struct client_ports {
     char registry[PORT_BYTES];
-    char issuer[PORT_BYTES];  /* "" without roles. */
-    char adopted[PORT_BYTES]; /* "" unless the registry gets this port at a cutover. */
+    char issuer[PORT_BYTES]; /* "" without roles. */
 };
 
 /* Returns true if `text` occurs in `rules` between blanks. */
@@ -33,100 +32,162 @@ static bool has_rule(const char *rules, const char *text)
     return false;
 }
 
-__attribute__((format(printf, 3, 4))) static void
-add_unless_listed(struct setup_firewall *firewall, const char *rules, const char *format, ...)
+static void add_rule(struct setup_firewall *firewall, const struct setup_firewall_rule *rule)
 {
-    char command[SETUP_FIREWALL_COMMAND_BYTES];
+    for (size_t i = 0; i < firewall->rule_count; i++)
+        if (strcmp(firewall->rules[i].command, rule->command) == 0)
+            return;
+    if (firewall->rule_count == SETUP_FIREWALL_RULES_MAX)
+        return;
+    firewall->rules[firewall->rule_count++] = *rule;
+    firewall->missing_count += !rule->is_present;
+}
+
+static const char *format_range(const struct requirement *item, char separator,
+                                char text[PORT_BYTES])
+{
+    if (item->last_port == item->port)
+        snprintf(text, PORT_BYTES, "%u", item->port);
+    else
+        snprintf(text, PORT_BYTES, "%u%c%u", item->port, separator, item->last_port);
+    return text;
+}
+
+__attribute__((format(printf, 2, 3))) static struct setup_firewall_rule
+find_ufw_rule(const char *rules, const char *format, ...)
+{
+    struct setup_firewall_rule rule = {.is_present = false};
+    char line[SETUP_FIREWALL_COMMAND_BYTES + 1];
     va_list args;
 
     va_start(args, format);
-    vsnprintf(command, sizeof(command), format, args);
+    vsnprintf(rule.command, sizeof(rule.command), format, args);
     va_end(args);
-    if (!has_rule(rules, command) && firewall->command_count < SETUP_FIREWALL_COMMANDS_MAX)
-        memcpy(firewall->commands[firewall->command_count++], command, sizeof(command));
+    snprintf(line, sizeof(line), "%s\n", rule.command);
+    rule.is_present = has_rule(rules, rule.command);
+    rule.is_verbatim = strstr(rules, line) != NULL;
+    /* ufw would replace a rule that differs only in its action. */
+    rule.is_overridden = has_rule(rules, rule.command + strlen("ufw allow "));
+    return rule;
 }
 
-static bool uses_transport(const struct settings *settings, unsigned transport, uint8_t family)
+static void add_ufw_client_rule(struct setup_firewall *firewall, const char *rules, unsigned port)
 {
-    for (size_t i = 0; i < settings->router_count; i++) {
-        const struct vrrp_params *params = &settings->routers[i].params;
-        if (params->transport == transport && router_family_count_addresses(params, family) > 0)
-            return true;
-    }
-    return false;
+    struct setup_firewall_rule rule = find_ufw_rule(rules, "ufw allow %u/tcp", port);
+    char condition[PORT_BYTES];
+
+    snprintf(condition, sizeof(condition), "port %u", port);
+    rule.is_present |= find_ufw_rule(rules, "ufw allow %u", port).is_present;
+    rule.is_restricted = has_rule(rules, condition);
+    rule.is_overridden |= has_rule(rules, condition + strlen("port "));
+    add_rule(firewall, &rule);
 }
 
-/* Most versions of ufw cannot match the VRRP protocol, so these rules match its addresses. */
+/* Most versions of ufw cannot match the VRRP protocol, so the rules match its addresses. */
+static void add_ufw_multicast_rule(struct setup_firewall *firewall, const char *rules,
+                                   const char *group)
+{
+    const struct setup_firewall_rule rule =
+        find_ufw_rule(rules, SETUP_FIREWALL_MULTICAST_RULE " %s", group);
+
+    add_rule(firewall, &rule);
+}
+
+static void add_ufw_node_rules(struct setup_firewall *firewall, const char *rules,
+                               const struct requirements *list, const struct address *address)
+{
+    char host[ADDRESS_TEXT_BYTES], range[PORT_BYTES];
+    struct setup_firewall_rule rule;
+
+    address_format_host(address, host);
+    if (address->family == AF_INET6 ? list->ipv6.uses_unicast : list->ipv4.uses_unicast) {
+        rule = find_ufw_rule(rules, SETUP_FIREWALL_NODE_RULE " %s", host);
+        add_rule(firewall, &rule);
+        return;
+    }
+    REQUIREMENTS_FOR_EACH (item, list) {
+        if (item->kind != REQUIREMENT_PORT || !requirements_is_only_for_nodes(item))
+            continue;
+        rule = find_ufw_rule(rules, SETUP_FIREWALL_NODE_RULE " %s to any port %s%s", host,
+                             format_range(item, ':', range),
+                             item->service == REQUIREMENT_SERVICE_CLUSTER ? "" : " proto tcp");
+        add_rule(firewall, &rule);
+    }
+}
+
+/* ufw drops IPv4 packets for an address that the node lacks, before any rule of its command line. */
+static void add_ufw_vip_rule(struct setup_firewall *firewall, const struct address *vip)
+{
+    struct setup_firewall_rule rule = {.is_present = false};
+    char rules[RULES_BYTES], line[128], host[ADDRESS_TEXT_BYTES];
+
+    if (vip->family != AF_INET ||
+        file_read_start(UFW_EARLY_RULES_PATH, rules, sizeof(rules)) <= 0 ||
+        !strstr(rules, "\n" UFW_LOCAL_RULE))
+        return;
+    strbuf_format_message(line, sizeof(line), UFW_NOT_LOCAL " -d %s -j RETURN",
+                          address_format_host(vip, host));
+    rule.is_present = has_rule(rules, line);
+    snprintf(rule.command, sizeof(rule.command),
+             "sh -c \"sed -i --follow-symlinks '/^" UFW_LOCAL_RULE "/i %s' " UFW_EARLY_RULES_PATH
+             " && ufw reload\"",
+             line);
+    add_rule(firewall, &rule);
+}
+
 static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
-                             const struct settings *settings, const struct client_ports *ports)
+                             const struct settings *settings, const struct requirements *list)
 {
-    add_unless_listed(firewall, rules, "ufw allow %s", ports->registry);
-    if (ports->issuer[0] != '\0')
-        add_unless_listed(firewall, rules, "ufw allow %s", ports->issuer);
-    if (ports->adopted[0] != '\0')
-        add_unless_listed(firewall, rules, "ufw allow %s", ports->adopted);
-    if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET))
-        add_unless_listed(firewall, rules, "ufw allow to 224.0.0.18");
-    if (uses_transport(settings, VRRP_TRANSPORT_MULTICAST, AF_INET6))
-        add_unless_listed(firewall, rules, "ufw allow to ff02::12");
-    for (size_t i = 0; i < settings->node_count; i++) {
-        const struct address *address = &settings->nodes[i].address;
-        char host[ADDRESS_TEXT_BYTES];
-        if ((int)i == settings->self_index)
-            continue;
-        address_format_host(address, host);
-        if (uses_transport(settings, VRRP_TRANSPORT_UNICAST, address->family)) {
-            add_unless_listed(firewall, rules, "ufw allow from %s", host);
-            continue;
-        }
-        add_unless_listed(firewall, rules, "ufw allow from %s to any port %d", host,
-                          settings->cluster.port);
-        if (admin_garage_files_get_directory(settings))
-            add_unless_listed(firewall, rules, "ufw allow from %s to any port %d:%d proto tcp",
-                              host, MANAGED_STORE_S3_PORT, MANAGED_STORE_RPC_PORT);
-        if (settings->metrics.port != 0)
-            add_unless_listed(firewall, rules, "ufw allow from %s to any port %d proto tcp", host,
-                              settings->metrics.port);
-    }
+    REQUIREMENTS_FOR_EACH (item, list)
+        if (item->kind == REQUIREMENT_PORT && !requirements_is_only_for_nodes(item))
+            add_ufw_client_rule(firewall, rules, item->port);
+    if (list->ipv4.uses_multicast)
+        add_ufw_multicast_rule(firewall, rules, "224.0.0.18");
+    if (list->ipv6.uses_multicast)
+        add_ufw_multicast_rule(firewall, rules, "ff02::12");
+    for (size_t i = 0; i < settings->node_count; i++)
+        if ((int)i != settings->self_index)
+            add_ufw_node_rules(firewall, rules, list, &settings->nodes[i].address);
+    REQUIREMENTS_FOR_EACH (item, list)
+        if (item->kind == REQUIREMENT_VIP)
+            add_ufw_vip_rule(firewall, &item->vip);
+}
+
+static void add_zone_port(struct setup_firewall *firewall, const struct setup_zone *zone,
+                          const char *command, const struct requirement *item, const char *protocol)
+{
+    char range[PORT_BYTES], port[2 * PORT_BYTES];
+
+    snprintf(port, sizeof(port), "%s/%s", format_range(item, '-', range), protocol);
+    struct setup_firewall_rule rule = {.is_present = setup_zone_has_value(zone, "ports", port)};
+    if (strbuf_format_exact(rule.command, sizeof(rule.command), "%s --add-port=%s", command,
+                            port) == 0)
+        add_rule(firewall, &rule);
 }
 
 /* `command` is firewall-cmd with the options that select the zone. */
 static void add_zone_commands(struct setup_firewall *firewall, const struct setup_zone *zone,
-                              const char *command, const struct settings *settings,
-                              const struct client_ports *client_ports)
+                              const char *command, const struct requirements *list)
 {
-    char tcp[PORT_BYTES], udp[PORT_BYTES], metrics[PORT_BYTES] = "", garage[PORT_BYTES] = "";
-    char options[SETUP_FIREWALL_COMMAND_BYTES];
-    const char *const ports[] = {client_ports->registry,
-                                 client_ports->issuer,
-                                 client_ports->adopted,
-                                 tcp,
-                                 udp,
-                                 metrics,
-                                 garage};
-    struct strbuf text = strbuf_from_buffer(options, sizeof(options));
+    struct setup_firewall_rule vrrp = {.is_present =
+                                           setup_zone_has_value(zone, "protocols", "vrrp") ||
+                                           setup_zone_has_value(zone, "services", "vrrp")};
 
-    snprintf(tcp, sizeof(tcp), "%d/tcp", settings->cluster.port);
-    snprintf(udp, sizeof(udp), "%d/udp", settings->cluster.port);
-    if (settings->metrics.port != 0)
-        snprintf(metrics, sizeof(metrics), "%d/tcp", settings->metrics.port);
-    if (admin_garage_files_get_directory(settings))
-        snprintf(garage, sizeof(garage), "%d-%d/tcp", MANAGED_STORE_S3_PORT,
-                 MANAGED_STORE_RPC_PORT);
-    if (!setup_zone_has_value(zone, "protocols", "vrrp") &&
-        !setup_zone_has_value(zone, "services", "vrrp"))
-        add_unless_listed(firewall, "", "%s --add-protocol=vrrp", command);
-    for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
-        if (ports[i][0] != '\0' && !setup_zone_has_value(zone, "ports", ports[i]))
-            strbuf_format(&text, " --add-port=%s", ports[i]);
-    if (text.length > 0)
-        add_unless_listed(firewall, "", "%s%s", command, options);
+    if (strbuf_format_exact(vrrp.command, sizeof(vrrp.command), "%s --add-protocol=vrrp",
+                            command) == 0)
+        add_rule(firewall, &vrrp);
+    REQUIREMENTS_FOR_EACH (item, list) {
+        if (item->kind != REQUIREMENT_PORT)
+            continue;
+        add_zone_port(firewall, zone, command, item, "tcp");
+        if (item->service == REQUIREMENT_SERVICE_CLUSTER)
+            add_zone_port(firewall, zone, command, item, "udp");
+    }
 }
 
 static void add_firewalld_commands(struct setup_firewall *firewall,
                                    const struct setup_firewalld *firewalld, bool is_permanent,
-                                   const struct settings *settings,
-                                   const struct client_ports *ports)
+                                   const struct settings *settings, const struct requirements *list)
 {
     const char *listing = is_permanent ? firewalld->permanent : firewalld->runtime;
     struct setup_zone zone;
@@ -141,7 +202,7 @@ static void add_firewalld_commands(struct setup_firewall *firewall,
         strbuf_add(&text, is_permanent ? "firewall-cmd --permanent" : "firewall-cmd");
         if (strcmp(zone.name, firewalld->default_zone) != 0)
             strbuf_format(&text, " --zone=%s", zone.name);
-        add_zone_commands(firewall, &zone, command, settings, ports);
+        add_zone_commands(firewall, &zone, command, list);
     }
 }
 
@@ -181,7 +242,7 @@ static void find_blocked_clients(struct setup_firewall *firewall,
 }
 
 static void inspect_firewalld(struct setup_firewall *firewall, const struct settings *settings,
-                              const struct client_ports *ports)
+                              const struct requirements *list, const struct client_ports *ports)
 {
     CLEANUP(setup_firewalld_fini) struct setup_firewalld firewalld = {.runtime = NULL};
 
@@ -189,50 +250,63 @@ static void inspect_firewalld(struct setup_firewall *firewall, const struct sett
         return;
     firewall->name = "firewalld";
     /* A rule is added twice, because a reload would discard other programs' runtime rules. */
-    add_firewalld_commands(firewall, &firewalld, false, settings, ports);
-    add_firewalld_commands(firewall, &firewalld, true, settings, ports);
+    add_firewalld_commands(firewall, &firewalld, false, settings, list);
+    add_firewalld_commands(firewall, &firewalld, true, settings, list);
     find_blocked_clients(firewall, &firewalld, settings, ports);
 }
 
-void setup_firewall_inspect(const struct settings *settings, const char *port,
-                            const struct registry_config_info *registry,
+void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
                             struct setup_firewall *ret_firewall)
 {
-    const bool uses_node_proxy = registry->has_node_proxy || registry->adoption.uses_node_proxy;
-    const uint16_t issuer_port = uses_node_proxy ? NODE_PROXY_PORT : registry->issuer_port;
+    const uint16_t issuer_port = requirements_get_port(list, REQUIREMENT_SERVICE_LOGIN);
     struct client_ports ports = {.issuer = ""};
     char rules[RULES_BYTES];
 
-    snprintf(ports.registry, sizeof(ports.registry), "%s/tcp", port);
+    snprintf(ports.registry, sizeof(ports.registry), "%u/tcp",
+             requirements_get_port(list, REQUIREMENT_SERVICE_REGISTRY));
     if (issuer_port != 0)
         snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
-    if (registry->adoption.port != 0 && registry->adoption.port != registry->port &&
-        !uses_node_proxy)
-        snprintf(ports.adopted, sizeof(ports.adopted), "%u/tcp", registry->adoption.port);
     *ret_firewall = (struct setup_firewall){.name = NULL};
     if (setup_command_query(rules, sizeof(rules), "env LC_ALL=C ufw status") &&
         strstr(rules, "Status: active") &&
         setup_command_query(rules, sizeof(rules), "ufw show added")) {
         ret_firewall->name = "ufw";
-        add_ufw_commands(ret_firewall, rules, settings, &ports);
+        add_ufw_commands(ret_firewall, rules, settings, list);
         ret_firewall->admits_only_registry =
             issuer_port != 0 && has_rule(rules, ports.registry) && !has_rule(rules, ports.issuer);
     } else {
-        inspect_firewalld(ret_firewall, settings, &ports);
+        inspect_firewalld(ret_firewall, settings, list, &ports);
     }
 }
 
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out)
 {
-    for (size_t i = 0; i < firewall->command_count; i++)
-        fprintf(out, "    %s%s\n", prefix, firewall->commands[i]);
+    for (size_t i = 0; i < firewall->rule_count; i++)
+        if (!firewall->rules[i].is_present)
+            fprintf(out, "    %s%s\n", prefix, firewall->rules[i].command);
 }
 
-int setup_firewall_open(const struct setup_firewall *firewall, struct err *err)
+void setup_firewall_warn(const struct setup_firewall *firewall, const char *prefix)
 {
-    int r = 0;
+    if (firewall->missing_count == 0)
+        return;
+    fprintf(
+        stderr,
+        "\nWarning: %s is active and may block the other nodes and the clients. To allow them:\n",
+        firewall->name);
+    setup_firewall_print(firewall, prefix, stderr);
+}
 
-    for (size_t i = 0; r == 0 && i < firewall->command_count; i++)
-        r = setup_command_run(err, "%s", firewall->commands[i]);
-    return r;
+int setup_firewall_add(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
+                       struct err *err)
+{
+    /* The variable parts of a command are numbers, addresses and the names of zones. */
+    const char *const arguments[] = {"sh", "-c", rule->command, NULL};
+    const int r = setup_command_capture(arguments, NULL, err);
+
+    if (r < 0)
+        return err_set(err, -r, "%s: %s", rule->command, err->text);
+    rule->is_present = true;
+    firewall->missing_count--;
+    return 0;
 }

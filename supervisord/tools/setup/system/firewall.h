@@ -5,31 +5,44 @@
 
 #include <stdio.h>
 
-#include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/settings/model/requirements.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/answers.h"
 
-#define SETUP_FIREWALL_COMMANDS_MAX  (3 * SETUP_ANSWERS_NODES_MAX + 8)
+#define SETUP_FIREWALL_RULES_MAX     (3 * SETUP_ANSWERS_NODES_MAX + 96)
 #define SETUP_FIREWALL_COMMAND_BYTES 320
+
+/* An address follows each of these. */
+#define SETUP_FIREWALL_NODE_RULE      "ufw allow from"
+#define SETUP_FIREWALL_MULTICAST_RULE "ufw allow to"
+
+struct setup_firewall_rule {
+    char command[SETUP_FIREWALL_COMMAND_BYTES]; /* Adds the rule. */
+    bool is_present;
+    bool is_verbatim;   /* ufw has it without a comment or a further condition. */
+    bool is_overridden; /* The operator has another rule of ufw for this port or source. */
+    bool is_restricted; /* That rule opens the port to some sources. */
+};
 
 struct setup_firewall {
     const char *name;          /* "ufw" or "firewalld"; NULL if neither is active. */
     bool admits_only_registry; /* A rule names the registry's port, but none the token issuer's. */
     /* Each after a space: firewalld's zones for other sources that lack a clients' port. */
     char closed_zones[256];
-    /* One command for each rule that is missing. */
-    size_t command_count;
-    char commands[SETUP_FIREWALL_COMMANDS_MAX][SETUP_FIREWALL_COMMAND_BYTES];
+    size_t rule_count, missing_count;
+    struct setup_firewall_rule rules[SETUP_FIREWALL_RULES_MAX];
 };
 
-/* Compares the firewall's rules with what `settings`, the registry's `port` and its other ports need. */
-void setup_firewall_inspect(const struct settings *settings, const char *port,
-                            const struct registry_config_info *registry,
+/* Compares the firewall's rules with those that `list` needs. */
+void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
                             struct setup_firewall *ret_firewall);
 
-/* Prints one indented line per command. `prefix` is "sudo " or "". */
+/* Prints one indented line per missing rule. `prefix` is "sudo " or "". */
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out);
+void setup_firewall_warn(const struct setup_firewall *firewall, const char *prefix);
 
-int setup_firewall_open(const struct setup_firewall *firewall, struct err *err);
+/* Only for firewall_record.h. */
+int setup_firewall_add(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
+                       struct err *err);
 
 #endif

@@ -13,7 +13,6 @@
 #include "supervisord/tools/setup/config.h"
 
 #define DESCRIPTION_BYTES 192
-#define NGINX_PATH        "/usr/sbin/nginx" /* As in regha-proxy.service. */
 
 static bool is_replaced_by_setup(const struct port_owner *owner)
 {
@@ -55,25 +54,32 @@ int setup_ports_check_registry(const struct settings *settings,
 
 int setup_ports_check_nginx(struct err *err)
 {
-    if (access(NGINX_PATH, X_OK) < 0)
-        return err_set(err, ENOENT,
-                       "this cluster serves port %d with nginx on every node, but " NGINX_PATH
-                       " is missing; install nginx",
-                       NODE_PROXY_PORT);
+    if (access(REQUIREMENTS_NGINX_PATH, X_OK) < 0)
+        return err_set(
+            err, ENOENT,
+            "this cluster serves port %d with nginx on every node, but " REQUIREMENTS_NGINX_PATH
+            " is missing; install nginx",
+            NODE_PROXY_PORT);
     return 0;
 }
 
-static int check_node_proxy(struct err *err)
+int setup_ports_check_node_proxy(const struct requirements *list, struct err *err)
 {
-    const int r = setup_ports_check_nginx(err);
+    const char *unit = requirements_get_unit_name(REQUIREMENT_UNIT_PROXY);
 
-    return r < 0 ? r : check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
+    if (!requirements_has_unit(list, REQUIREMENT_UNIT_PROXY) ||
+        setup_command_check_unit_state("is-active", unit))
+        return 0;
+    return check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
 }
 
 int setup_ports_check_node(const struct settings *settings,
                            const struct registry_config_info *registry, struct err *err)
 {
     static const char for_metrics[] = "because regha needs the port for metrics (metrics.port)";
+    const struct requirements_input input = {.settings = settings,
+                                             .registries[0].config = registry};
+    struct requirements list;
     char own_address[ADDRESS_TEXT_BYTES] = "";
     int r = setup_ports_check_registry(settings, registry, err);
 
@@ -81,8 +87,9 @@ int setup_ports_check_node(const struct settings *settings,
         address_format_host(&settings->nodes[settings->self_index].address, own_address);
     if (r == 0 && !settings_is_local_node_witness(settings))
         r = check_port("", registry->issuer_port, "because clients log in at that port", err);
-    if (r == 0 && setup_machine_runs_node_proxy(settings, registry))
-        r = check_node_proxy(err);
+    requirements_derive(&input, &list);
+    if (r == 0)
+        r = setup_ports_check_node_proxy(&list, err);
     if (r == 0)
         r = check_port(own_address, settings->cluster.port,
                        "because the nodes connect to that port (cluster.port)", err);

@@ -10,6 +10,7 @@
 #define SUPERVISORD_SETUP_SYSTEM_PORTS_H
 
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/settings/model/requirements.h"
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/machine.h"
 
@@ -25,6 +26,9 @@ int setup_ports_check_registry(const struct settings *settings,
 int setup_ports_check_other_nodes(const struct setup_machine *machine,
                                   const struct setup_answers *answers, uint16_t port,
                                   struct err *err);
+
+/* Checks only port 443, if `list` has the node proxy. */
+int setup_ports_check_node_proxy(const struct requirements *list, struct err *err);
 
 /* Fails unless the program for the node proxy is installed. */
 int setup_ports_check_nginx(struct err *err);

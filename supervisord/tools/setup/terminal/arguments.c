@@ -64,6 +64,8 @@ static struct setup_options get_options(const struct cli_line *line)
         .restore_snapshot = cli_line_get(line, "--snapshot"),
         .is_drill = cli_line_has(line, "--drill"),
         .forces_reset = cli_line_has(line, "--force"),
+        .prepares_node = cli_line_has(line, "--prepare"),
+        .checks_node = cli_line_has(line, "--check-node"),
         .opens_firewall = cli_line_has(line, "--open-firewall"),
         .assume_yes = cli_line_has(line, "--yes"),
         .dry_run = cli_line_has(line, "--dry-run"),
@@ -74,6 +76,7 @@ static struct setup_options get_options(const struct cli_line *line)
         .given.storage_ca_path = cli_line_get(line, "--storage-ca"),
         .given.certificate_path = cli_line_get(line, "--certificate"),
         .given.private_key_path = cli_line_get(line, "--certificate-key"),
+        .given.uses_node_proxy = is_command(line, "setup") && cli_line_has(line, "--node-proxy"),
         .given.selects_recommended = cli_line_has(line, "--recommended"),
         .given.enables[SETUP_FEATURE_SHARED_CONFIG] = cli_line_has(line, "--shared-config"),
         .given.enables[SETUP_FEATURE_TLS] = cli_line_has(line, "--tls"),
@@ -216,6 +219,20 @@ static const char *find_drill_conflict(const struct setup_options *options)
     return NULL;
 }
 
+static bool has_option_for_cluster(const struct cli_line *line)
+{
+    static const char for_node[] = "--prepare|--node-proxy|--open-firewall|--verbose";
+    const struct cli_table_options list = cli_table_list_options(line->command);
+
+    for (size_t i = 0; i < list.specific_count; i++) {
+        const char *name = list.options[i]->name;
+
+        if (cli_line_has(line, name) && !cli_line_is_listed(for_node, name, strlen(name)))
+            return true;
+    }
+    return false;
+}
+
 static const char *find_conflict(const struct parser *parser)
 {
     const struct setup_options *options = parser->options;
@@ -224,6 +241,12 @@ static const char *find_conflict(const struct parser *parser)
         setup_answers_has_s3_setting(&given->answers) || given->garage_config_path;
     const bool names_directory = given->answers.directory[0] != '\0';
 
+    if (options->prepares_node && has_option_for_cluster(&parser->line))
+        return "--prepare changes no setting; it takes only --node-proxy and --open-firewall";
+    if (options->checks_node && options->dry_run)
+        return "--check-node has no --dry-run";
+    if (given->uses_node_proxy && options->request != SETUP_REQUEST_SET_UP)
+        return "--node-proxy cannot be combined with --join, --restore, --adopt or --move";
     if (names_directory && (names_s3 || options->join_source))
         return "--directory (--folder) cannot be combined with --join or with options for S3";
     if (given->store_directory[0] != '\0' && (names_s3 || names_directory || options->join_source))

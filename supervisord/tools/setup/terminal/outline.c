@@ -32,6 +32,8 @@ void setup_outline_print(const struct setup_choices *choices, FILE *out)
     else if (choices->public_name[0] != '\0')
         fprintf(out, ", as %s", choices->public_name);
     fputc('\n', out);
+    if (choices->uses_node_proxy)
+        fputs("  also serve clients on port 443, with nginx on every node\n", out);
     print_storage(choices, out);
     if (choices->enables[SETUP_FEATURE_TLS])
         fprintf(out, "  use TLS, with %s\n",

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/cluster/requirements_report.h"
+
+#include "supervisord/settings/server_process.h"
+
+static const struct wire_field gap_fields[] = {
+    WIRE_TEXT_FIELD(peer_status_gap, text),
+    WIRE_TEXT_FIELD(peer_status_gap, remedy),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field fields[] = {
+    WIRE_INT_FIELD(peer_status_requirements, separate_mounts),
+    WIRE_INT_FIELD(peer_status_requirements, root_mounts),
+    WIRE_INT_FIELD(peer_status_requirements, total_gap_count),
+    WIRE_ARRAY_FIELD(peer_status_requirements, gaps, gap_count, gap_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
+static const struct wire_layout layout = {31, 1, sizeof(struct peer_status_requirements), fields,
+                                          "requirements report"};
+
+int requirements_report_save(const struct peer_status_requirements *report)
+{
+    return server_process_save(REQUIREMENTS_REPORT_PATH, &layout, report);
+}
+
+void requirements_report_load(struct peer_status_requirements *ret_report)
+{
+    if (server_process_load(REQUIREMENTS_REPORT_PATH, &layout, ret_report) < 0)
+        memset(ret_report, 0, sizeof(*ret_report));
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/requirements.h"
+
+#include "supervisord/settings/model/requirements.h"
+
+/* Returns NULL if the node is unreachable. */
+static const struct peer_status_requirements *get_result(const struct health_report *report,
+                                                         const struct world_node *node)
+{
+    if (node->is_local)
+        return &report->world->requirements;
+    return world_node_has_recent_status(node, report->now) ? &node->status.requirements : NULL;
+}
+
+static const char *find_node_with_mount(const struct health_report *report,
+                                        enum requirement_mount mount)
+{
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+        const struct peer_status_requirements *result = get_result(report, node);
+
+        if (result && (result->separate_mounts & 1U << mount))
+            return node->settings.name;
+    }
+    return NULL;
+}
+
+static void compare_mounts(struct health_report *report, const char *name, unsigned root_mounts)
+{
+    for (enum requirement_mount mount = 0; mount < REQUIREMENT_MOUNT_COUNT; mount++) {
+        const char *other = root_mounts & 1U << mount ? find_node_with_mount(report, mount) : NULL;
+
+        if (!other)
+            continue;
+        health_report_set_hint_detail(report, "mount a file system as on %s", other);
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_REQUIREMENT_UNMET,
+                                "node %s: the directory for %s is on the root file system", name,
+                                requirements_get_mount_purpose(mount));
+    }
+}
+
+static void report_gaps(struct health_report *report, const char *name,
+                        const struct peer_status_requirements *result)
+{
+    for (size_t i = 0; i < result->gap_count; i++) {
+        struct peer_status_gap gap = result->gaps[i];
+
+        display_sanitize_text(gap.text);
+        display_sanitize_text(gap.remedy);
+        health_report_set_hint_detail(report, "%s", gap.remedy);
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_REQUIREMENT_UNMET, "node %s: %s",
+                                name, gap.text);
+    }
+    if (result->total_gap_count <= result->gap_count)
+        return;
+    health_report_set_hint_detail(report, "run reghactl setup --prepare");
+    health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_REQUIREMENT_UNMET,
+                            "node %s: further unmet requirements: %d", name,
+                            result->total_gap_count - result->gap_count);
+}
+
+void health_requirements_report_issues(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+        const struct peer_status_requirements *result = get_result(report, node);
+
+        if (!result)
+            continue;
+        health_report_set_current_object(report, "node", node->settings.name);
+        report_gaps(report, node->settings.name, result);
+        compare_mounts(report, node->settings.name, result->root_mounts);
+    }
+}

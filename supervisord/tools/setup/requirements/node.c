@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/requirements/node.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "base/cleanup.h"
+#include "base/strbuf.h"
+#include "base/wall_clock.h"
+#include "supervisord/cluster/requirements_report.h"
+#include "supervisord/settings/applied.h"
+#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/shared/state.h"
+#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/requirements/gap.h"
+#include "supervisord/tools/setup/requirements/needs.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
+#include "supervisord/tools/setup/system/ports.h"
+
+/* For this long after a change, a removed node can still learn of its removal. */
+#define REMOVAL_DELAY_NS (30 * NS_PER_S)
+
+struct node {
+    struct admin_state *state;
+    struct setup_needs needs;
+    struct setup_firewall firewall;
+};
+
+static void free_node(struct node *node)
+{
+    admin_state_free(&node->state);
+}
+
+static int load_node(struct node *node, struct err *err)
+{
+    int r = admin_state_load(stderr, &node->state, err);
+
+    if (r < 0)
+        return r;
+    const struct settings *settings = node->state->settings;
+    if (!settings)
+        return err_set(
+            err, ENOENT,
+            "this machine has no valid shared configuration; run reghactl setup or reghactl join");
+    r = setup_needs_derive(&node->needs, settings,
+                           admin_generation_get_active(&node->state->generation), err);
+    if (r == 0)
+        setup_firewall_inspect(settings, &node->needs.list, &node->firewall);
+    return r;
+}
+
+static int64_t read_change_wall_ns(void)
+{
+    struct stat status;
+
+    return stat(SETTINGS_APPLIED_PATH, &status) < 0
+               ? 0
+               : status.st_mtim.tv_sec * NS_PER_S + status.st_mtim.tv_nsec;
+}
+
+/* Garage may still copy images from a removed node. */
+static bool may_close_firewall(void)
+{
+    return access(MANAGED_STORE_PENDING, F_OK) < 0 &&
+           llabs(wall_clock_ns() - read_change_wall_ns()) >= REMOVAL_DELAY_NS;
+}
+
+static void update_firewall(struct node *node, struct peer_status_requirements *report)
+{
+    struct peer_status_gap gap = {.remedy = "run reghactl setup --open-firewall"};
+    struct err err;
+    int r = setup_firewall_record_follow(&node->firewall, &err);
+
+    if (r == 0 && may_close_firewall())
+        r = setup_firewall_record_prune(&node->firewall, node->state->settings, &err);
+    if (r == 0)
+        r = setup_firewall_record_check(&node->firewall, &err);
+    if (r == 0)
+        return;
+    strbuf_format_message(gap.text, sizeof(gap.text), "%s", err.text);
+    setup_gap_add(report, &gap);
+}
+
+static int check_once(struct err *err)
+{
+    CLEANUP(free_node) struct node node = {.state = NULL};
+    struct peer_status_requirements report = {.gap_count = 0};
+    int r = load_node(&node, err);
+
+    if (r < 0)
+        return r;
+    if (node.state->settings->self_index != SETTINGS_NO_NODE) {
+        update_firewall(&node, &report);
+        setup_gap_find_all(&node.needs.list, &report);
+    }
+    r = requirements_report_save(&report);
+    return r < 0 ? err_set(err, -r, "cannot write " REQUIREMENTS_REPORT_PATH ": %s", strerror(-r))
+                 : 0;
+}
+
+int setup_node_check(struct err *err)
+{
+    /* The path unit misses a change while its service runs. */
+    for (;;) {
+        const int64_t change_wall_ns = read_change_wall_ns();
+        const int r = check_once(err);
+
+        if (change_wall_ns == read_change_wall_ns())
+            return r;
+    }
+}
+
+void setup_node_refresh_report(void)
+{
+    struct err ignored_err;
+
+    if (access(REQUIREMENTS_REPORT_PATH, F_OK) == 0)
+        (void)check_once(&ignored_err);
+}
+
+static int confirm_and_apply(struct node *node, const struct setup_options *options,
+                             struct admin_call *call, struct err *err)
+{
+    const bool opens_firewall = options->opens_firewall && node->firewall.missing_count > 0;
+
+    if (node->needs.action_count == 0 && !opens_firewall)
+        return 0;
+    printf("Setup %s:\n", options->dry_run ? "would" : "will");
+    setup_needs_print_packages(&node->needs, stdout);
+    setup_needs_print_units(&node->needs, stdout);
+    if (opens_firewall) {
+        printf("  add rules to %s:\n", node->firewall.name);
+        setup_firewall_print(&node->firewall, "", stdout);
+    }
+    if (!options->dry_run && !options->assume_yes &&
+        !setup_prompt_confirm("\nMake these changes?", false))
+        return err_set(err, ECANCELED, "nothing was changed");
+    call->is_changed = true;
+    if (options->dry_run)
+        return 0;
+    int r = setup_needs_install_packages(&node->needs, err);
+    if (r == 0 && opens_firewall)
+        r = setup_firewall_record_open(&node->firewall, err);
+    return r < 0 ? r : setup_needs_enable_units(&node->needs, true, err);
+}
+
+static int report_result(const struct node *node, struct err *err)
+{
+    bool has_gap = false;
+
+    REQUIREMENTS_FOR_EACH (item, &node->needs.list)
+        has_gap |= setup_gap_warn(item);
+    setup_firewall_warn(&node->firewall, "");
+    if (has_gap)
+        return err_set(err, EPERM, "this node does not meet the requirements above");
+    puts("This node is prepared.");
+    return 0;
+}
+
+int setup_node_prepare(const struct setup_options *options, struct admin_call *call,
+                       struct err *err)
+{
+    CLEANUP(free_node)
+    struct node node = {.needs.expects_node_proxy = options->given.uses_node_proxy};
+    int r = load_node(&node, err);
+
+    if (r == 0)
+        r = setup_ports_check_node_proxy(&node.needs.list, err);
+    if (r == 0)
+        r = setup_needs_plan(&node.needs, false, err);
+    if (r == 0)
+        r = confirm_and_apply(&node, options, call, err);
+    if (r < 0 || options->dry_run)
+        return r;
+    r = setup_firewall_record_follow(&node.firewall, err);
+    setup_node_refresh_report();
+    return r < 0 ? r : report_result(&node, err);
+}

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/setup/system/firewall_record.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include "base/cleanup.h"
+#include "base/file.h"
+#include "base/strbuf.h"
+#include "supervisord/tools/admin/config/snapshot.h"
+#include "supervisord/tools/setup/command.h"
+
+#define PATH_FORMAT  ADMIN_LOCAL_DIR "/%s-rules"
+#define RECORD_BYTES 65536
+#define MARK_BYTES   2 /* Includes a space. */
+#define MARK_OWN     '+'
+#define MARK_FOREIGN '='
+
+struct record {
+    int lock_fd; /* Setup and the periodic check can run at the same time. */
+    char path[64];
+    char text[RECORD_BYTES];
+};
+
+static bool has_record(const struct setup_firewall *firewall)
+{
+    char path[64];
+
+    return firewall->name &&
+           strbuf_format_exact(path, sizeof(path), PATH_FORMAT, firewall->name) == 0 &&
+           access(path, F_OK) == 0;
+}
+
+static void close_record(struct record *record)
+{
+    cleanup_close(&record->lock_fd);
+}
+
+static int open_record(struct record *record, const struct setup_firewall *firewall,
+                       struct err *err)
+{
+    snprintf(record->path, sizeof(record->path), PATH_FORMAT, firewall->name);
+    (void)file_make_parent_dirs(record->path);
+    record->lock_fd = open(ADMIN_LOCAL_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (record->lock_fd < 0 || flock(record->lock_fd, LOCK_EX) < 0)
+        return err_set_from_errno(err, "cannot lock " ADMIN_LOCAL_DIR);
+    const int r = (int)file_read_start(record->path, record->text, sizeof(record->text));
+    return r < 0 && r != -ENOENT
+               ? err_set(err, -r, "cannot read %s: %s", record->path, strerror(-r))
+               : 0;
+}
+
+static int save_record(const struct record *record, struct err *err)
+{
+    const struct file_replace_params params = {
+        .path = record->path, .mode = 0600, .flags = FILE_REPLACE_FSYNC_FILE};
+    const int r = file_replace(AT_FDCWD, &params, record->text, strlen(record->text));
+
+    return r < 0 ? err_set(err, -r, "cannot write %s: %s", record->path, strerror(-r)) : 0;
+}
+
+static char *find_line(struct record *record, const char *command)
+{
+    for (char *line = record->text, *end; (end = strchr(line, '\n')); line = end + 1)
+        if ((size_t)(end - line) == MARK_BYTES + strlen(command) &&
+            string_has_prefix(line + MARK_BYTES, command))
+            return line;
+    return NULL;
+}
+
+static int set_mark(struct record *record, const char *command, char mark, struct err *err)
+{
+    const size_t length = strlen(record->text);
+    char *line = find_line(record, command);
+
+    if (line)
+        *line = mark;
+    else if (strbuf_format_exact(record->text + length, RECORD_BYTES - length, "%c %s\n", mark,
+                                 command) < 0)
+        return err_set(err, EFBIG, "%s is too large", record->path);
+    return 0;
+}
+
+/* Returns false unless `command` adds a rule of ufw for one source address. */
+static bool parse_source(const char *command, struct address *ret_address)
+{
+    char host[ADDRESS_TEXT_BYTES];
+
+    return sscanf(command, SETUP_FIREWALL_NODE_RULE " %45s", host) == 1 &&
+           address_parse(host, ret_address) == 0;
+}
+
+/*
+ * regha 0.4.0 kept no record. A node's rules count as its work only if they name ports, and if all of
+ * them and the rule for multicast adverts exist in setup's exact form.
+ */
+static bool is_from_earlier_setup(const struct setup_firewall *firewall,
+                                  const struct setup_firewall_rule *rule)
+{
+    struct address source, other_source;
+    bool has_multicast_rule = false;
+
+    if (!parse_source(rule->command, &source) || !strstr(rule->command, " port "))
+        return false;
+    for (size_t i = 0; i < firewall->rule_count; i++) {
+        const struct setup_firewall_rule *other = &firewall->rules[i];
+
+        if (string_has_prefix(other->command, SETUP_FIREWALL_MULTICAST_RULE))
+            has_multicast_rule |= other->is_verbatim;
+        if (parse_source(other->command, &other_source) &&
+            address_is_same(&source, &other_source) && !other->is_verbatim)
+            return false;
+    }
+    return has_multicast_rule;
+}
+
+static bool has_earlier_rules(const struct setup_firewall *firewall)
+{
+    for (size_t i = 0; i < firewall->rule_count; i++)
+        if (is_from_earlier_setup(firewall, &firewall->rules[i]))
+            return true;
+    return false;
+}
+
+/* An upgrade must not open a port to clients, so only the nodes' missing rules get no line. */
+static int begin_record(struct record *record, const struct setup_firewall *firewall,
+                        struct err *err)
+{
+    struct address source;
+    int r = 0;
+
+    for (size_t i = 0; r == 0 && i < firewall->rule_count; i++) {
+        const struct setup_firewall_rule *rule = &firewall->rules[i];
+
+        if (is_from_earlier_setup(firewall, rule))
+            r = set_mark(record, rule->command, MARK_OWN, err);
+        else if (!parse_source(rule->command, &source))
+            r = set_mark(record, rule->command, MARK_FOREIGN, err);
+    }
+    return r < 0 ? r : save_record(record, err);
+}
+
+static int add_rules(struct setup_firewall *firewall, bool is_requested, struct err *err)
+{
+    CLEANUP(close_record) struct record record = {.lock_fd = -1};
+    int r = open_record(&record, firewall, err);
+
+    if (r == 0 && !has_record(firewall))
+        r = begin_record(&record, firewall, err);
+    for (size_t i = 0; r == 0 && i < firewall->rule_count; i++) {
+        struct setup_firewall_rule *rule = &firewall->rules[i];
+        const bool is_new = !find_line(&record, rule->command);
+        const bool should_add =
+            !rule->is_present && (is_requested || (is_new && !rule->is_overridden));
+
+        if (!is_new && !should_add)
+            continue;
+        if (should_add)
+            r = setup_firewall_add(firewall, rule, err);
+        if (r == 0)
+            r = set_mark(&record, rule->command, should_add ? MARK_OWN : MARK_FOREIGN, err);
+        if (r == 0)
+            r = save_record(&record, err);
+    }
+    return r;
+}
+
+int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err)
+{
+    return add_rules(firewall, true, err);
+}
+
+int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *err)
+{
+    return has_record(firewall) || has_earlier_rules(firewall) ? add_rules(firewall, false, err)
+                                                               : 0;
+}
+
+static bool is_for_former_node(const char *command, const struct settings *settings)
+{
+    struct address source;
+
+    if (!parse_source(command, &source))
+        return false;
+    for (size_t i = 0; i < settings->node_count; i++)
+        if (address_is_same(&settings->nodes[i].address, &source))
+            return false;
+    return true;
+}
+
+int setup_firewall_record_prune(const struct setup_firewall *firewall,
+                                const struct settings *settings, struct err *err)
+{
+    CLEANUP(close_record) struct record record = {.lock_fd = -1};
+    int r = has_record(firewall) ? open_record(&record, firewall, err) : 0;
+
+    for (char *line = record.text, *end; r == 0 && (end = strchr(line, '\n'));) {
+        if (end - line <= MARK_BYTES || !is_for_former_node(line + MARK_BYTES, settings)) {
+            line = end + 1;
+            continue;
+        }
+        *end = '\0';
+        if (*line == MARK_OWN)
+            r = setup_command_run(err, "ufw delete%s", line + MARK_BYTES + strlen("ufw"));
+        memmove(line, end + 1, strlen(end + 1) + 1);
+        if (r == 0)
+            r = save_record(&record, err);
+    }
+    return r;
+}
+
+int setup_firewall_record_check(const struct setup_firewall *firewall, struct err *err)
+{
+    for (size_t i = 0; i < firewall->rule_count; i++) {
+        const struct setup_firewall_rule *rule = &firewall->rules[i];
+
+        if (!rule->is_present && !rule->is_restricted && has_record(firewall))
+            return err_set(err, ENOENT, "the firewall lacks a rule: %s", rule->command);
+    }
+    return 0;
+}

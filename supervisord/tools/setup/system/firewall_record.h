@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * firewall_record - changes the firewall, and records which rules are regha's.
+ *
+ * The record exists once the operator has let setup open the firewall. Each line is a mark and the
+ * command of a rule: "+" if regha has added the rule, and "=" if it is the operator's concern. Only a
+ * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
+ */
+#ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
+#define SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
+
+#include "supervisord/tools/setup/system/firewall.h"
+
+/* Adds all missing rules, at the operator's request. */
+int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err);
+
+/* The other functions do nothing for a firewall that setup has never opened. */
+
+/* Adds the rules that have become necessary. */
+int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *err);
+
+/* Deletes regha's rules for addresses that no node has. */
+int setup_firewall_record_prune(const struct setup_firewall *firewall,
+                                const struct settings *settings, struct err *err);
+
+/* Fails with the first missing rule. */
+int setup_firewall_record_check(const struct setup_firewall *firewall, struct err *err);
+
+#endif
