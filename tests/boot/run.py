@@ -128,7 +128,7 @@ def it_is_installed(machine):
 
 
 def units_are_well_formed(machine):
-    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-issuer", "regha-orphan", "regha-drain", "regha-renew", "regha-certbot", "regha-sync", "regha-store", "regha-monitor", "regha-backup", "regha-requirements")]
+    units = [f"/usr/lib/systemd/system/{unit}.service" for unit in (*UNITS, "regha-issuer", "regha-orphan", "regha-drain", "regha-restart", "regha-renew", "regha-certbot", "regha-sync", "regha-store", "regha-monitor", "regha-backup", "regha-requirements")]
     status, out = machine.output("systemd-analyze", "verify", "--man=no", *units)
     expect(status == 0 and not out.strip(), out.strip())
 
