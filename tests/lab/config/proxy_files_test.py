@@ -203,6 +203,19 @@ def test_node_fetches_the_interface_after_gc_and_storage_faults(cluster):
 
 
 @pytest.mark.long
+def test_interface_returns_with_a_restore(cluster):
+    first, second = cluster.nodes
+    cluster.set_web({"index.html": b"saved"})
+    (first.disk / "backup").mkdir()
+    run(first, "backup", "init", "/srv/backup")
+    run(first, "backup")
+    second.run("sh", "-c", "rm -r /media/registry/docker/registry/v2/[br]*s/* /var/lib/regha-proxy/*")
+    wait_for_health(second, "proxy-web-missing")
+    run(first, "restore", "--confirm")
+    wait_for("the interface", lambda: cluster.get(second, "/").body == b"saved", 60, 0.3)
+
+
+@pytest.mark.long
 def test_foreign_archive_leaves_the_previous_interface(cluster):
     node, archive = cluster.nodes[0], io.BytesIO()
     cluster.set_web({"index.html": b"previous"})
