@@ -247,8 +247,9 @@ def test_another_node_stands_in_and_reuses_the_key(cluster, pebble):
     wait_for("the renewal", lambda: active.read("/etc/docker/registry/tls.crt") != certificate, 300, 1)
     wait_until_served(cluster, pebble, cluster.members)
     cluster.wait_healthy()
-    wait_for("the end of the renewal", lambda: cluster.active().show("regha-renew.service", "ActiveState") == "inactive", 300, 1)
-    assert cluster.active() is not active
+    stand_in = cluster.active()
+    wait_for("the end of the renewal", lambda: stand_in.show("regha-renew", "ActiveState") == "inactive", 300, 1)
+    assert stand_in is not active
     assert (pebble.count_orders(), count_handovers(cluster)) == (order_count + 1, handover_count + 1)
     assert active.read("/etc/docker/registry/tls.key") == key
 

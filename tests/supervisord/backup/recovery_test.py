@@ -228,9 +228,10 @@ class Promotions(TwoSites):
         edit(CONFIG_YML, "http:\n", f"notifications:\n  endpoints: [{webhook}]\nhttp:\n")
         files = certbot_files()
         self.become_second_site()
+        edit(REGHA_CONF, "vrid = 51;", 'vrid = 52; advert_interval = "2s";')
         edit(REGHA_CONF, "config =", 'stall_timeout = "77s"; config =')
         keys = [f"registries[registry].{key}" for key in ("on_transition", "stall_timeout")]
-        keys += ["config.yml[registry].notifications.endpoints", str(hook)]
+        keys += ["virtual_routers[vr52].advert_interval", "config.yml[registry].notifications.endpoints", str(hook)]
 
         result = self.promote()
         self.assertEqual(certbot_files(), files)

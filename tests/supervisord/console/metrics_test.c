@@ -41,6 +41,8 @@ static void test_output_matches_golden_files(void **state)
     reset_fixture();
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     fixture.settings.metrics.compat_mode = 0;
+    fixture.probes.states[3].certificate_expiry_s = 4000000000;
+    fixture.probes.states[3].certificate_lifetime_s = 7776000;
     text = render_metrics(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
     assert_null(strstr(text, "keepalived"));
