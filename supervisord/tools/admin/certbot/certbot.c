@@ -210,10 +210,12 @@ void admin_certbot_print_requirements(const struct admin_certbot_settings *setti
         fprintf(out, ".\nEach node registers with %s and accepts its terms of service.\n",
                 server[0] != '\0' ? server : "Let's Encrypt");
     if (uses_dns_plugin(settings))
-        fprintf(out, "Install certbot and its plugin %s on every node.\n",
+        fprintf(out,
+                "Every node needs certbot and its plugin %s; `reghactl setup` installs them.\n",
                 parameters->values[ADMIN_CERTBOT_AUTHENTICATOR]);
     else
-        fputs("Install certbot on every node, and keep TCP port 80 free and open there.\n"
+        fputs("Every node needs certbot, which `reghactl setup` installs.\n"
+              "Keep TCP port 80 free and open on every node.\n"
               "By the time of the renewal, each name must point to the VIP.\n",
               out);
     if (parameters->values[ADMIN_CERTBOT_PREFERRED_PROFILE][0] != '\0' ||
