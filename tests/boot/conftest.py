@@ -41,9 +41,9 @@ def open_cluster(request):
         pytest.skip(garage.MISSING)
 
     @contextlib.contextmanager
-    def open_cluster(**options):
+    def open_cluster(make=RecommendedCluster, **options):
         failed_before = request.session.testsfailed
-        with RecommendedCluster(**options) as cluster:
+        with make(**options) as cluster:
             try:
                 yield cluster
             except Exception:

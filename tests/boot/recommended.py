@@ -231,8 +231,8 @@ class RecommendedCluster(BootedCluster):
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
         self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
 
-    def boot(self, *names):
-        machines = [self.node_class(name, self.root, self.lan) for name in names]
+    def boot(self, *names, node_class=None):
+        machines = [(node_class or self.node_class)(name, self.root, self.lan) for name in names]
         for node in machines:
             self.nodes[node.node_name] = node
             node.options += self.nspawn_options
@@ -278,7 +278,8 @@ class RecommendedCluster(BootedCluster):
     def configure_gc(self, settings):
         """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
         node = self.members[0]
-        text, count = re.subn(r"\bgc = \{[^{}]*\}", f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"))
-        expect(count == 1, f"no plain group gc in: {text}")
+        group = r"\bgc = \{([^{}]|\{[^{}]*\})*\}"
+        text, count = re.subn(group, f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"))
+        expect(count == 1, f"no group gc in: {text}")
         node.path("/etc/regha/regha.conf").write_text(text)
         node.shell("reghactl apply")

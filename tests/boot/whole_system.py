@@ -7,13 +7,17 @@ patched build, which is compiled once.
 """
 
 import argparse
+import contextlib
 import itertools
 import os
 import pathlib
 import signal
 import sys
+import tempfile
 import time
 
+from package import make_package
+from production import ProductionCluster
 from recommended import RecommendedCluster
 from system import backups, checker, report, rounds
 from system.history import History
@@ -31,6 +35,9 @@ def parse_options():
         "--gap", type=float, default=checker.OUTAGE_LIMIT_S, metavar="SECONDS", help="the longest allowed outage"
     )
     parser.add_argument("--pause", type=float, default=WRITER_PAUSE_S, metavar="SECONDS", help="between two pushes")
+    parser.add_argument(
+        "--production", action="store_true", help="use the production cluster, from REGHA_PACKAGE or the last commit"
+    )
     parser.add_argument("--out", type=pathlib.Path, metavar="DIRECTORY", help="save the history and the journals")
     parser.add_argument("--check", type=pathlib.Path, metavar="FILE", help="only check a saved history")
     return parser.parse_args()
@@ -44,8 +51,15 @@ def select_rounds(options):
     return itertools.takewhile(lambda _: time.monotonic() < deadline, mixed)
 
 
+def open_cluster(stack, options):
+    if not options.production:
+        return RecommendedCluster(nspawn_options=stack.enter_context(backups.shared_mount()))
+    work = stack.enter_context(tempfile.TemporaryDirectory(prefix="regha-package-"))
+    return ProductionCluster(pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)))
+
+
 def record(options):
-    with backups.shared_mount() as mount, RecommendedCluster(nspawn_options=mount) as cluster:
+    with contextlib.ExitStack() as stack, open_cluster(stack, options) as cluster:
         runner = Runner(cluster.create(), options.seed, options.pause)
         try:
             runner.run(select_rounds(options))

@@ -27,7 +27,9 @@ def shared_mount():
 
 
 def set_up(cluster):
-    cluster.members[0].shell(f"reghactl backup init {LOCATION}")
+    node = cluster.members[0]
+    if not node.run("ls", LOCATION):
+        node.shell(f"reghactl backup init {LOCATION}")
 
 
 def start_reader(cluster):

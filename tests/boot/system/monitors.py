@@ -36,7 +36,7 @@ def watch_removals(cluster, history):
 def make_deletion_check(cluster):
     """Returns a function that finds out from Garage whether a blob's data is gone. The registry shows only links."""
     settings = dict(re.findall(r"^ +(\w+): '?([^'\n]*)'?$", cluster.members[0].read(CONFIG_YML), re.M))
-    curl = ("ip", "netns", "exec", cluster.lan.name, "curl", "--silent", "--head", "--max-time", "3", "--config", "-")
+    curl = ("curl", "--silent", "--head", "--max-time", "3", "--config", "-")
     options = f"""
         noproxy = "*"
         user = "{settings["accesskey"]}:{settings["secretkey"]}"
@@ -46,9 +46,10 @@ def make_deletion_check(cluster):
 
     def is_deleted(digest):
         name = digest.removeprefix("sha256:")
-        host = random.choice(cluster.members).address  # The VIP has only the registry's ports.
-        url = f"http://{host}:3900/{settings['bucket']}/docker/registry/v2/blobs/sha256/{name[:2]}/{name}/data"
-        answer = subprocess.run([*curl, url], input=options, capture_output=True, text=True, check=False).stdout
+        node = random.choice(cluster.members)
+        url = f"http://{node.address}:3900/{settings['bucket']}/docker/registry/v2/blobs/sha256/{name[:2]}/{name}/data"
+        command = ["ip", "netns", "exec", node.name, *curl, url]  # A firewall closes Garage's port to the clients.
+        answer = subprocess.run(command, input=options, capture_output=True, text=True, check=False).stdout
         return answer.startswith("HTTP/1.1 404")
 
     wait_for("Garage to accept the check for deleted blobs", lambda: is_deleted("0" * 64), every=0.5)

@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The manual's procedures take the production cluster through its life, while a client uses port 443.
+
+After each step, all nodes must give the same answers and have every acknowledged push.
+"""
+
+import contextlib
+import re
+import ssl
+import time
+
+import pytest
+
+from ledger import Ledger
+from nspawn_machine import wait_for
+from operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inline
+from production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, NEW_NAME, WEB_FILES, ProductionCluster
+from recommended import ADDRESSES, FIRST_NODES, find_join_line
+from registry_client import StatusError, make_image
+from storage_steps import health
+from system.monitors import DAEMONS
+
+pytestmark = [pytest.mark.long, pytest.mark.steps]
+
+INSTALL = COMMANDS[0]
+OTHER_VIP = "10.0.0.101"
+NOTICE_LIMIT_S = 300
+FEATURE_ISSUE = re.compile(r"\[(requirement-unmet|renewal-failed|restart-needed|proxy-[\w-]+)\]")
+UNITS = (*DAEMONS, "regha-registry@*", "regha-proxy", "garage")
+# The node, the command that removes a requirement there, and the text with which health names it
+REMOVALS = (
+    ("n2", "dpkg --remove certbot", "certbot is missing"),
+    ("n2", "systemctl disable regha-proxy", "regha-proxy.service"),
+    ("n2", "ufw delete allow 80/tcp", "ufw allow 80/tcp"),
+    ("n3", f"mount --bind {BACKUP_DIRECTORY} /mnt; umount {BACKUP_DIRECTORY}", BACKUP_DIRECTORY),
+    ("n3", "mv /etc/garage.toml .", "/etc/garage.toml"),
+    ("n3", "systemctl start nginx", "port 80"),
+)
+MANUAL_REPAIR = f"mount --bind /mnt {BACKUP_DIRECTORY}; umount /mnt; mv garage.toml /etc; systemctl stop nginx"
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster, package):
+    with open_cluster(ProductionCluster, regha=package) as cluster:
+        yield cluster.create()
+
+
+@pytest.fixture(scope="module")
+def ledger(cluster):
+    return Ledger(cluster)
+
+
+def follow(heading, node):
+    return node.type("".join(blocks(heading, "sh")))
+
+
+def read_certificate(node):
+    return ssl.PEM_cert_to_DER_cert("".join(node.read("/etc/docker/registry/tls.crt").partition(ssl.PEM_FOOTER)[:2]))
+
+
+def check_answers(cluster, client):
+    response, name = client.get("/v2/"), client.host.partition(":")[0]
+    assert response.certificate == read_certificate(cluster.members[0])
+    assert f'realm="https://{name}/auth/token"' in response.headers["WWW-Authenticate"]
+    assert client.using(source=DENIED_ADDRESS).get("/v2/").status == 403
+    assert not [path for path, text in WEB_FILES.items() if client.get(f"/{path}").body != text.encode()]
+    with pytest.raises(StatusError, match="status 401"):
+        client.using(login=cluster.ci_login).push("other/app", "v1", make_image("refused"))
+
+
+def check_cluster(cluster, ledger):
+    cluster.wait_healthy()
+    for node in cluster.members:
+        wait_for(f"all features on {node.node_name}", lambda node=node: not FEATURE_ISSUE.search(health(node)), 180, 1)
+    assert not differing_files(cluster)
+    clients = [cluster.client, *(cluster.client.using(address=node.address) for node in cluster.members)]
+    for client in clients:
+        check_answers(cluster, client)
+    ledger.check(clients)
+
+
+@contextlib.contextmanager
+def step(cluster, ledger):
+    with ledger.load():
+        yield
+        cluster.wait_healthy()
+    check_cluster(cluster, ledger)
+
+
+def join(cluster, name, heading):
+    (node,), first = cluster.provision(name), cluster.members[0]
+    line = find_join_line(follow(heading, first))
+    first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'")
+    cluster.members.append(node)
+    assert list(node.metadata_disk.path.rglob("data.mdb"))
+
+
+def renew_on(node):
+    former = read_certificate(node)
+    node.type("reghactl certificate renew")
+    assert read_certificate(node) != former
+
+
+def prepare_recovery(cluster, node):
+    node.write("/root/recovery.key", cluster.recovery_key, 0o600)
+    node.type(INSTALL)
+
+
+def test_at_most_twelve_commands_make_the_cluster(cluster, ledger):
+    assert len(COMMANDS) <= 12
+    assert not [command for command in COMMANDS if re.search("[;&|]", re.sub("'.*?'", "", command))]
+    with step(cluster, ledger):
+        cluster.active().type("reghactl certificate renew --rehearse")
+    return f"{len(COMMANDS)} commands"
+
+
+def test_add_a_node(cluster, ledger):
+    with step(cluster, ledger):
+        join(cluster, "n4", "Add a node")
+
+
+def test_replace_a_node(cluster, ledger):
+    """The load begins once the loss is noticed, because it breaks the node's connections."""
+    cluster.destroy("n3")
+    for node in cluster.members:
+        wait_for("the loss", lambda node=node: re.search(r"n3 +unreachable", node.shell("reghactl show cluster")))
+    with step(cluster, ledger):
+        join(cluster, "n3", "Replace a node")
+        cluster.members[0].type(inline("Replace a node", "reghactl wait"))
+
+
+def test_renew_on_each_node(cluster, ledger):
+    with step(cluster, ledger):
+        for node in cluster.members:
+            if cluster.active() is not node:
+                node.type(f"reghactl switchover to {node.node_name}")
+            renew_on(node)
+
+
+def test_remove_a_node(cluster, ledger):
+    with step(cluster, ledger):
+        follow("Remove a node", cluster.members[0])
+        cluster.nodes["n4"].type(inline("Remove a node", "systemctl") + " garage")
+        cluster.destroy("n4")
+    for node in cluster.members:
+        wait_for("a closed firewall", lambda node=node: ADDRESSES["n4"] not in node.read("/etc/ufw/user.rules"), 300, 1)
+
+
+def test_rotate_the_keys(cluster, ledger):
+    node = cluster.nodes["n2"]
+    former = node.read(CLUSTER_KEY)
+    with step(cluster, ledger):
+        follow("Replace all internal secrets", node)
+    assert node.read(CLUSTER_KEY) != former
+
+
+def test_update_the_system(cluster, ledger):
+    def list_processes():
+        command = ("systemctl", "show", "--value", "--property=MainPID", *UNITS)
+        return {(node, pid) for node in cluster.members for pid in node.run(*command).split() if pid != "0"}
+
+    def update(node):
+        output = node.shell("DEBIAN_FRONTEND=noninteractive apt-get install --reinstall libc6")
+        assert "reghad.service" in output.partition("being deferred")[2], output
+        wait_for("the note", lambda: "[restart-needed]" in health(node), NOTICE_LIMIT_S, 1)
+
+    wait_for("one process per unit", lambda: len(list_processes()) == len(UNITS) * len(cluster.members), 120, 1)
+    former = list_processes()
+    with step(cluster, ledger):
+        cluster.on_all(update)
+        assert list_processes() == former
+        follow("Update the system", cluster.nodes["n2"])
+    assert not list_processes() & former
+
+
+def test_change_the_name(cluster, ledger):
+    with step(cluster, ledger):
+        follow("Change the name with certbot", cluster.active())
+        cluster.client = cluster.client.using(host=f"{NEW_NAME}:443")
+
+
+def test_health_names_each_removed_requirement(cluster, ledger):
+    def are_all_named():
+        text = health(cluster.nodes["n1"])
+        return all(re.search(rf"\b{name}\b.*{cause}", text) for name, _, cause in REMOVALS)
+
+    with step(cluster, ledger):
+        start = time.monotonic()
+        for name, command, _ in REMOVALS:
+            cluster.nodes[name].shell(command)
+        wait_for("health to name all of them", are_all_named, NOTICE_LIMIT_S, 1)
+        seconds = time.monotonic() - start
+        cluster.nodes["n3"].shell(MANUAL_REPAIR)
+        cluster.nodes["n1"].type("reghactl setup --open-firewall")
+    return f"{len(REMOVALS)} requirements in {seconds:.0f} s"
+
+
+def test_drill(cluster, ledger):
+    set_up, restore, end = blocks("Run a drill", "sh")
+    (spare,) = cluster.provision("n4")
+    prepare_recovery(cluster, spare)
+    cluster.members[0].type("reghactl backup")
+    saved = list(ledger.digests)
+    with step(cluster, ledger):
+        spare.type(f"{set_up.strip()} --open-firewall\n{restore}")
+        ledger.check([cluster.client.using(host=f"{NEW_NAME}:5000", address=OTHER_VIP)], saved)
+        spare.type(end)
+    cluster.destroy("n4")
+
+
+def test_rebuild_on_new_machines(cluster, ledger):
+    set_up, restore, take_over = blocks("Restore a lost cluster", "sh")
+    cluster.members[0].type("reghactl backup")
+    cluster.destroy(*FIRST_NODES)
+    first, *others = cluster.members = cluster.provision(*FIRST_NODES)
+    cluster.on_all(lambda node: prepare_recovery(cluster, node))
+    line = find_join_line(first.type(f"{set_up.strip()} --open-firewall <recovery.key"))
+    for node in others:
+        node.type(line)
+    first.type(restore + take_over)
+    assert "keep_last = 10" in first.read(REGHA_CONF)
+    with step(cluster, ledger):
+        renew_on(cluster.active())
+
+
+def test_promote_a_second_site(cluster, ledger):
+    """The second site is one machine, and has no feature but port 443 before its promotion."""
+    (second,) = cluster.provision("n4")
+    prepare_recovery(cluster, second)
+    options = f"--nodes {second.address} --vip {OTHER_VIP} --vrid 52 --directory /srv/images"
+    with ledger.load():
+        second.type(f"reghactl setup --recommended --yes --node-proxy --open-firewall {options}")
+        follow("Run a second site", second)
+    cluster.members[0].type("reghactl backup")
+    cluster.destroy(*FIRST_NODES)
+    cluster.members = [second]
+    second.type(inline("Promote the second site", "reghactl backup"))
+    assert "retention" in follow("Promote the second site", second), "a setting is neither taken nor listed"
+    cluster.point_names_to(OTHER_VIP)
+    with step(cluster, ledger):
+        second.type(inline("Promote the second site", "reghactl setup"))
+        renew_on(second)
+    return f"{len(ledger.digests)} pushes kept, and none of {ledger.transfer_count} transfers failed"

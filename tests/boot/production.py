@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The cluster of "A production cluster" in regha-install(7), made with that section's commands."""
+
+import contextlib
+import dataclasses
+import http.client
+import random
+import re
+import shutil
+import socket
+import tempfile
+
+from dialogue import converse
+from disk import Disk
+from lab_kit import guide
+from nspawn_machine import run
+from operate import blocks, printed_password
+from pebble import SERVER, Pebble
+from production_root import make_production_root
+from recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
+from registry_client import RegistryClient
+from run import expect
+from traffic import in_namespace
+
+HEADING = "A PRODUCTION CLUSTER"
+COMMANDS = "".join(blocks(HEADING, "sh", guide.PAGE)).replace("\\\n", "").splitlines()
+(RULES,) = blocks(HEADING, "nginx", guide.PAGE)
+DENIED_ADDRESS = "192.0.2.1"
+WEB_FILES = {"index.html": "<title>Registry</title>\n", "js/app.js": random.Random(0).randbytes(1_200_000).hex()}
+METADATA_DIRECTORY, BACKUP_DIRECTORY = "/srv/ssd", "/srv/backup"
+NEW_NAME = "images.example.org"
+ANSWERS = {r"(?i)\[y/n\] $": "y", r"^Daily backup to .*: $": BACKUP_DIRECTORY}
+
+
+@dataclasses.dataclass(frozen=True)
+class NamedClient(RegistryClient):
+    """Verifies the certificate for the name in `host`, which resolves to `address`."""
+
+    address: str = VIP
+
+    def connect(self, host):
+        connection = http.client.HTTPSConnection(host, timeout=self.timeout_s, context=self.tls)
+        connection.auto_open = False
+        endpoint = (self.address, connection.port)
+        plain = in_namespace(self.namespace, socket.create_connection, endpoint, self.timeout_s, (self.source, 0))
+        connection.sock = self.tls.wrap_socket(plain, server_hostname=connection.host)
+        return connection
+
+    def get(self, path):
+        """Returns the response to an anonymous request, with the attributes `body` and `certificate`."""
+        with contextlib.closing(self.connect(self.host)) as connection:
+            certificate = connection.sock.getpeercert(binary_form=True)
+            connection.request("GET", path)
+            response = connection.getresponse()
+            response.body, response.certificate = response.read(), certificate
+            return response
+
+
+class ProductionNode(Node):
+    """Has a disk for Garage's metadata. Its ufw admits only ssh and the monitor, and regha is not yet installed."""
+
+    def open(self):
+        super().open()
+        (self.folder / "metadata").mkdir()
+        self.metadata_disk = Disk(self.folder / "metadata", 8192)
+        self.undo.callback(self.metadata_disk.unmount)
+        self.options.append(f"--bind={self.metadata_disk.path}:{METADATA_DIRECTORY}")
+
+    def prepare(self, *arguments):
+        super().prepare(*arguments)
+        self.shell(f"ufw allow 22/tcp; ufw allow proto tcp from {CLIENT_ADDRESS} to any port 9651; ufw --force enable")
+
+    def install_regha(self, regha):
+        shutil.copy(regha, self.path("/root/regha_1_all.deb"))
+
+    def type(self, script):
+        """Runs commands on a terminal, confirms their offers, and returns the output. Pebble is the ACME server."""
+        script = script.replace("certificate certbot ", f"certificate certbot --server {SERVER} ")
+        status, output = converse(self, f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}", ANSWERS)
+        expect(status == 0, f"{self.node_name}: {script[:200]}: status {status}: {output[-1500:]}")
+        return output
+
+    def resolve_names_to(self, address):
+        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n{address} {NAME} {NEW_NAME}\n")
+
+    def trust(self, certificate):
+        self.write("/usr/local/share/ca-certificates/test.crt", certificate.read_text())
+        self.shell("update-ca-certificates")
+
+    def cut_power(self):
+        self.unplug()
+        self.metadata_disk.cut()
+        super().cut_power()
+
+    def shut_down(self):
+        super().shut_down()
+        self.metadata_disk.flush()
+
+    def power_on(self):
+        self.metadata_disk.remount()
+        super().power_on()
+
+    def reinstall(self):
+        super().reinstall()
+        self.metadata_disk.replace()
+
+
+class ProductionCluster(RecommendedCluster):
+    """`regha` is a native package. `client` uses port 443, and trusts only Pebble."""
+
+    def __init__(self, regha):
+        super().__init__(regha, root=make_production_root())
+        self.nspawn_options = [f"--bind={self._make_directory()}:{BACKUP_DIRECTORY}"]
+        self.pebble = self.enter_context(Pebble(self.lan.name, self._make_directory()))
+
+    def _make_directory(self):
+        return self.enter_context(tempfile.TemporaryDirectory(prefix="regha-production-"))
+
+    def provision(self, *names):
+        """Returns new machines."""
+        self.boot(*names, node_class=ProductionNode)
+        machines = [self.nodes[name] for name in names]
+        for node in machines:
+            node.resolve_names_to(VIP)
+            node.trust(self.pebble.certificate)
+        return machines
+
+    def destroy(self, *names):
+        for node in map(self.nodes.pop, names):
+            node.cut_power()
+            node.close()
+            if node in self.members:
+                self.members.remove(node)
+
+    def point_names_to(self, address):
+        self.pebble.point_names_to(address)
+        self.client = self.client.using(address=address)
+        for node in self.nodes.values():
+            node.resolve_names_to(address)
+
+    def create(self):
+        run("ip", "-n", self.lan.name, "address", "add", DENIED_ADDRESS, "dev", "lan")
+        self.pebble.start()
+        self.pebble.point_names_to(VIP)
+        first, *_ = self.members = self.provision(*FIRST_NODES)
+        first.write("/root/rules.conf", RULES)
+        for name, text in WEB_FILES.items():
+            first.write(f"/root/dist/{name}", text)
+        self._take_secrets("".join(map(first.type, COMMANDS)))
+        self.wait_healthy()
+        return self
+
+    def _take_secrets(self, output):
+        self.recovery_key = re.search(r"recovery key .*:\s+(\w{64})", output)[1]
+        self.ci_login = ("ci", printed_password(output))
+        self.client = NamedClient(self.lan.name, f"{NAME}:443", self.pebble.trust(), ("admin", find_password(output)))
