@@ -136,6 +136,9 @@ static void add_client_ports(struct requirements *list, const struct settings *s
                           registry->params.name);
     add_port(list, REQUIREMENT_SERVICE_LOGIN, uses_proxy ? NODE_PROXY_PORT : config->issuer_port,
              ON_EVERY_NODE, purpose);
+    if (uses_proxy)
+        add_port(list, REQUIREMENT_SERVICE_ISSUER, config->issuer_port, BETWEEN_NODES,
+                 "logins of the probes");
     if (!uses_proxy && config->adoption.port != config->port)
         add_port(list, REQUIREMENT_SERVICE_CUTOVER, config->adoption.port, ON_EVERY_NODE,
                  "the registry after the cutover");

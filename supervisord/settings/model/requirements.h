@@ -47,6 +47,7 @@ enum requirement_service {
     REQUIREMENT_SERVICE_METRICS,
     REQUIREMENT_SERVICE_CLUSTER, /* The only one that also uses UDP. */
     REQUIREMENT_SERVICE_GARAGE,
+    REQUIREMENT_SERVICE_ISSUER, /* Behind the node proxy, which the probes bypass. */
     /* For any source. */
     REQUIREMENT_SERVICE_REGISTRY,
     REQUIREMENT_SERVICE_LOGIN,

@@ -47,6 +47,7 @@ static void test_each_feature_adds_its_requirements(void **state)
     assert_true(has(&list, REQUIREMENT_MOUNT, "/mnt/backup"));
     assert_true(has(&list, REQUIREMENT_FILE, "/etc/garage.toml"));
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_LOGIN), 443);
+    assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_ISSUER), 5002);
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_GARAGE), 3900);
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_CHALLENGE), 80);
 }

@@ -108,6 +108,10 @@ static void add_ufw_node_rules(struct setup_firewall *firewall, const char *rule
     REQUIREMENTS_FOR_EACH (item, list) {
         if (item->kind != REQUIREMENT_PORT || !requirements_is_only_for_nodes(item))
             continue;
+        /* Setup has opened that port to everyone if the node proxy came later. */
+        if (item->service == REQUIREMENT_SERVICE_ISSUER &&
+            find_ufw_rule(rules, "ufw allow %u/tcp", item->port).is_present)
+            continue;
         rule = find_ufw_rule(rules, SETUP_FIREWALL_NODE_RULE " %s to any port %s%s", host,
                              format_range(item, ':', range),
                              item->service == REQUIREMENT_SERVICE_CLUSTER ? "" : " proto tcp");

@@ -9,7 +9,7 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/answers.h"
 
-#define SETUP_FIREWALL_RULES_MAX     (3 * SETUP_ANSWERS_NODES_MAX + 96)
+#define SETUP_FIREWALL_RULES_MAX     (4 * SETUP_ANSWERS_NODES_MAX + 96)
 #define SETUP_FIREWALL_COMMAND_BYTES 320
 
 /* An address follows each of these. */
