@@ -92,7 +92,8 @@ const struct cli_command cli_table_entries[] = {
     {"help", CLI_REGHAD, &cli_state_any, .is_read_only = true,
      .summary = "list the commands, or describe one",
      .example = "help drain",
-     .arguments = {{"COMMAND", CLI_TEXT, .is_optional = true, .is_repeated = true}},
+     .arguments = {{"COMMAND", CLI_TEXT, .is_optional = true},
+                   {"SUBCOMMAND", CLI_TEXT, .is_optional = true}},
      .options = CLI_OPTIONS(
         {"--all", .help = "list all commands, not only the common ones"})},
 

@@ -167,7 +167,7 @@ def again(stage):
     done = stage.setup("--yes")
     assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
     later = stage.machine.run("cat", "/run/asked").stdout.splitlines()[asked:]
-    assert stage.files() == before and all(line.startswith("is-") for line in later), later
+    assert stage.files() == before and all(line.startswith(("is-", "show ")) for line in later), later
     print("  ok again, without an option: nothing is changed", flush=True)
 
 
