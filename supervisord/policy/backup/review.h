@@ -20,4 +20,7 @@ struct backup_review {
 bool backup_review_is_current(const struct backup_review *review, uint64_t fingerprint,
                               int64_t now_wall_ns);
 
+/* The read-back needs a survey. Returns for how long after one slice the runs may omit the next. */
+int64_t backup_review_get_read_pause_ns(int64_t check_period_ns, int64_t interval_ns);
+
 #endif

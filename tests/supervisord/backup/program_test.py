@@ -1353,6 +1353,11 @@ class ListDownloads(BehindProxy):
         self.assertEqual(self.count_downloads("backup", "--if-due"), 2)
         self.assertEqual(column("state"), ["complete"] * 5)
 
+    def test_frequent_backups_read_back_once_a_day(self):
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "5m").replace('check_every = "0s";', ""))
+        self.assertGreaterEqual(self.count_downloads("backup", "--if-due"), 4)
+        self.assertEqual([self.count_downloads("backup", "--if-due") for _ in range(2)], [2, 2])
+
     def test_check_and_read_back_download_all_lists(self):
         self.assertEqual(self.count_downloads("backup", "check"), 4)
         admin("backup")

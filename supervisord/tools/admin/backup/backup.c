@@ -159,7 +159,7 @@ static int prune_and_check(struct admin_backup_task *task, struct backup_archive
     if ((r < 0 && r != -EBADMSG && r != -ENODATA) || task->call->is_dry_run)
         return r;
     const struct err prune_err = *task->err;
-    const int check_result = admin_backup_check_continue(task, archive);
+    const int check_result = admin_backup_check_continue(task, archive, true);
     if (check_result < 0)
         return err_set(task->err, -check_result, "the snapshot is saved, but the check failed: %s",
                        task->err->text);
@@ -174,11 +174,10 @@ static bool needs_survey(const struct admin_backup_task *task, const struct back
 
     if (backup_location_is_directory(&task->backup) || task->call->is_dry_run)
         return true;
-    if (task->is_scheduled && task->store.registry->backup.check_period_ns > 0)
-        return true;
     if (!task->is_scheduled && task->job.copied_bytes > 0)
         return true;
-    return backup_check_load_record(archive, &record) < 0 || record.damaged.blobs;
+    return backup_check_load_record(archive, &record) < 0 || record.damaged.blobs ||
+           admin_backup_check_is_due(task, &record.pass);
 }
 
 /* The review does not cover these two. A list that this run has written is read back. */
@@ -206,7 +205,7 @@ static int postpone_prune(struct admin_backup_task *task, struct backup_archive 
                                 "A bucket is pruned once a day; reghactl backup prune does it now");
     }
     backup_inventory_fini(&task->job.inventory);
-    return admin_backup_check_continue(task, archive);
+    return admin_backup_check_continue(task, archive, false);
 }
 
 /* `fingerprint` is from before the new snapshot. */

@@ -57,7 +57,26 @@ static void print_warnings(struct admin_backup_task *task, const struct backup_a
                                                                           : "damaged");
 }
 
-int admin_backup_check_continue(struct admin_backup_task *task, struct backup_archive *archive)
+static int64_t get_pause_ns(const struct admin_backup_task *task)
+{
+    const struct settings_backup *settings = &task->store.registry->backup;
+
+    if (backup_location_is_directory(&task->backup))
+        return 0;
+    return backup_review_get_read_pause_ns(settings->check_period_ns, settings->interval_ns);
+}
+
+bool admin_backup_check_is_due(const struct admin_backup_task *task, const struct backup_pass *pass)
+{
+    const int64_t now_s = wall_clock_ns() / NS_PER_S;
+
+    if (!task->is_scheduled || task->store.registry->backup.check_period_ns == 0)
+        return false;
+    return pass->advanced_s > now_s || pass->advanced_s <= now_s - get_pause_ns(task) / NS_PER_S;
+}
+
+int admin_backup_check_continue(struct admin_backup_task *task, struct backup_archive *archive,
+                                bool is_surveyed)
 {
     CLEANUP(backup_check_record_fini) struct backup_check_record record = {.healed_s = 0};
     const struct settings_backup *settings = &task->store.registry->backup;
@@ -67,9 +86,9 @@ int admin_backup_check_continue(struct admin_backup_task *task, struct backup_ar
 
     if (task->is_confirmed)
         record.shrunk_s = 0;
-    if (task->is_scheduled && settings->check_period_ns > 0)
+    if (is_surveyed && task->is_scheduled && settings->check_period_ns > 0)
         slice = backup_pass_advance(&record.pass, settings->check_period_ns / NS_PER_S,
-                                    settings->interval_ns / NS_PER_S, now_s);
+                                    (settings->interval_ns + get_pause_ns(task)) / NS_PER_S, now_s);
     if (r == 0)
         r = backup_check_read(archive, &record, slice);
     if (r < 0)
