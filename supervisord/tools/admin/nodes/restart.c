@@ -244,6 +244,16 @@ static enum operator_mode choose_mode(const struct restart *restart, size_t node
     return OPERATOR_MODE_DRAINED;
 }
 
+/* Another node may have failed during a long drain. A repeated `maint` asks the storage again. */
+static int check_after_drain(const struct restart *restart, size_t node, enum operator_mode mode,
+                             struct err *err)
+{
+    struct restart current = *restart; /* The original keeps the modes to restore. */
+    const int r = check_nodes(&current, err);
+
+    return r < 0 || mode != OPERATOR_MODE_MAINTENANCE ? r : drain(restart, node, mode, err);
+}
+
 static int restart_node(const struct restart *restart, size_t node, struct err *err)
 {
     const enum operator_mode former_mode = restart->states[node].mode;
@@ -254,6 +264,8 @@ static int restart_node(const struct restart *restart, size_t node, struct err *
 
     fprintf(out, "%s: draining\n", name);
     int r = drain(restart, node, mode, err);
+    if (r == 0)
+        r = check_after_drain(restart, node, mode, err);
     if (r < 0) {
         if (mode != former_mode)
             (void)restore_mode(restart, node, &ignored_err);
