@@ -6,10 +6,12 @@
 #include "supervisord/cluster/peer_status.h"
 
 #define REQUIREMENTS_REPORT_PATH "/run/regha/requirements"
+#define REQUIREMENTS_REPORT_REMEDY                                                                 \
+    "see systemctl status regha-requirements.timer regha-requirements"
 
 int requirements_report_save(const struct peer_status_requirements *report);
 
-/* The report is empty if there has been no check. */
+/* The report is empty if there has been no check. A stale one is replaced by a gap. */
 void requirements_report_load(struct peer_status_requirements *ret_report);
 
 #endif

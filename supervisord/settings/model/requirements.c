@@ -115,6 +115,7 @@ static void add_client_ports(struct requirements *list, const struct settings *s
 {
     const struct settings_router *router = settings_find_router(settings, registry->router_name);
     const bool uses_proxy = config->has_node_proxy || config->adoption.uses_node_proxy;
+    const bool is_behind_proxy = config->has_node_proxy && registry->has_proxy_rules;
     char purpose[96];
 
     if (router && !listens_only_on_loopback(config)) {
@@ -123,11 +124,12 @@ static void add_client_ports(struct requirements *list, const struct settings *s
                                          .service = REQUIREMENT_SERVICE_REGISTRY,
                                          .port = config->port,
                                          .last_port = config->port,
+                                         .is_behind_proxy = is_behind_proxy,
                                          .vip = *vip};
 
         strbuf_format_message(purpose, sizeof(purpose), "registry \"%s\"", registry->params.name);
         if (config->port != 0)
-            add(list, port, "from clients and nodes", purpose);
+            add(list, port, is_behind_proxy ? "from the nodes" : "from clients and nodes", purpose);
         if (registry->mode == RUN_MODE_ACTIVE_ACTIVE && settings->node_count > 1)
             add(list, (struct requirement){.kind = REQUIREMENT_VIP, .vip = *vip}, "",
                 "load balancing");
@@ -136,9 +138,15 @@ static void add_client_ports(struct requirements *list, const struct settings *s
                           registry->params.name);
     add_port(list, REQUIREMENT_SERVICE_LOGIN, uses_proxy ? NODE_PROXY_PORT : config->issuer_port,
              ON_EVERY_NODE, purpose);
-    if (uses_proxy)
-        add_port(list, REQUIREMENT_SERVICE_ISSUER, config->issuer_port, BETWEEN_NODES,
-                 "logins of the probes");
+    if (uses_proxy && config->issuer_port != 0) {
+        const struct requirement port = {.kind = REQUIREMENT_PORT,
+                                         .service = REQUIREMENT_SERVICE_ISSUER,
+                                         .port = config->issuer_port,
+                                         .last_port = config->issuer_port,
+                                         .is_behind_proxy = is_behind_proxy};
+
+        add(list, port, BETWEEN_NODES, "logins of the probes");
+    }
     if (!uses_proxy && config->adoption.port != config->port)
         add_port(list, REQUIREMENT_SERVICE_CUTOVER, config->adoption.port, ON_EVERY_NODE,
                  "the registry after the cutover");
@@ -161,11 +169,12 @@ static void add_node_proxy(struct requirements *list, const struct settings *set
     const bool is_adopting =
         strcmp(config->adoption.node, settings_get_local_node_name(settings)) == 0;
 
-    if (!config->has_node_proxy && (!config->adoption.uses_node_proxy || is_adopting))
+    if (!config->has_node_proxy && !config->adoption.uses_node_proxy)
         return;
     add(list, (struct requirement){.kind = REQUIREMENT_PROGRAM, .package = "nginx"},
         REQUIREMENTS_NGINX_PATH, "port 443");
-    add_unit(list, REQUIREMENT_UNIT_PROXY);
+    if (config->has_node_proxy || !is_adopting)
+        add_unit(list, REQUIREMENT_UNIT_PROXY);
 }
 
 /* Copies the word after "KEY =", which is safe as a part of a package's name; "" if there is none. */
@@ -210,7 +219,9 @@ static void add_storage(struct requirements *list, const struct requirements_inp
     const struct settings_registry *registry = &input->settings->registries[0];
 
     if (registry->store.managed_directory[0] != '\0') {
-        add_port(list, REQUIREMENT_SERVICE_GARAGE, MANAGED_STORE_S3_PORT, BETWEEN_NODES, "Garage");
+        if (input->garage_program)
+            add(list, (struct requirement){.kind = REQUIREMENT_PROGRAM}, input->garage_program,
+                "the storage");
         add_unit(list, REQUIREMENT_UNIT_GARAGE);
         add_file(list, GARAGE_TOML_PATH, "Garage");
         add_mount(list, REQUIREMENT_MOUNT_IMAGES, registry->store.managed_directory);
@@ -257,6 +268,10 @@ void requirements_derive(const struct requirements_input *input, struct requirem
                              input->registries[i].config);
     for (size_t i = 0; i < settings->lb_port_count; i++)
         add_balanced_port(ret_list, &settings->lb_ports[i]);
+    /* Setup has always given a witness these rules too, so they must follow the nodes there. */
+    if (settings->registry_count > 0 && settings->registries[0].store.managed_directory[0] != '\0')
+        add_port(ret_list, REQUIREMENT_SERVICE_GARAGE, MANAGED_STORE_S3_PORT, BETWEEN_NODES,
+                 "Garage");
     if (settings->registry_count == 0 || settings_is_local_node_witness(settings))
         return;
     if (input->registries[0].config)
@@ -274,15 +289,23 @@ bool requirements_has_unit(const struct requirements *list, enum requirement_uni
     return false;
 }
 
-uint16_t requirements_get_port(const struct requirements *list, enum requirement_service service)
+const struct requirement *requirements_find_port(const struct requirements *list,
+                                                 enum requirement_service service)
 {
     REQUIREMENTS_FOR_EACH (item, list)
         if (item->kind == REQUIREMENT_PORT && item->service == service)
-            return item->port;
-    return 0;
+            return item;
+    return NULL;
+}
+
+uint16_t requirements_get_port(const struct requirements *list, enum requirement_service service)
+{
+    const struct requirement *item = requirements_find_port(list, service);
+
+    return item ? item->port : 0;
 }
 
 bool requirements_is_only_for_nodes(const struct requirement *port)
 {
-    return port->service < REQUIREMENT_SERVICE_REGISTRY;
+    return port->service < REQUIREMENT_SERVICE_REGISTRY || port->is_behind_proxy;
 }

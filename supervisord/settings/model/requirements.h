@@ -65,7 +65,8 @@ struct requirement {
     enum requirement_mount mount;
     enum requirement_service service;
     uint16_t port, last_port;
-    struct address vip; /* The destination; its family is 0 if that is any address. */
+    bool is_behind_proxy; /* Only for nodes, because clients would bypass the proxy's rules. */
+    struct address vip;   /* The destination; its family is 0 if that is any address. */
 };
 
 struct requirements {
@@ -88,13 +89,15 @@ struct requirements_input {
         const char *certbot_options; /* The text of REQUIREMENTS_CERTBOT_FORMAT. */
     } registries[SETTINGS_REGISTRIES_MAX];
     const char *image_directory; /* Of the first registry. */
-    const char *metadata_directory;
+    const char *metadata_directory, *garage_program;
 };
 
 void requirements_derive(const struct requirements_input *input, struct requirements *ret_list);
 
 bool requirements_has_unit(const struct requirements *list, enum requirement_unit unit);
-/* Returns the first port of `service`, or 0. */
+/* These return the first port of `service`, or else NULL and 0. */
+const struct requirement *requirements_find_port(const struct requirements *list,
+                                                 enum requirement_service service);
 uint16_t requirements_get_port(const struct requirements *list, enum requirement_service service);
 bool requirements_is_only_for_nodes(const struct requirement *port);
 

@@ -275,8 +275,6 @@ static int select_features(const struct setup_machine *machine, struct setup_cho
     if (choices->enables[SETUP_FEATURE_LOGIN] && choices->login_user[0] == '\0' &&
         name_first_user(choices, should_prompt, err) < 0)
         return -ECANCELED;
-    if (should_prompt && !choices->uses_node_proxy)
-        choices->uses_node_proxy = ask_for_node_proxy(choices);
     return 0;
 }
 
@@ -362,6 +360,9 @@ int setup_questions_complete(const struct setup_machine *machine, enum setup_ste
     if (has_bucket >= 0 &&
         (choices->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
         r = select_features(machine, choices, !choices->selects_recommended, err);
+    if (r == 0 && has_bucket >= 0 && is_interactive && !setup_machine_is_configured(machine) &&
+        !choices->uses_node_proxy)
+        choices->uses_node_proxy = ask_for_node_proxy(choices);
     choices->constrains_ca |= is_interactive;
     if (r == 0 && has_bucket >= 0 && is_interactive &&
         (!setup_machine_is_configured(machine) || !machine->registry.uses_tls))
@@ -430,7 +431,7 @@ int setup_questions_revise(const struct setup_machine *machine, struct setup_cho
         r = revise_tls(choices, err);
     if (r == 0)
         r = revise_login(choices, err);
-    if (r == 0 && choices->uses_node_proxy)
+    if (r == 0)
         choices->uses_node_proxy = ask_for_node_proxy(choices);
     if (r == 0)
         r = revise_optional_text("Daily backup to (- for none)", choices->backup_location,

@@ -291,7 +291,7 @@ void setup_summary_warn(const struct setup_plan *plan)
         warn_about_realm_address(plan);
         warn_about_default_realm_name(plan);
     }
-    if (!plan->opens_firewall)
+    if (!plan->opens_firewall || plan->firewall.closed_count > 0)
         setup_firewall_warn(&plan->firewall, get_sudo_prefix());
     if (plan->firewall.closed_zones[0] != '\0')
         fprintf(stderr,

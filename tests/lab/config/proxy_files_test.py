@@ -245,3 +245,14 @@ def test_release_without_rules_serves_no_client(cluster):
     remove_rules(cluster)
     node.run("/media/regha-admin", "proxy")
     node.run("cp", "/media/lib/nginx.conf", LIB)
+
+
+@pytest.mark.long
+def test_firewall_admits_only_nodes_behind_the_rules(cluster):
+    first, second = cluster.nodes
+    cluster.set_rules(DENY)
+    script = "ufw --force enable; reghactl setup --prepare --dry-run --open-firewall; ufw disable"
+    plan = first.run("sh", "-ec", script, seconds=COMMAND_S).stdout
+    assert "ufw allow 443/tcp" in plan, plan
+    for port in (5000, 5002):
+        assert f"from {second.address} to any port {port}" in plan and f"allow {port}" not in plan, plan

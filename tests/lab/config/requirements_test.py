@@ -101,6 +101,14 @@ def test_mount(cluster):
         expect_note(cluster, "/media/registry.*is not mounted", "mount its file system")
 
 
+def test_failed_and_stale_checks(cluster):
+    n2 = cluster.nodes[1]
+    shell(n2, "unshare -m sh -c 'mount -t tmpfs none /etc/regha; ! reghactl setup --check-node'")
+    wait_for("the failure", lambda: "n2: the check of the requirements failed" in notes(cluster), 60, every=0.2)
+    shell(n2, "touch -d '11 minutes ago' /run/regha/requirements")
+    wait_for("the age", lambda: "n2: the requirements have not been checked" in notes(cluster), 60, every=0.2)
+
+
 def test_only_the_operators_command_installs_a_package(cluster):
     n2 = cluster.nodes[1]
     use_certbot(cluster, "dns-example")
@@ -143,12 +151,15 @@ def test_firewall_follows_the_cluster(cluster):
         return shell(node, "ufw show added")
 
     use_certbot(cluster, "dns-example")
+    subnet = "allow from 192.0.2.0/24"
     for node in cluster.nodes:
-        shell(node, "ufw allow from 192.0.2.0/24; ufw --force enable")
+        shell(node, f"ufw {subnet}; ufw --force enable")
     for node in (n2, n3):
-        shell(node, "reghactl setup --yes --open-firewall")
+        shell(node, "iptables -A ufw-not-local -d 192.0.2.250 -j DROP")
+        shell(node, f"reghactl setup --yes --open-firewall; ufw delete {subnet}")
+        shell(node, "iptables -D ufw-not-local -d 192.0.2.250 -j DROP")  # A reload would have removed it.
     assert f"-d {VIP}/32 -j RETURN" in shell(n2, "iptables -S ufw-not-local")
-    shell(n3, "rm /etc/regha/local/ufw-rules; ufw deny 80/tcp")
+    shell(n3, "rm /etc/regha/local/ufw-rules")
     check(n3)
     own_rule = f"ufw allow from {NEW_ADDRESS} to any port 9651 proto tcp"
     shell(n2, own_rule)
@@ -156,9 +167,9 @@ def test_firewall_follows_the_cluster(cluster):
 
     use_certbot(cluster, "standalone")
     run(n1, "node", "add", "n4", NEW_ADDRESS)
-    for node, action in ((n2, "allow"), (n3, "deny")):
+    for node in (n2, n3):
         listing = rules(node)
-        assert f"from {NEW_ADDRESS} to any port 9652" in listing and f"{action} 80/tcp" in listing
+        assert f"from {NEW_ADDRESS} to any port 9652" in listing and ("80/tcp" in listing) == (node is n2)
     assert rules(n1) == untouched
 
     run(n1, "node", "remove", "n4", "--force")
@@ -167,3 +178,11 @@ def test_firewall_follows_the_cluster(cluster):
 
     shell(n2, "ufw delete allow 80/tcp")
     expect_note(cluster, "ufw allow 80/tcp", "setup --open-firewall")
+    assert "ufw allow 80/tcp" in shell(n2, "reghactl setup --prepare --yes", 1)
+
+    for rule in ("deny 79:81/tcp", "deny WWW", subnet, "deny from 192.0.2.250 to any port 5000"):
+        with changed(n2, f"ufw {rule}; sed -i '/ 80.tcp/d' /etc/regha/local/ufw-rules", f"ufw delete {rule}"):
+            assert "allow 80/tcp" not in rules(n2), rule
+    assert "leaves these out" in shell(n2, "ufw deny 80/tcp; reghactl setup --prepare --yes --open-firewall", 1)
+    assert "allow 80/tcp" in shell(n2, "reghactl setup --yes --open-firewall >/dev/null 2>&1; ufw show added")
+    shell(n2, "cd /etc/regha/local; rm ufw-rules; reghactl setup --yes --open-firewall; grep 9652 ufw-rules")

@@ -11,6 +11,7 @@ static void derive(bool is_witness, const char *certbot_options, struct requirem
     struct settings_node node = {.name = "n1", .is_witness = is_witness};
     struct settings_registry registry = {.params.argv = "/usr/bin/registry",
                                          .store.managed_directory = "/srv/garage",
+                                         .has_proxy_rules = true,
                                          .backup.location = "/mnt/backup"};
     const struct settings settings = {.cluster.port = 9652,
                                       .node_count = 1,
@@ -21,6 +22,7 @@ static void derive(bool is_witness, const char *certbot_options, struct requirem
         .port = 5000, .issuer_port = 5002, .has_node_proxy = true};
     const struct requirements_input input = {.settings = &settings,
                                              .registries = {{&config, certbot_options}},
+                                             .garage_program = "/opt/garage",
                                              .metadata_directory = "/srv/ssd"};
 
     requirements_derive(&input, ret_list);
@@ -50,6 +52,9 @@ static void test_each_feature_adds_its_requirements(void **state)
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_ISSUER), 5002);
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_GARAGE), 3900);
     assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_CHALLENGE), 80);
+    assert_true(has(&list, REQUIREMENT_PROGRAM, "/opt/garage"));
+    REQUIREMENTS_FOR_EACH (item, &list)
+        assert_int_equal(item->is_behind_proxy, item->port == 5002);
 }
 
 static void test_dns_plugin_has_a_safe_name_and_needs_no_port(void **state)
@@ -70,6 +75,7 @@ static void test_witness_needs_only_regha(void **state)
     derive(true, "authenticator = standalone", &list);
     assert_true(requirements_has_unit(&list, REQUIREMENT_UNIT_REGHAD));
     assert_false(requirements_has_unit(&list, REQUIREMENT_UNIT_PROXY));
+    assert_int_equal(requirements_get_port(&list, REQUIREMENT_SERVICE_GARAGE), 3900);
     REQUIREMENTS_FOR_EACH (item, &list)
         assert_true(item->kind == REQUIREMENT_UNIT || item->kind == REQUIREMENT_PORT);
 }

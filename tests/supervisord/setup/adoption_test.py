@@ -171,7 +171,8 @@ def a_terminal_gets_the_offer(node):
     line = f"setup --address {ADDRESS} --nodes {NODE}"
     output = node.converse(line, ("Import them", ""), ("Share the configuration", "n"))
     assert "adopt this machine's registry" in output and "Use TLS" not in output and "login?" not in output, output
-    output = node.converse(f"{line} {NEW} --recommended", ("Import them", "n"), ("Name that", ""), ("Daily backup", ""))
+    answers = ("Import them", "n"), ("port 443", ""), ("Name that", ""), ("Daily backup", "")
+    output = node.converse(f"{line} {NEW} --recommended", *answers)
     assert f"import {OLD}" in output and "adopt this" not in output, output
     node.pull("v1")
 

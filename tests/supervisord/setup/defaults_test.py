@@ -79,7 +79,8 @@ def setup_offers_a_backup(node):
     words = node.machine.enter_words(SETUP.split())
     process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
     os.close(terminal)
-    dialogue = {"Daily backup": "backup", "absolute path": "/var/lib", "same disk": "/run/backup", "Make these": "y"}
+    dialogue = {"port 443": "", "Daily backup": "backup", "absolute path": "/var/lib"}
+    dialogue |= {"same disk": "/run/backup", "Make these": "y"}
     for question, answer in dialogue.items():
         hear(master, "", question)
         os.write(master, f"{answer}\n".encode())

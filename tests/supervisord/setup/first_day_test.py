@@ -83,7 +83,8 @@ def the_plan_is_short_and_ends_with_the_next_step(node):
 
 
 def blanks_around_an_answer_are_ignored(node):
-    dialogue = {"all nodes": f"{NODE}\t", "clients use": f" {ADDRESS} ", "Name that": " ", "backup": " ", "Make": "y "}
+    dialogue = {"all nodes": f"{NODE}\t", "clients use": f" {ADDRESS} ", "port 443": " "}
+    dialogue |= {"Name that": " ", "backup": " ", "Make": "y "}
     node.converse("setup --recommended --folder /var/lib/images", dialogue, "Next:")
     assert f'"{ADDRESS}"' in node.read(CONF)
 
@@ -99,7 +100,9 @@ def the_node_proxy_is_offered_and_survives_a_correction(node):
     dialogue = dict.fromkeys(("Share the", "Use TLS", "a login", "first user"), "")
     dialogue |= {"port 443": "y", "Name that": NAME, "Daily backup": "", "Make these": "y"}
     assert "install the package nginx" in node.converse(DRAFT.replace(" --recommended", ""), dialogue, "Next:")
+    node.shell("mkdir -p /etc/regha/local; cd /etc/regha/local; touch ufw-rules other")
     node.ctl(CORRECTION)
+    assert node.shell("ls /etc/regha/local").split() == ["draft.json", "ufw-rules"]
     assert node.realm().startswith(f"https://{NAME}/")
     node.shell("umount -l /usr/sbin")
 
@@ -137,7 +140,7 @@ def a_correction_finds_a_moved_certificate(node):
 
 
 def a_correction_takes_over_only_the_backup_of_its_draft(node):
-    dialogue = {"Daily backup": "/run/backup/", "Make these": "y"}
+    dialogue = {"port 443": "", "Daily backup": "/run/backup/", "Make these": "y"}
     node.shell("mkdir /run/backup")
     assert "recovery key outside" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
     node.ctl("backup --confirm")  # The storage is empty.

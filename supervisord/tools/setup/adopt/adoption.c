@@ -221,10 +221,8 @@ int setup_adoption_check(const struct setup_machine *machine, const struct setup
                          struct err *err)
 {
     const struct setup_adopt_access *access = &choices->adoption->access;
-    int r = check_storage(choices, err);
+    const int r = check_storage(choices, err);
 
-    if (r == 0 && access->uses_node_proxy)
-        r = setup_ports_check_nginx(err);
     return r < 0 ? r : setup_ports_check_other_nodes(machine, &choices->answers, access->port, err);
 }
 

@@ -2,24 +2,52 @@
 #include "supervisord/tools/setup/requirements/needs.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 
+#include "base/file.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/garage/metadata.h"
+#include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/requirements/gap.h"
 #include "supervisord/tools/setup/system/package.h"
 #include "supervisord/tools/setup/system/ports.h"
+
+#define UNIT_BYTES 8192
 
 /* What struct requirements_input points to. */
 struct parsed_files {
     struct registry_config_info configs[SETTINGS_REGISTRIES_MAX];
     struct registry_storage storage;
-    char metadata_directory[PATH_MAX];
+    char metadata_directory[PATH_MAX], garage_program[PATH_MAX];
 };
+
+/* Returns the word after `key` in a unit's file, or NULL. */
+static char *read_unit_path(const char *file, const char *key, char path[PATH_MAX])
+{
+    char text[UNIT_BYTES];
+    const char *value = file_read_start(file, text, sizeof(text)) > 0 ? strstr(text, key) : NULL;
+
+    if (!value)
+        return NULL;
+    value += strlen(key);
+    strbuf_format_message(path, PATH_MAX, "%.*s", (int)strcspn(value, " \n"), value);
+    return path;
+}
+
+static void read_garage_unit(struct parsed_files *parsed, struct requirements_input *input)
+{
+    char *metadata = read_unit_path(SETUP_GARAGE_METADATA_DROP_IN,
+                                    "\nRequiresMountsFor=", parsed->metadata_directory);
+
+    input->metadata_directory = metadata ? dirname(metadata) : NULL;
+    input->garage_program =
+        read_unit_path(SETUP_GARAGE_UNIT_PATH, "\nExecStart=", parsed->garage_program);
+}
 
 /* An existing server keeps its directory, whatever the cluster's default has become. */
 static const char *find_metadata_directory(const struct setup_needs *needs, const char *store,
@@ -70,8 +98,11 @@ int setup_needs_derive(struct setup_needs *needs, const struct settings *setting
     parsed->configs[0].has_node_proxy |= needs->expects_node_proxy;
     if (parsed->storage.driver == REGISTRY_STORAGE_FILESYSTEM)
         input.image_directory = parsed->storage.directory;
-    input.metadata_directory = find_metadata_directory(
-        needs, admin_garage_files_get_directory(settings), files, parsed->metadata_directory);
+    if (needs->is_installed)
+        read_garage_unit(parsed, &input);
+    else
+        input.metadata_directory = find_metadata_directory(
+            needs, admin_garage_files_get_directory(settings), files, parsed->metadata_directory);
     requirements_derive(&input, &needs->list);
     explicit_bzero(&parsed->storage, sizeof(parsed->storage));
     free(parsed);
@@ -90,9 +121,12 @@ int setup_needs_plan(struct setup_needs *needs, bool is_lenient, struct err *err
             (!is_package || setup_package_can_install()))
             needs->actions[needs->action_count++] = item;
     }
-    if (is_lenient || !requirements_has_unit(&needs->list, REQUIREMENT_UNIT_PROXY))
+    if (is_lenient)
         return 0;
-    return setup_package_can_install() ? 0 : setup_ports_check_nginx(err);
+    REQUIREMENTS_FOR_EACH (item, &needs->list)
+        if (strcmp(item->name, REQUIREMENTS_NGINX_PATH) == 0 && !setup_package_can_install())
+            return setup_ports_check_nginx(err);
+    return 0;
 }
 
 void setup_needs_print_packages(const struct setup_needs *needs, FILE *out)

@@ -8,6 +8,7 @@
 
 struct setup_needs {
     /* The caller may set these two. */
+    bool is_installed; /* Garage's paths then come from its unit, because its disks may hang. */
     bool expects_node_proxy; /* The files are about to get it. */
     const char *requested_metadata_directory;
 

@@ -43,10 +43,11 @@ static int load_node(struct node *node, struct err *err)
         return err_set(
             err, ENOENT,
             "this machine has no valid shared configuration; run reghactl setup or reghactl join");
+    node->needs.is_installed = true;
     r = setup_needs_derive(&node->needs, settings,
                            admin_generation_get_active(&node->state->generation), err);
     if (r == 0)
-        setup_firewall_inspect(settings, &node->needs.list, &node->firewall);
+        setup_firewall_inspect(settings, &node->needs.list, SETUP_FIREWALL_UNSEEN, &node->firewall);
     return r;
 }
 
@@ -68,7 +69,7 @@ static bool may_close_firewall(void)
 
 static void update_firewall(struct node *node, struct peer_status_requirements *report)
 {
-    struct peer_status_gap gap = {.remedy = "run reghactl setup --open-firewall"};
+    struct peer_status_gap gap = {.remedy = "add a rule, or run reghactl setup --open-firewall"};
     struct err err;
     int r = setup_firewall_record_follow(&node->firewall, &err);
 
@@ -82,14 +83,27 @@ static void update_firewall(struct node *node, struct peer_status_requirements *
     setup_gap_add(report, &gap);
 }
 
+static void report_failure(const struct err *err)
+{
+    struct peer_status_requirements report = {.gap_count = 0};
+    struct peer_status_gap gap = {.remedy = REQUIREMENTS_REPORT_REMEDY};
+
+    strbuf_format_message(gap.text, sizeof(gap.text), "the check of the requirements failed: %s",
+                          err->text);
+    setup_gap_add(&report, &gap);
+    (void)requirements_report_save(&report); /* Else the report becomes stale. */
+}
+
 static int check_once(struct err *err)
 {
     CLEANUP(free_node) struct node node = {.state = NULL};
     struct peer_status_requirements report = {.gap_count = 0};
     int r = load_node(&node, err);
 
-    if (r < 0)
+    if (r < 0) {
+        report_failure(err);
         return r;
+    }
     if (node.state->settings->self_index != SETTINGS_NO_NODE) {
         update_firewall(&node, &report);
         setup_gap_find_all(&node.needs.list, &report);
@@ -101,6 +115,9 @@ static int check_once(struct err *err)
 
 int setup_node_check(struct err *err)
 {
+    /* This becomes stale if no check ever ends. */
+    if (access(REQUIREMENTS_REPORT_PATH, F_OK) < 0)
+        (void)requirements_report_save(&(struct peer_status_requirements){.gap_count = 0});
     /* The path unit misses a change while its service runs. */
     for (;;) {
         const int64_t change_wall_ns = read_change_wall_ns();
@@ -147,14 +164,17 @@ static int confirm_and_apply(struct node *node, const struct setup_options *opti
 
 static int report_result(const struct node *node, struct err *err)
 {
-    bool has_gap = false;
+    bool has_gap = setup_firewall_record_check(&node->firewall, err) < 0;
 
     REQUIREMENTS_FOR_EACH (item, &node->needs.list)
         has_gap |= setup_gap_warn(item);
     setup_firewall_warn(&node->firewall, "");
     if (has_gap)
         return err_set(err, EPERM, "this node does not meet the requirements above");
-    puts("This node is prepared.");
+    if (node->firewall.missing_count + node->firewall.closed_count > 0)
+        puts("Check this node's firewall, which setup does not manage. The rest is prepared.");
+    else
+        puts("This node is prepared.");
     return 0;
 }
 
@@ -173,7 +193,8 @@ int setup_node_prepare(const struct setup_options *options, struct admin_call *c
         r = confirm_and_apply(&node, options, call, err);
     if (r < 0 || options->dry_run)
         return r;
-    r = setup_firewall_record_follow(&node.firewall, err);
+    r = options->opens_firewall ? setup_firewall_record_open(&node.firewall, err)
+                                : setup_firewall_record_follow(&node.firewall, err);
     setup_node_refresh_report();
     return r < 0 ? r : report_result(&node, err);
 }

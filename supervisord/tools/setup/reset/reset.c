@@ -24,6 +24,7 @@
 #include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
 #include "supervisord/tools/setup/takeover/files.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 
@@ -202,7 +203,21 @@ static int move_path(const struct setup_reset *reset, const char *path, struct e
     return 0;
 }
 
-/* The directory itself stays, because it may be a mount point. regha.conf is left for the end. */
+static bool has_firewall_record(void)
+{
+    return access(SETUP_FIREWALL_RECORD_UFW, F_OK) == 0 ||
+           access(SETUP_FIREWALL_RECORD_FIREWALLD, F_OK) == 0;
+}
+
+/* regha.conf is left for the end. The firewall keeps its rules, so their record stays too. */
+static bool should_stay(const char *path)
+{
+    return strcmp(path, ADMIN_REGHA_CONF) == 0 || strcmp(path, SETUP_FIREWALL_RECORD_UFW) == 0 ||
+           strcmp(path, SETUP_FIREWALL_RECORD_FIREWALLD) == 0 ||
+           (strcmp(path, ADMIN_LOCAL_DIR) == 0 && has_firewall_record());
+}
+
+/* The directory itself stays, because it may be a mount point. */
 static int move_entries(const struct setup_reset *reset, const char *directory, struct err *err)
 {
     DIR *dir = opendir(directory);
@@ -215,7 +230,7 @@ static int move_entries(const struct setup_reset *reset, const char *directory, 
         if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
             continue;
         r = join_path(path, directory, entry->d_name, err);
-        if (r == 0 && strcmp(path, ADMIN_REGHA_CONF) != 0)
+        if (r == 0 && !should_stay(path))
             r = move_path(reset, path, err);
     }
     closedir(dir);
@@ -355,6 +370,8 @@ int setup_reset_move(const struct setup_reset *reset, struct err *err)
         r = move_entries(reset, PROCESS_STATE_DIR, err);
     if (r == 0)
         r = move_entries(reset, ADMIN_REGHA_DIR, err);
+    if (r == 0)
+        r = move_entries(reset, ADMIN_LOCAL_DIR, err);
     if (r == 0)
         r = clear_runtime_files(err);
     if (r == 0)

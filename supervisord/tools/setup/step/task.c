@@ -20,6 +20,7 @@
 #include "supervisord/tools/setup/requirements/node.h"
 #include "supervisord/tools/setup/ssh/join.h"
 #include "supervisord/tools/setup/summary.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
 #include "supervisord/tools/setup/takeover/report.h"
 #include "supervisord/tools/setup/takeover/takeover.h"
 
@@ -47,7 +48,8 @@ static void offer_firewall_rules(struct setup_plan *plan)
 static int check_issuer_reachable(const struct setup_plan *plan, struct err *err)
 {
     if (!plan->choices->enables[SETUP_FEATURE_ROLES] || !plan->machine->is_reghad_running ||
-        !plan->firewall.admits_only_registry || plan->opens_firewall || plan->options->dry_run)
+        !plan->firewall.admits_only_registry ||
+        (plan->opens_firewall && plan->firewall.closed_count == 0) || plan->options->dry_run)
         return 0;
     return err_set(err, EPERM,
                    "%s has no rule for TCP port %u, which clients need with roles; open that port "
@@ -172,6 +174,9 @@ static int run_plan(struct setup_plan *plan, struct admin_call *call, struct err
     if (!options->dry_run)
         setup_password_recover(plan->registry.htpasswd_path, &plan->password);
     int r = confirm_and_apply(plan, call, err);
+    /* No rule was missing, but the rules are to follow the cluster from now on. */
+    if (r == 0 && options->opens_firewall && !plan->opens_firewall && !options->dry_run)
+        r = setup_firewall_record_open(&plan->firewall, err);
     if (r == 0 && has_summary)
         r = setup_summary_report(plan, call, err);
     /* The user exists even if a later step failed. */

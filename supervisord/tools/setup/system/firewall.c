@@ -9,6 +9,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/system/firewalld.h"
+#include "supervisord/tools/setup/system/profile.h"
 
 #define RULES_BYTES 65536
 #define PORT_BYTES  16
@@ -23,6 +24,15 @@ struct client_ports {
     char issuer[PORT_BYTES]; /* "" without roles. */
 };
 
+/* The existing rules of ufw, or of one zone of firewalld. */
+struct rule_set {
+    const struct settings *settings;
+    const struct requirements *list;
+    const char *listing;
+    const struct setup_zone *zone; /* NULL for ufw. */
+    const char *command;           /* firewall-cmd with the options that select the zone. */
+};
+
 /* Returns true if `text` occurs in `rules` between blanks. */
 static bool has_rule(const char *rules, const char *text)
 {
@@ -30,6 +40,16 @@ static bool has_rule(const char *rules, const char *text)
         if ((p == rules || strchr(" \n", p[-1])) && strchr(" \n", p[strlen(text)]))
             return true;
     return false;
+}
+
+static bool is_missing(const struct setup_firewall_rule *rule)
+{
+    return !rule->is_present && !rule->is_withheld;
+}
+
+static bool is_kept_closed(const struct setup_firewall_rule *rule)
+{
+    return !rule->is_present && rule->is_withheld && !rule->is_partly_open;
 }
 
 static void add_rule(struct setup_firewall *firewall, const struct setup_firewall_rule *rule)
@@ -40,7 +60,25 @@ static void add_rule(struct setup_firewall *firewall, const struct setup_firewal
     if (firewall->rule_count == SETUP_FIREWALL_RULES_MAX)
         return;
     firewall->rules[firewall->rule_count++] = *rule;
-    firewall->missing_count += !rule->is_present;
+    firewall->missing_count += is_missing(rule);
+    firewall->closed_count += is_kept_closed(rule);
+}
+
+static struct setup_filter_result evaluate(const struct rule_set *set,
+                                           const struct requirement *item, const char *protocol,
+                                           const struct address *node)
+{
+    const struct setup_filter_query query = {
+        .settings = set->settings,
+        .node = node,
+        .port = item->port,
+        .last_port = item->last_port,
+        .protocol = protocol,
+        .read_profile = set->zone ? setup_profile_read_service : setup_profile_read_application,
+    };
+
+    return set->zone ? setup_filter_evaluate_zone(set->zone, &query)
+                     : setup_filter_evaluate_ufw(set->listing, &query);
 }
 
 static const char *format_range(const struct requirement *item, char separator,
@@ -66,56 +104,141 @@ find_ufw_rule(const char *rules, const char *format, ...)
     snprintf(line, sizeof(line), "%s\n", rule.command);
     rule.is_present = has_rule(rules, rule.command);
     rule.is_verbatim = strstr(rules, line) != NULL;
-    /* ufw would replace a rule that differs only in its action. */
-    rule.is_overridden = has_rule(rules, rule.command + strlen("ufw allow "));
     return rule;
 }
 
-static void add_ufw_client_rule(struct setup_firewall *firewall, const char *rules, unsigned port)
+static struct setup_firewall_rule
+find_port_rule(const struct rule_set *set, const struct requirement *item, const char *protocol)
 {
-    struct setup_firewall_rule rule = find_ufw_rule(rules, "ufw allow %u/tcp", port);
-    char condition[PORT_BYTES];
+    struct setup_firewall_rule rule = {.is_present = false};
+    char range[PORT_BYTES], port[2 * PORT_BYTES];
 
-    snprintf(condition, sizeof(condition), "port %u", port);
-    rule.is_present |= find_ufw_rule(rules, "ufw allow %u", port).is_present;
-    rule.is_restricted = has_rule(rules, condition);
-    rule.is_overridden |= has_rule(rules, condition + strlen("port "));
+    if (!set->zone)
+        return find_ufw_rule(set->listing, "ufw allow %u/%s", item->port, protocol);
+    snprintf(port, sizeof(port), "%s/%s", format_range(item, '-', range), protocol);
+    rule.is_present = setup_zone_has_value(set->zone, "ports", port);
+    strbuf_format_message(rule.command, sizeof(rule.command), "%s --add-port=%s", set->command,
+                          port);
+    return rule;
+}
+
+/* A zone with sources is firewalld's other way to admit only some clients. */
+static bool is_open_in_source_zone(const struct rule_set *set, const struct requirement *item)
+{
+    struct setup_zone zone;
+    const struct rule_set other = {.settings = set->settings, .zone = &zone};
+    char source[SETUP_ZONE_WORD_BYTES];
+
+    for (const char *listing = set->listing; set->zone && setup_zone_next(&listing, &zone);) {
+        const char *sources = setup_zone_get_values(&zone, "sources");
+
+        if (!setup_zone_next_word(&sources, source))
+            continue;
+        const struct setup_filter_result result = evaluate(&other, item, "tcp", NULL);
+        if (result.is_open || result.is_partly_open ||
+            setup_zone_has_value(&zone, "target", "ACCEPT"))
+            return true;
+    }
+    return false;
+}
+
+/* The clients' other ports inherit a restriction of the registry's port. */
+static bool is_registry_restricted(const struct rule_set *set, enum setup_firewall_scope scope)
+{
+    const struct requirement *item =
+        requirements_find_port(set->list, REQUIREMENT_SERVICE_REGISTRY);
+
+    if (!item || item->is_behind_proxy)
+        return false;
+    const struct setup_filter_result result = evaluate(set, item, "tcp", NULL);
+    if (result.is_denied || result.is_open)
+        return result.is_denied;
+    return result.is_partly_open || (scope == SETUP_FIREWALL_UNSEEN &&
+                                     (result.is_doubtful || is_open_in_source_zone(set, item)));
+}
+
+static void find_precedent(const struct rule_set *set, struct setup_firewall_rule *rule)
+{
+    const struct requirement *item =
+        requirements_find_port(set->list, REQUIREMENT_SERVICE_REGISTRY);
+    const bool is_truncated = !set->zone && strlen(set->listing) >= RULES_BYTES - 1;
+
+    if (!item || is_truncated || evaluate(set, item, "tcp", NULL).is_denied)
+        return;
+    const struct setup_firewall_rule precedent = find_port_rule(set, item, "tcp");
+    if (precedent.is_present)
+        memcpy(rule->precedent, precedent.command, sizeof(rule->precedent));
+}
+
+static void add_port_rule(struct setup_firewall *firewall, const struct rule_set *set,
+                          const struct requirement *item, const char *protocol)
+{
+    const struct setup_filter_result result = evaluate(set, item, protocol, NULL);
+    struct setup_firewall_rule rule = find_port_rule(set, item, protocol);
+
+    rule.is_for_anyone = true;
+    rule.is_partly_open = result.is_partly_open;
+    if (firewall->scope != SETUP_FIREWALL_ALL) {
+        rule.is_present |= result.is_open;
+        rule.is_withheld = result.is_partly_open || result.is_denied;
+        if (!requirements_is_only_for_nodes(item))
+            rule.is_withheld |= is_registry_restricted(set, firewall->scope);
+    }
+    if (!result.is_doubtful && !is_open_in_source_zone(set, item))
+        find_precedent(set, &rule);
     add_rule(firewall, &rule);
+}
+
+static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
+                          struct setup_filter_result result)
+{
+    if (firewall->scope != SETUP_FIREWALL_ALL) {
+        rule->is_present |= result.is_open;
+        rule->is_withheld = result.is_denied;
+    }
+    add_rule(firewall, rule);
 }
 
 /* Most versions of ufw cannot match the VRRP protocol, so the rules match its addresses. */
 static void add_ufw_multicast_rule(struct setup_firewall *firewall, const char *rules,
                                    const char *group)
 {
-    const struct setup_firewall_rule rule =
+    struct setup_firewall_rule rule =
         find_ufw_rule(rules, SETUP_FIREWALL_MULTICAST_RULE " %s", group);
 
+    /* ufw would replace a rule that differs only in its action. */
+    rule.is_withheld = firewall->scope != SETUP_FIREWALL_ALL &&
+                       has_rule(rules, rule.command + strlen("ufw allow "));
     add_rule(firewall, &rule);
 }
 
-static void add_ufw_node_rules(struct setup_firewall *firewall, const char *rules,
-                               const struct requirements *list, const struct address *address)
+static void add_ufw_node_rules(struct setup_firewall *firewall, const struct rule_set *set,
+                               const struct address *address)
 {
+    const struct requirements *list = set->list;
     char host[ADDRESS_TEXT_BYTES], range[PORT_BYTES];
     struct setup_firewall_rule rule;
 
     address_format_host(address, host);
     if (address->family == AF_INET6 ? list->ipv6.uses_unicast : list->ipv4.uses_unicast) {
-        rule = find_ufw_rule(rules, SETUP_FIREWALL_NODE_RULE " %s", host);
-        add_rule(firewall, &rule);
+        const struct requirement all_ports = {.last_port = UINT16_MAX};
+
+        rule = find_ufw_rule(set->listing, SETUP_FIREWALL_NODE_RULE " %s", host);
+        add_node_rule(firewall, &rule, evaluate(set, &all_ports, "", address));
         return;
     }
     REQUIREMENTS_FOR_EACH (item, list) {
+        const bool uses_udp = item->service == REQUIREMENT_SERVICE_CLUSTER;
+
         if (item->kind != REQUIREMENT_PORT || !requirements_is_only_for_nodes(item))
             continue;
         /* Setup has opened that port to everyone if the node proxy came later. */
-        if (item->service == REQUIREMENT_SERVICE_ISSUER &&
-            find_ufw_rule(rules, "ufw allow %u/tcp", item->port).is_present)
+        if (item->service == REQUIREMENT_SERVICE_ISSUER && !item->is_behind_proxy &&
+            find_port_rule(set, item, "tcp").is_present)
             continue;
-        rule = find_ufw_rule(rules, SETUP_FIREWALL_NODE_RULE " %s to any port %s%s", host,
-                             format_range(item, ':', range),
-                             item->service == REQUIREMENT_SERVICE_CLUSTER ? "" : " proto tcp");
-        add_rule(firewall, &rule);
+        rule = find_ufw_rule(set->listing, SETUP_FIREWALL_NODE_RULE " %s to any port %s%s", host,
+                             format_range(item, ':', range), uses_udp ? "" : " proto tcp");
+        add_node_rule(firewall, &rule, evaluate(set, item, uses_udp ? "" : "tcp", address));
     }
 }
 
@@ -132,60 +255,71 @@ static void add_ufw_vip_rule(struct setup_firewall *firewall, const struct addre
     strbuf_format_message(line, sizeof(line), UFW_NOT_LOCAL " -d %s -j RETURN",
                           address_format_host(vip, host));
     rule.is_present = has_rule(rules, line);
-    snprintf(rule.command, sizeof(rule.command),
-             "sh -c \"sed -i --follow-symlinks '/^" UFW_LOCAL_RULE "/i %s' " UFW_EARLY_RULES_PATH
-             " && ufw reload\"",
-             line);
+    /* A reload would also activate the operator's unfinished edits, and drop runtime rules. */
+    strbuf_format_message(rule.command, sizeof(rule.command),
+                          "sh -c \"iptables -w -I%s && sed -i --follow-symlinks '/^" UFW_LOCAL_RULE
+                          "/i %s' " UFW_EARLY_RULES_PATH "\"",
+                          line + strlen("-A"), line);
     add_rule(firewall, &rule);
 }
 
 static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
                              const struct settings *settings, const struct requirements *list)
 {
+    const struct rule_set set = {.settings = settings, .list = list, .listing = rules};
+
     REQUIREMENTS_FOR_EACH (item, list)
         if (item->kind == REQUIREMENT_PORT && !requirements_is_only_for_nodes(item))
-            add_ufw_client_rule(firewall, rules, item->port);
+            add_port_rule(firewall, &set, item, "tcp");
     if (list->ipv4.uses_multicast)
         add_ufw_multicast_rule(firewall, rules, "224.0.0.18");
     if (list->ipv6.uses_multicast)
         add_ufw_multicast_rule(firewall, rules, "ff02::12");
     for (size_t i = 0; i < settings->node_count; i++)
         if ((int)i != settings->self_index)
-            add_ufw_node_rules(firewall, rules, list, &settings->nodes[i].address);
+            add_ufw_node_rules(firewall, &set, &settings->nodes[i].address);
     REQUIREMENTS_FOR_EACH (item, list)
         if (item->kind == REQUIREMENT_VIP)
             add_ufw_vip_rule(firewall, &item->vip);
 }
 
-static void add_zone_port(struct setup_firewall *firewall, const struct setup_zone *zone,
-                          const char *command, const struct requirement *item, const char *protocol)
+static void add_rich_rules(struct setup_firewall *firewall, const struct rule_set *set,
+                           const struct requirement *item)
 {
-    char range[PORT_BYTES], port[2 * PORT_BYTES];
+    for (size_t i = 0; i < set->settings->node_count; i++) {
+        const struct address *address = &set->settings->nodes[i].address;
+        const struct setup_filter_result result = evaluate(set, item, "tcp", address);
+        struct setup_firewall_rule rule = {.is_present = result.is_open};
+        char host[ADDRESS_TEXT_BYTES];
 
-    snprintf(port, sizeof(port), "%s/%s", format_range(item, '-', range), protocol);
-    struct setup_firewall_rule rule = {.is_present = setup_zone_has_value(zone, "ports", port)};
-    if (strbuf_format_exact(rule.command, sizeof(rule.command), "%s --add-port=%s", command,
-                            port) == 0)
-        add_rule(firewall, &rule);
+        if ((int)i != set->settings->self_index &&
+            strbuf_format_exact(rule.command, sizeof(rule.command),
+                                "%s --add-rich-rule='rule family=ipv%d " SETUP_FIREWALL_RICH_SOURCE
+                                "%s port port=%u protocol=tcp accept'",
+                                set->command, address->family == AF_INET6 ? 6 : 4,
+                                address_format_host(address, host), item->port) == 0)
+            add_node_rule(firewall, &rule, result);
+    }
 }
 
-/* `command` is firewall-cmd with the options that select the zone. */
-static void add_zone_commands(struct setup_firewall *firewall, const struct setup_zone *zone,
-                              const char *command, const struct requirements *list)
+static void add_zone_commands(struct setup_firewall *firewall, const struct rule_set *set)
 {
-    struct setup_firewall_rule vrrp = {.is_present =
-                                           setup_zone_has_value(zone, "protocols", "vrrp") ||
-                                           setup_zone_has_value(zone, "services", "vrrp")};
+    struct setup_firewall_rule vrrp = {.is_for_anyone = true};
 
+    vrrp.is_present = setup_zone_has_value(set->zone, "protocols", "vrrp") ||
+                      setup_zone_has_value(set->zone, "services", "vrrp");
     if (strbuf_format_exact(vrrp.command, sizeof(vrrp.command), "%s --add-protocol=vrrp",
-                            command) == 0)
+                            set->command) == 0)
         add_rule(firewall, &vrrp);
-    REQUIREMENTS_FOR_EACH (item, list) {
+    REQUIREMENTS_FOR_EACH (item, set->list) {
         if (item->kind != REQUIREMENT_PORT)
             continue;
-        add_zone_port(firewall, zone, command, item, "tcp");
+        if (item->is_behind_proxy)
+            add_rich_rules(firewall, set, item);
+        else
+            add_port_rule(firewall, set, item, "tcp");
         if (item->service == REQUIREMENT_SERVICE_CLUSTER)
-            add_zone_port(firewall, zone, command, item, "udp");
+            add_port_rule(firewall, set, item, "udp");
     }
 }
 
@@ -194,10 +328,12 @@ static void add_firewalld_commands(struct setup_firewall *firewall,
                                    const struct settings *settings, const struct requirements *list)
 {
     const char *listing = is_permanent ? firewalld->permanent : firewalld->runtime;
+    char command[SETUP_FIREWALL_COMMAND_BYTES];
     struct setup_zone zone;
+    const struct rule_set set = {
+        .settings = settings, .list = list, .listing = listing, .zone = &zone, .command = command};
 
     while (setup_zone_next(&listing, &zone)) {
-        char command[SETUP_FIREWALL_COMMAND_BYTES];
         struct strbuf text = strbuf_from_buffer(command, sizeof(command));
 
         if (setup_zone_has_value(&zone, "target", "ACCEPT") ||
@@ -206,7 +342,7 @@ static void add_firewalld_commands(struct setup_firewall *firewall,
         strbuf_add(&text, is_permanent ? "firewall-cmd --permanent" : "firewall-cmd");
         if (strcmp(zone.name, firewalld->default_zone) != 0)
             strbuf_format(&text, " --zone=%s", zone.name);
-        add_zone_commands(firewall, &zone, command, list);
+        add_zone_commands(firewall, &set);
     }
 }
 
@@ -260,17 +396,19 @@ static void inspect_firewalld(struct setup_firewall *firewall, const struct sett
 }
 
 void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
-                            struct setup_firewall *ret_firewall)
+                            enum setup_firewall_scope scope, struct setup_firewall *ret_firewall)
 {
+    const struct requirement *registry = requirements_find_port(list, REQUIREMENT_SERVICE_REGISTRY);
     const uint16_t issuer_port = requirements_get_port(list, REQUIREMENT_SERVICE_LOGIN);
-    struct client_ports ports = {.issuer = ""};
+    struct client_ports ports = {.registry = "0/tcp"};
     char rules[RULES_BYTES];
 
-    snprintf(ports.registry, sizeof(ports.registry), "%u/tcp",
-             requirements_get_port(list, REQUIREMENT_SERVICE_REGISTRY));
+    if (registry)
+        snprintf(ports.registry, sizeof(ports.registry), "%u/tcp",
+                 registry->is_behind_proxy ? issuer_port : registry->port);
     if (issuer_port != 0)
         snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
-    *ret_firewall = (struct setup_firewall){.name = NULL};
+    *ret_firewall = (struct setup_firewall){.scope = scope};
     if (setup_command_query(rules, sizeof(rules), "env LC_ALL=C ufw status") &&
         strstr(rules, "Status: active") &&
         setup_command_query(rules, sizeof(rules), "ufw show added")) {
@@ -286,12 +424,20 @@ void setup_firewall_inspect(const struct settings *settings, const struct requir
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out)
 {
     for (size_t i = 0; i < firewall->rule_count; i++)
-        if (!firewall->rules[i].is_present)
+        if (is_missing(&firewall->rules[i]))
             fprintf(out, "    %s%s\n", prefix, firewall->rules[i].command);
 }
 
 void setup_firewall_warn(const struct setup_firewall *firewall, const char *prefix)
 {
+    if (firewall->closed_count > 0)
+        fprintf(
+            stderr,
+            "\nWarning: your own rules in %s restrict access, so setup leaves these out. Add them for the sources that you choose:\n",
+            firewall->name);
+    for (size_t i = 0; i < firewall->rule_count; i++)
+        if (is_kept_closed(&firewall->rules[i]))
+            fprintf(stderr, "    %s%s\n", prefix, firewall->rules[i].command);
     if (firewall->missing_count == 0)
         return;
     fprintf(

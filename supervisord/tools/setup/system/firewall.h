@@ -9,33 +9,49 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/tools/setup/answers.h"
 
-#define SETUP_FIREWALL_RULES_MAX     (4 * SETUP_ANSWERS_NODES_MAX + 96)
+#define SETUP_FIREWALL_RULES_MAX     (12 * SETUP_ANSWERS_NODES_MAX + 96)
 #define SETUP_FIREWALL_COMMAND_BYTES 320
 
 /* An address follows each of these. */
 #define SETUP_FIREWALL_NODE_RULE      "ufw allow from"
 #define SETUP_FIREWALL_MULTICAST_RULE "ufw allow to"
+#define SETUP_FIREWALL_RICH_SOURCE    "source address="
+
+/* Which of the absent rules count as missing. The others are withheld. */
+enum setup_firewall_scope {
+    SETUP_FIREWALL_ALL,     /* Even those that undo a restriction of the operator. */
+    SETUP_FIREWALL_OFFERED, /* Not for a port that the operator has restricted. */
+    SETUP_FIREWALL_UNSEEN,  /* Nor if a rule for all ports seems to select the clients. */
+};
 
 struct setup_firewall_rule {
     char command[SETUP_FIREWALL_COMMAND_BYTES]; /* Adds the rule. */
     bool is_present;
-    bool is_verbatim;   /* ufw has it without a comment or a further condition. */
-    bool is_overridden; /* The operator has another rule of ufw for this port or source. */
-    bool is_restricted; /* That rule opens the port to some sources. */
+    bool is_verbatim; /* ufw has it without a comment or a further condition. */
+    bool is_withheld;
+    bool is_partly_open; /* The operator has opened the port to some clients. */
+    bool is_for_anyone;
+    /*
+     * The command of the rule that opens the registry's port to anyone in the same zone. It is "" if
+     * there is no such rule, or if a rule of the operator could concern this one.
+     */
+    char precedent[SETUP_FIREWALL_COMMAND_BYTES];
 };
 
 struct setup_firewall {
+    enum setup_firewall_scope scope;
     const char *name;          /* "ufw" or "firewalld"; NULL if neither is active. */
     bool admits_only_registry; /* A rule names the registry's port, but none the token issuer's. */
     /* Each after a space: firewalld's zones for other sources that lack a clients' port. */
     char closed_zones[256];
     size_t rule_count, missing_count;
+    size_t closed_count; /* Withheld rules that are not even partly open. */
     struct setup_firewall_rule rules[SETUP_FIREWALL_RULES_MAX];
 };
 
 /* Compares the firewall's rules with those that `list` needs. */
 void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
-                            struct setup_firewall *ret_firewall);
+                            enum setup_firewall_scope scope, struct setup_firewall *ret_firewall);
 
 /* Prints one indented line per missing rule. `prefix` is "sudo " or "". */
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out);

@@ -8,10 +8,9 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/setup/command.h"
 
-#define PATH_FORMAT  ADMIN_LOCAL_DIR "/%s-rules"
+#define REQUESTED    "requested"
 #define RECORD_BYTES 65536
 #define MARK_BYTES   2 /* Includes a space. */
 #define MARK_OWN     '+'
@@ -19,17 +18,19 @@
 
 struct record {
     int lock_fd; /* Setup and the periodic check can run at the same time. */
-    char path[64];
+    const char *path;
     char text[RECORD_BYTES];
 };
 
+static const char *get_path(const struct setup_firewall *firewall)
+{
+    return strcmp(firewall->name, "ufw") == 0 ? SETUP_FIREWALL_RECORD_UFW
+                                              : SETUP_FIREWALL_RECORD_FIREWALLD;
+}
+
 static bool has_record(const struct setup_firewall *firewall)
 {
-    char path[64];
-
-    return firewall->name &&
-           strbuf_format_exact(path, sizeof(path), PATH_FORMAT, firewall->name) == 0 &&
-           access(path, F_OK) == 0;
+    return firewall->name && access(get_path(firewall), F_OK) == 0;
 }
 
 static void close_record(struct record *record)
@@ -40,7 +41,7 @@ static void close_record(struct record *record)
 static int open_record(struct record *record, const struct setup_firewall *firewall,
                        struct err *err)
 {
-    snprintf(record->path, sizeof(record->path), PATH_FORMAT, firewall->name);
+    record->path = get_path(firewall);
     (void)file_make_parent_dirs(record->path);
     record->lock_fd = open(ADMIN_LOCAL_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (record->lock_fd < 0 || flock(record->lock_fd, LOCK_EX) < 0)
@@ -82,13 +83,15 @@ static int set_mark(struct record *record, const char *command, char mark, struc
     return 0;
 }
 
-/* Returns false unless `command` adds a rule of ufw for one source address. */
+/* Returns false unless `command` adds a rule for one source address. */
 static bool parse_source(const char *command, struct address *ret_address)
 {
+    const char *rich_source = strstr(command, SETUP_FIREWALL_RICH_SOURCE);
     char host[ADDRESS_TEXT_BYTES];
+    const int count = rich_source ? sscanf(rich_source, SETUP_FIREWALL_RICH_SOURCE "%45s", host)
+                                  : sscanf(command, SETUP_FIREWALL_NODE_RULE " %45s", host);
 
-    return sscanf(command, SETUP_FIREWALL_NODE_RULE " %45s", host) == 1 &&
-           address_parse(host, ret_address) == 0;
+    return count == 1 && address_parse(host, ret_address) == 0;
 }
 
 /*
@@ -141,6 +144,22 @@ static int begin_record(struct record *record, const struct setup_firewall *fire
     return r < 0 ? r : save_record(record, err);
 }
 
+static bool is_own(struct record *record, const char *command)
+{
+    const char *line = find_line(record, command);
+
+    return line && *line == MARK_OWN;
+}
+
+static bool may_add_unattended(struct record *record, const struct setup_firewall_rule *rule)
+{
+    struct address source;
+
+    if (parse_source(rule->command, &source))
+        return true;
+    return is_own(record, REQUESTED) && (!rule->is_for_anyone || is_own(record, rule->precedent));
+}
+
 static int add_rules(struct setup_firewall *firewall, bool is_requested, struct err *err)
 {
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
@@ -148,11 +167,15 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
 
     if (r == 0 && !has_record(firewall))
         r = begin_record(&record, firewall, err);
+    if (r == 0 && is_requested)
+        r = set_mark(&record, REQUESTED, MARK_OWN, err);
+    if (r == 0 && is_requested)
+        r = save_record(&record, err);
     for (size_t i = 0; r == 0 && i < firewall->rule_count; i++) {
         struct setup_firewall_rule *rule = &firewall->rules[i];
         const bool is_new = !find_line(&record, rule->command);
-        const bool should_add =
-            !rule->is_present && (is_requested || (is_new && !rule->is_overridden));
+        const bool should_add = !rule->is_present && !rule->is_withheld &&
+                                (is_requested || (is_new && may_add_unattended(&record, rule)));
 
         if (!is_new && !should_add)
             continue;
@@ -168,7 +191,7 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
 
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err)
 {
-    return add_rules(firewall, true, err);
+    return firewall->name ? add_rules(firewall, true, err) : 0;
 }
 
 int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *err)
@@ -189,6 +212,19 @@ static bool is_for_former_node(const char *command, const struct settings *setti
     return true;
 }
 
+static int delete_rule(const char *command, struct err *err)
+{
+    const char *option = strstr(command, "--add-");
+    char removal[2 * SETUP_FIREWALL_COMMAND_BYTES];
+    const char *const arguments[] = {"sh", "-c", removal, NULL};
+
+    if (!option)
+        return setup_command_run(err, "ufw delete%s", command + strlen("ufw"));
+    strbuf_format_message(removal, sizeof(removal), "%.*s--remove-%s", (int)(option - command),
+                          command, option + strlen("--add-"));
+    return setup_command_capture(arguments, NULL, err);
+}
+
 int setup_firewall_record_prune(const struct setup_firewall *firewall,
                                 const struct settings *settings, struct err *err)
 {
@@ -196,13 +232,14 @@ int setup_firewall_record_prune(const struct setup_firewall *firewall,
     int r = has_record(firewall) ? open_record(&record, firewall, err) : 0;
 
     for (char *line = record.text, *end; r == 0 && (end = strchr(line, '\n'));) {
+        *end = '\0';
         if (end - line <= MARK_BYTES || !is_for_former_node(line + MARK_BYTES, settings)) {
+            *end = '\n';
             line = end + 1;
             continue;
         }
-        *end = '\0';
         if (*line == MARK_OWN)
-            r = setup_command_run(err, "ufw delete%s", line + MARK_BYTES + strlen("ufw"));
+            r = delete_rule(line + MARK_BYTES, err);
         memmove(line, end + 1, strlen(end + 1) + 1);
         if (r == 0)
             r = save_record(&record, err);
@@ -215,7 +252,7 @@ int setup_firewall_record_check(const struct setup_firewall *firewall, struct er
     for (size_t i = 0; i < firewall->rule_count; i++) {
         const struct setup_firewall_rule *rule = &firewall->rules[i];
 
-        if (!rule->is_present && !rule->is_restricted && has_record(firewall))
+        if (!rule->is_present && !rule->is_partly_open && has_record(firewall))
             return err_set(err, ENOENT, "the firewall lacks a rule: %s", rule->command);
     }
     return 0;

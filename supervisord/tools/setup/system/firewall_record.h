@@ -5,18 +5,25 @@
  * The record exists once the operator has let setup open the firewall. Each line is a mark and the
  * command of a rule: "+" if regha has added the rule, and "=" if it is the operator's concern. Only a
  * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
+ *
+ * Rules in the form of 0.4.0 also begin a record. That one lacks the line "+ requested", and only follows
+ * the node list.
  */
 #ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
 #define SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
 
+#include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/setup/system/firewall.h"
+
+#define SETUP_FIREWALL_RECORD_UFW       ADMIN_LOCAL_DIR "/ufw-rules"
+#define SETUP_FIREWALL_RECORD_FIREWALLD ADMIN_LOCAL_DIR "/firewalld-rules"
 
 /* Adds all missing rules, at the operator's request. */
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err);
 
 /* The other functions do nothing for a firewall that setup has never opened. */
 
-/* Adds the rules that have become necessary. */
+/* Adds the rules that have become necessary, unless they would admit further clients. */
 int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *err);
 
 /* Deletes regha's rules for addresses that no node has. */

@@ -73,29 +73,50 @@ int setup_ports_check_node_proxy(const struct requirements *list, struct err *er
     return check_port("", NODE_PROXY_PORT, "because regha-proxy needs that port", err);
 }
 
-int setup_ports_check_node(const struct settings *settings,
-                           const struct registry_config_info *registry, struct err *err)
+static int check_required_port(const struct requirement *item, const struct settings *settings,
+                               const struct registry_config_info *registry, struct err *err)
 {
     static const char for_metrics[] = "because regha needs the port for metrics (metrics.port)";
-    const struct requirements_input input = {.settings = settings,
-                                             .registries[0].config = registry};
-    struct requirements list;
     char own_address[ADDRESS_TEXT_BYTES] = "";
-    int r = setup_ports_check_registry(settings, registry, err);
+    int r;
 
     if (settings->self_index != SETTINGS_NO_NODE)
         address_format_host(&settings->nodes[settings->self_index].address, own_address);
-    if (r == 0 && !settings_is_local_node_witness(settings))
-        r = check_port("", registry->issuer_port, "because clients log in at that port", err);
+    switch (item->service) {
+    case REQUIREMENT_SERVICE_METRICS:
+        r = check_port(own_address, item->port, for_metrics, err);
+        return r < 0 ? r : check_port("127.0.0.1", item->port, for_metrics, err);
+    case REQUIREMENT_SERVICE_CLUSTER:
+        return check_port(own_address, item->port,
+                          "because the nodes connect to that port (cluster.port)", err);
+    case REQUIREMENT_SERVICE_LOGIN: /* The issuer also listens behind the proxy. */
+        if (settings_is_local_node_witness(settings))
+            return 0;
+        return check_port("", registry->issuer_port, "because clients log in at that port", err);
+    case REQUIREMENT_SERVICE_REGISTRY:  /* Checked even on loopback, where the list lacks it. */
+    case REQUIREMENT_SERVICE_ISSUER:    /* Checked with the login. */
+    case REQUIREMENT_SERVICE_GARAGE:    /* Checked with the server. */
+    case REQUIREMENT_SERVICE_CUTOVER:   /* The old registry has it. */
+    case REQUIREMENT_SERVICE_BALANCED:  /* The operator's program has it. */
+    case REQUIREMENT_SERVICE_CHALLENGE: /* A conflict is only a gap. */
+        break;
+    }
+    return 0;
+}
+
+int setup_ports_check_node(const struct settings *settings,
+                           const struct registry_config_info *registry, struct err *err)
+{
+    const struct requirements_input input = {.settings = settings,
+                                             .registries[0].config = registry};
+    struct requirements list;
+    int r = setup_ports_check_registry(settings, registry, err);
+
     requirements_derive(&input, &list);
-    if (r == 0)
-        r = setup_ports_check_node_proxy(&list, err);
-    if (r == 0)
-        r = check_port(own_address, settings->cluster.port,
-                       "because the nodes connect to that port (cluster.port)", err);
-    if (r == 0)
-        r = check_port(own_address, settings->metrics.port, for_metrics, err);
-    return r < 0 ? r : check_port("127.0.0.1", settings->metrics.port, for_metrics, err);
+    REQUIREMENTS_FOR_EACH (item, &list)
+        if (r == 0 && item->kind == REQUIREMENT_PORT)
+            r = check_required_port(item, settings, registry, err);
+    return r < 0 ? r : setup_ports_check_node_proxy(&list, err);
 }
 
 int setup_ports_check_other_nodes(const struct setup_machine *machine,
