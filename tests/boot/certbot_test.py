@@ -195,6 +195,8 @@ def test_another_node_stands_in_and_reuses_the_key(cluster, pebble):
     assert stand_in is not active
     assert (pebble.count_orders(), count_handovers(cluster)) == (order_count + 1, handover_count + 1)
     assert active.read("/etc/docker/registry/tls.key") == key
+    stand_in.shell(RENEW_NOW)
+    assert stand_in.read("/etc/docker/registry/tls.key") != key
 
 
 def test_dns_plugin_reads_its_credentials(cluster, pebble):

@@ -218,8 +218,13 @@ void admin_certbot_print_requirements(const struct admin_certbot_settings *setti
               "Keep TCP port 80 free and open on every node.\n"
               "By the time of the renewal, each name must point to the VIP.\n",
               out);
-    if (parameters->values[ADMIN_CERTBOT_PREFERRED_PROFILE][0] != '\0' ||
-        parameters->values[ADMIN_CERTBOT_REQUIRED_PROFILE][0] != '\0')
+    if (parameters->values[ADMIN_CERTBOT_REQUIRED_PROFILE][0] != '\0')
+        fputs(
+            "Warning: with required-profile, every renewal fails with a certbot before 4.0, such as that of\n"
+            "Debian 12. Upgrade certbot, or remove that option from the file in " ADMIN_CERTBOT_DIR
+            ".\n",
+            out);
+    else if (parameters->values[ADMIN_CERTBOT_PREFERRED_PROFILE][0] != '\0')
         fputs("The certificate's profile needs certbot 4.0 or later on every node.\n", out);
     if (settings->credentials)
         fprintf(out, "Every node gets a copy of %s.\n",

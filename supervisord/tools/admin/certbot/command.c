@@ -45,6 +45,28 @@ static int set_and_commit(struct admin_target *target, const void *settings, str
     return r;
 }
 
+/* Release 0.4.0 ignores the account, and passes a profile even to a certbot that rejects it. */
+static int set_supported_settings(struct admin_target *target, const void *argument,
+                                  struct err *err)
+{
+    struct admin_certbot_settings settings = *(const struct admin_certbot_settings *)argument;
+    char *preferred = settings.parameters.values[ADMIN_CERTBOT_PREFERRED_PROFILE];
+    char *required = settings.parameters.values[ADMIN_CERTBOT_REQUIRED_PROFILE];
+    const bool needs_new_release = settings.account || preferred[0] != '\0' || required[0] != '\0';
+
+    if (needs_new_release && admin_daemon_is_running(target->settings) &&
+        !admin_daemon_are_nodes_at_least(target->settings, "0.5.0")) {
+        fputs(
+            "Warning: the ACME account and the profile are not copied, because a node is down or runs a\n"
+            "release before 0.5.0. Repeat this command once all nodes run this release.\n",
+            target->change->call->out);
+        settings.account = NULL;
+        preferred[0] = '\0';
+        required[0] = '\0';
+    }
+    return set_and_commit(target, &settings, err);
+}
+
 int admin_certbot_command_run(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_certbot_free_settings)
@@ -63,5 +85,5 @@ int admin_certbot_command_run(struct admin_call *call, struct err *err)
         if (admin_ca_add_name(&options.names, name, err) < 0)
             return -EINVAL;
     const int r = admin_certbot_load_settings(&options, &settings, err);
-    return r < 0 ? r : admin_target_run_selected(call, set_and_commit, &settings, err);
+    return r < 0 ? r : admin_target_run_selected(call, set_supported_settings, &settings, err);
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <regex.h>
 #include <string.h>
 #include <sys/file.h>
@@ -108,7 +109,9 @@ static int prepare(const struct admin_target *target, struct request *request, s
     if (!request->config || (credentials && !request->credentials) ||
         (account && !request->account))
         return err_set(err, ENOMEM, "out of memory");
-    if (!has_line(config, REUSE_KEY_PATTERN))
+    /* A manual renewal is the way to replace a leaked key. */
+    const bool needs_new_key = !request->is_automatic && !request->is_rehearsal;
+    if (needs_new_key || !has_line(config, REUSE_KEY_PATTERN))
         return 0;
     return admin_target_copy_file(target, target->info.key_path, &request->reused_key, err);
 }
@@ -184,6 +187,21 @@ static bool has_pending_pair(const struct request *request)
            get_due_time(pair.bytes) > time(NULL);
 }
 
+/* The results for former settings are never installed, and they hold private keys. */
+static void remove_outdated_pairs(const struct request *request)
+{
+    glob_t pairs = {.gl_pathc = 0};
+    char pattern[PATH_MAX];
+
+    snprintf(pattern, sizeof(pattern), ADMIN_CERTBOT_RUN_DIR "/pending-%s-????????.pem",
+             request->registry);
+    (void)glob(pattern, 0, NULL, &pairs);
+    for (size_t i = 0; i < pairs.gl_pathc; i++)
+        if (strcmp(pairs.gl_pathv[i], request->pair_path) != 0)
+            (void)unlink(pairs.gl_pathv[i]);
+    globfree(&pairs);
+}
+
 static int install(struct admin_target *target, const void *path, struct err *err)
 {
     const struct admin_certificate_options options = {.certificate_path = path, .key_path = path};
@@ -230,6 +248,7 @@ static int execute(struct admin_call *call, const struct request *request, struc
     CLEANUP(cleanup_close) const int lock_fd = lock_run_dir(err);
     if (lock_fd < 0)
         return lock_fd;
+    remove_outdated_pairs(request);
     int r = request->is_automatic && has_pending_pair(request) ? 0 : obtain_pair(request, err);
     if (request->is_rehearsal)
         return r;
