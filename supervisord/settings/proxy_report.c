@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "base/file.h"
 #include "base/fnv.h"
@@ -13,6 +14,8 @@
 /* Three lines: the hashes, nginx's error and the web interface's error. */
 #define REPORT_PATH  "/run/regha/proxy/report"
 #define REPORT_BYTES (64 + 2 * ERR_TEXT_BYTES)
+/* regha-proxy-update.timer renews the report every two minutes. */
+#define REPORT_AGE_MAX_S 300
 
 uint32_t proxy_report_hash(const char *text)
 {
@@ -51,6 +54,13 @@ static void take_line(char **rest, struct err *ret_err)
     strbuf_format_message(ret_err->text, sizeof(ret_err->text), "%s", line ? line : "");
 }
 
+static bool is_stale(void)
+{
+    struct stat status;
+
+    return stat(REPORT_PATH, &status) < 0 || llabs(time(NULL) - status.st_mtime) > REPORT_AGE_MAX_S;
+}
+
 struct proxy_report proxy_report_load(void)
 {
     struct proxy_report report = {.hashes.web = 0};
@@ -66,5 +76,7 @@ struct proxy_report proxy_report_load(void)
     report.hashes.local_web = (uint32_t)strtoul(numbers, NULL, 16);
     take_line(&rest, &report.nginx_err);
     take_line(&rest, &report.web_err);
+    if (is_stale()) /* The rules that nginx has are then unknown. */
+        report.hashes.loaded_rules = 0;
     return report;
 }

@@ -216,11 +216,13 @@
     CODE(PROXY_DOWN, "proxy-down",                                                                 \
          "journalctl -u regha-proxy -u regha-issuer, then run systemctl restart regha-proxy")      \
     CODE(PROXY_RULES_REJECTED, "proxy-rules-rejected",                                             \
-         "journalctl -u regha-proxy, then correct the rules and run systemctl reload regha-proxy") \
+         "journalctl -u 'regha-proxy*', then fix the cause and run systemctl reload regha-proxy")  \
+    CODE(PROXY_RULES_UNUSED, "proxy-rules-unused",                                                 \
+         "reghactl setup --node-proxy, or reghactl proxy rules --off")                             \
     CODE(PROXY_WEB_MISSING, "proxy-web-missing",                                                   \
          "wait for the storage, or run reghactl proxy web DIRECTORY again")                        \
     CODE(PROXY_FILES_DIFFER, "proxy-files-differ",                                                 \
-         "share the files with reghactl proxy {detail}, then remove the local ones")               \
+         "move the local files away on every node, then run reghactl proxy {detail}")              \
     CODE(UPSTREAM_UNREACHABLE, "upstream-unreachable",                                             \
          "proxy.remoteurl in config.yml, then restore the connection to that registry")            \
     /* Registry configuration */                                                                   \

@@ -30,11 +30,16 @@ void health_proxy_report_issues(struct health_report *report)
 
     if (report->world->registry_count == 0)
         return;
-    health_report_set_current_object(report, "registry",
-                                     report->world->registries[0]->settings.params.name);
+    const struct settings_registry *registry = &report->world->registries[0]->settings;
+    const bool may_lack_rules = proxy->hashes.rejected_rules != 0 ||
+                                (registry->has_proxy_rules && proxy->hashes.loaded_rules == 0);
+    health_report_set_current_object(report, "registry", registry->params.name);
+    if (registry->has_proxy_rules && !registry->has_node_proxy)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_PROXY_RULES_UNUSED,
+            "the cluster's nginx rules do not apply, because the node proxy is off");
     if (proxy->nginx_err.text[0] != '\0')
-        health_report_add_issue(report,
-                                proxy->hashes.rejected_rules != 0 ? HEALTH_DEGRADED : HEALTH_NOTICE,
+        health_report_add_issue(report, may_lack_rules ? HEALTH_DEGRADED : HEALTH_NOTICE,
                                 HEALTH_CODE_PROXY_RULES_REJECTED, "the proxy's reload failed: %s",
                                 proxy->nginx_err.text);
     if (proxy->web_err.text[0] != '\0')

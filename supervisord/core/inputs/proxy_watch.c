@@ -1,14 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/inputs/proxy_watch.h"
 
+#include <errno.h>
 #include <string.h>
+
+#include "supervisord/settings/proxy_gate.h"
 
 void proxy_watch_poll(struct world *world)
 {
-    if (world->registry_count > 0 && world->registries[0]->settings.has_node_proxy)
-        world->proxy = proxy_report_load();
-    else
-        memset(&world->proxy, 0, sizeof(world->proxy));
+    const bool has_proxy = world->registry_count > 0 &&
+                           world->registries[0]->settings.has_node_proxy &&
+                           !settings_is_local_node_witness(world->settings);
+    struct proxy_report *report = &world->proxy;
+
+    *report = has_proxy ? proxy_report_load() : (struct proxy_report){.hashes.web = 0};
+    const bool is_overdue = proxy_gate_update(report->hashes.loaded_rules);
+    if (!has_proxy || !is_overdue)
+        return;
+    report->hashes.loaded_rules = 0;
+    if (report->nginx_err.text[0] == '\0')
+        (void)err_set(&report->nginx_err, ETIMEDOUT,
+                      "regha-proxy-update.service has not confirmed the cluster's rules");
 }
 
 static const char *find_cause(const struct world *world, const struct world_node *node, bool is_web)

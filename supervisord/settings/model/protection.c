@@ -9,6 +9,7 @@ unsigned protection_find_all(const struct settings_registry *registry)
         [PROTECTION_MANAGED_STORE] = registry->store.managed_directory[0] != '\0',
         [PROTECTION_GC_SCHEDULE] = registry->gc.interval_ns > 0,
         [PROTECTION_BACKUP_SCHEDULE] = registry->backup.interval_ns > 0,
+        [PROTECTION_PROXY_RULES] = registry->has_proxy_rules,
     };
     unsigned protections = 0;
 
@@ -31,6 +32,8 @@ const char *protection_describe_loss(enum protection protection)
             "its scheduled garbage collection (gc.daily_at or gc.every): only reghactl gc frees space",
         [PROTECTION_BACKUP_SCHEDULE] =
             "its scheduled backup (backup.every): only reghactl backup writes snapshots",
+        [PROTECTION_PROXY_RULES] =
+            "its nginx rules (proxy_rules): port 443 admits the clients that they refuse",
     };
 
     return descriptions[protection];

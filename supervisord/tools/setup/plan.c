@@ -13,6 +13,7 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
+#include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/users/roles.h"
@@ -625,6 +626,24 @@ int setup_plan_update_drop_ins(const struct setup_plan *plan, struct err *err)
                                  err);
 }
 
+/* By now, a rebuild has installed nginx and the saved files, and regha.conf can still be edited. */
+static int test_proxy_rules(const struct setup_plan *plan, struct err *err)
+{
+    struct admin_snapshot files = {.count = 0};
+    struct arena *arena = arena_new();
+
+    if (!arena)
+        return err_set(err, ENOMEM, "out of memory");
+    int r = admin_disk_read_file(&files, arena, ADMIN_PROXY_RULES, err);
+    if (r == 0)
+        r = admin_nginx_test_saved_rules(&files, &plan->settings->registries[0], stdout, err);
+    arena_free(arena);
+    if (r < 0)
+        puts("Correct " ADMIN_PROXY_RULES ", or remove proxy_rules from " ADMIN_REGHA_CONF "\n"
+             "to go on without the rules. Then continue with: reghactl setup --shared-config");
+    return r;
+}
+
 int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct err *err)
 {
     int r = setup_needs_install_packages(&plan->needs, err);
@@ -645,6 +664,9 @@ int setup_plan_apply(struct setup_plan *plan, struct admin_call *call, struct er
         r = setup_garage_store_start(&plan->garage, err);
     if (r == 0 && plan->choices->backup_location[0] != '\0')
         setup_backup_init(plan->choices);
+    if (r == 0 && plan->creates_shared_config && plan->registry.has_node_proxy &&
+        plan->settings->registries[0].has_proxy_rules)
+        r = test_proxy_rules(plan, err);
     if (r == 0 && plan->creates_shared_config)
         r = admin_shared_create(call, err);
     return r < 0 ? r : apply_units(plan, err);

@@ -130,7 +130,7 @@ def test_bad_input_is_refused(cluster):
 def test_rules_reach_every_node_and_survive_a_mistake(cluster):
     assert "bypass these rules on ports 5000 and 5002" in cluster.set_rules("\ufeff# Nobody.\rdeny all;\r\n")
     cluster.wait_statuses(403, 403)
-    cluster.wait_statuses(204, 204, path="/auth/health")
+    cluster.wait_statuses(403, 403, path="/auth/health")
     assert 'unknown directive "typo" in line 2' in cluster.set_rules("\ntypo;", status=1)
     edit(cluster.nodes[0], RULES, "", "typo;")
     assert "only reghactl proxy rules" in run(cluster.nodes[0], "apply", status=6)
@@ -160,9 +160,55 @@ def test_node_that_rejects_the_rules(cluster):
 
 
 @pytest.mark.long
-def test_rules_that_fail_the_probe_are_undone(cluster):
-    assert "/auth/health" in cluster.set_rules("return 403;", status=1)
-    cluster.wait_statuses(401, 401)
+def test_rules_that_fail_the_probe_are_refused(cluster):
+    assert "/auth/health (status 403)" in cluster.set_rules("if ($host != x) { return 403; }", "--dry-run", status=1)
+
+
+@pytest.mark.long
+def test_node_without_its_updater_serves_only_with_the_rules(cluster):
+    first, second = cluster.nodes
+    second.run("touch", "/run/no-update")
+    (cluster.shared / "rules.conf").write_text(DENY)
+    command = first.spawn(ADMIN, "proxy", "rules", "/media/rules.conf", "--force", log=first.log("rules"))
+    cluster.wait_statuses(403, 401)
+    wait_for("the wanted rules", lambda: second.run("ls", "/run/regha/proxy/wanted", check=False).stdout, 60, 0.2)
+    second.run("touch", "-d", "-3 minutes", "/run/regha/proxy/wanted")
+    cluster.wait_statuses(403, 503)
+    wait_for_health(second, "has not confirmed the cluster's rules")
+    second.run(SYSTEMCTL, "try-restart")
+    cluster.wait_statuses(403, 403)
+
+    read_only = "mount --bind /run/regha/proxy /run/regha/proxy; mount -o remount,bind,ro /run"
+    second.run("unshare", "-m", "sh", "-ec", f"{read_only}; ! {ADMIN} update-proxy")
+    wait_for_health(second, "cannot create a directory in /run")
+    second.run("unshare", "-m", "sh", "-ec", f"{read_only}; REGHA_STAGE_DIR=/run/regha/proxy {ADMIN} update-proxy")
+    command.wait(COMMAND_S)
+    second.run("touch", "-d", "-6 minutes", "/run/regha/proxy/report")
+    wait_for_health(second, "has not confirmed the cluster's rules")
+    second.run("rm", "/run/no-update")
+    remove_rules(cluster)
+
+
+@pytest.mark.long
+def test_rules_that_stop_applying_cause_a_warning(cluster):
+    node = cluster.nodes[0]
+    node.write(LOCAL_RULES, DENY)
+    assert f"overrides a `deny` in {LOCAL_RULES}" in cluster.set_rules("allow all;")
+    path_of(node, LOCAL_RULES).unlink()
+    assert "rules do not apply" in run(node, "user", "enable-roles", "--host", VIP, "--dry-run")
+    edit(node, REGHA_CONF, "proxy_rules = true;", "")
+    assert "loses its nginx rules" in run(node, "apply")
+    remove_rules(cluster)
+
+
+@pytest.mark.long
+def test_deleted_interface_is_reported_while_it_is_served(cluster):
+    cluster.set_web({"index.html": b"deleted"})
+    (tags,) = cluster.shared.glob("registry/**/web-interface/_manifests/tags")
+    shutil.rmtree(tags)
+    wait_for_health(cluster.nodes[0], "regha/web-interface was deleted")
+    assert cluster.get(cluster.nodes[0], "/").body == b"deleted"
+    cluster.set_web({"index.html": b"deleted"})
 
 
 @pytest.mark.long

@@ -58,6 +58,18 @@ def use_certbot(age_days=1):
     admin("certificate", "certbot", "--name", NAME, "--authenticator", "dns-ovh", "--credentials", "/run/dns.ini")
 
 
+def use_rejected_rules():
+    """Returns a directory with programs whose nginx rejects all rules."""
+    secure("--public-name", NAME)
+    admin("user", "enable-roles", "--node-proxy", "--force")
+    edit(REGHA_CONF, "config =", "proxy_rules = true; config =")
+    shell(rf"""mkdir -p /etc/regha/proxy /run/programs; echo 'typo;' >/etc/regha/proxy/rules.conf; cd /run/programs
+        ln -sf {BIN}/* .; cp --remove-destination {BIN}/regha-admin {BIN}/regha-setup .
+        printf '#!/bin/sh\necho "nginx: unknown $(cat $2)"; exit 1' >proxy-control; chmod 755 proxy-control""")
+    admin("init")
+    return pathlib.Path("/run/programs")
+
+
 def certbot_files():
     return {path.suffix: (path.read_text(), path.stat().st_mode) for path in REGHA_CONF.parent.glob("certbot/*")}
 
@@ -82,6 +94,16 @@ class Recovery(Case):
 
 
 class Rebuilds(Recovery):
+    def test_rejected_rules_can_be_left_out(self):
+        words = use_rejected_rules() / "regha-setup", "--yes", "--restore", self.location
+        admin("backup")
+        one_node.erase()
+        self.assertIn("unknown typo", one_node.run(*words, "--dry-run", stdin=self.recovery_key)["output"])
+        self.assertIn("unknown typo", one_node.run(*words, stdin=self.recovery_key, status=1)["error"])
+        edit(REGHA_CONF, "proxy_rules = true;", "")
+        setup("--shared-config")
+        self.assertTrue(REGHA_CONF.with_name("shared").exists())
+
     def test_renewal_survives(self):
         use_certbot()
         files = certbot_files()
@@ -218,6 +240,14 @@ class TwoSites(Recovery):
 
 
 class Promotions(TwoSites):
+    def test_rejected_rules_and_own_certbot_are_reported(self):
+        words = use_rejected_rules() / "regha-admin", "backup", "promote", "--key-stdin", "--all-settings"
+        self.become_second_site()
+        use_certbot()
+        for options in (["--dry-run"], []):
+            self.assertIn("unknown typo", one_node.run(*words, *options, stdin=self.recovery_key, status=1)["error"])
+        self.assertIn("keeps its own certbot settings", self.promote()["output"])
+
     def test_each_setting_is_carried_or_listed(self):
         hook = REGHA_CONF.with_name("notify")
         secure("--public-name", NAME)

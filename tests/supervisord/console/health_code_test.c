@@ -453,6 +453,9 @@ static bool inject_proxy_fault(int code)
     case HEALTH_CODE_PROXY_RULES_REJECTED:
         SET_TEXT(fixture.world.proxy.nginx_err.text, "unknown directive");
         return true;
+    case HEALTH_CODE_PROXY_RULES_UNUSED:
+        registry->settings.has_proxy_rules = true;
+        return true;
     case HEALTH_CODE_PROXY_WEB_MISSING:
         SET_TEXT(fixture.world.proxy.web_err.text, "status 404");
         return true;

@@ -10,6 +10,7 @@
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/backup/identity.h"
 #include "supervisord/tools/admin/certbot/certbot.h"
+#include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/tls/proxy.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/backup/baseline.h"
@@ -57,6 +58,19 @@ static int load_identity(struct admin_backup_task *task, struct admin_saved *sav
     return 0;
 }
 
+static int test_rules(struct admin_backup_task *task, const struct admin_target *source)
+{
+    const int r = admin_nginx_test_saved_rules(&source->change->files, source->registry,
+                                               task->call->out, task->err);
+
+    if (r < 0)
+        admin_backup_task_print(
+            task,
+            "To promote this site now, without the main site's nginx rules, omit --all-settings. Once every\n"
+            "node has what the rules need, repeat the command with --all-settings --confirm.");
+    return r;
+}
+
 static int take_renewal(const struct admin_identity *identity, const struct admin_target *target,
                         struct err *err)
 {
@@ -66,6 +80,11 @@ static int take_renewal(const struct admin_identity *identity, const struct admi
         fputs(
             "This site takes over the renewal with certbot. Run `reghactl setup` to prepare the nodes,\n"
             "and `reghactl certificate renew --rehearse` once DNS points to this site.\n",
+            target->change->call->out);
+    if (admin_certbot_get_config(target) && !admin_certbot_get_config(&identity->source))
+        fputs(
+            "Warning: the main site does not use certbot, but this site keeps its own certbot settings, which\n"
+            "can replace the certificate; to prevent that, run `reghactl certificate certbot --off`\n",
             target->change->call->out);
     return r < 0 ? r : 0;
 }
@@ -178,6 +197,8 @@ int admin_promote_run(struct admin_backup_task *task)
     int r = admin_backup_task_locate_store(task);
     if (r == 0 && task->reads_key)
         r = load_identity(task, &saved, &identity);
+    if (r == 0 && task->reads_key && identity.takes_all_settings)
+        r = test_rules(task, &identity.source);
     if (r == 0 && is_second_site)
         r = admin_backup_task_run(task, "restore", release_store);
     if (r == 0)

@@ -261,6 +261,11 @@ static bool has_proxy_rules(const struct settings *settings)
     return settings && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
 }
 
+static bool has_unused_proxy_rules(const struct settings *settings)
+{
+    return has_proxy_rules(settings) && !settings->registries[0].has_node_proxy;
+}
+
 /* Rules that nginx has not tested could close port 443 on all nodes. */
 static int check_proxy_rules(const struct admin_change *change, const struct settings *settings,
                              struct err *err)
@@ -409,6 +414,9 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_proxy_rules(change, settings, err);
     if (r < 0)
         return r;
+    if (has_unused_proxy_rules(settings) && !has_unused_proxy_rules(change->settings))
+        fputs("Warning: the cluster's nginx rules do not apply while the node proxy is off\n",
+              call->out);
     if (change->has_local_edits) {
         const struct settings *former = change->is_shared ? change->settings : NULL;
 

@@ -22,6 +22,7 @@
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/settings/applied.h"
+#include "supervisord/settings/proxy_gate.h"
 #include "supervisord/tools/admin/config/stage.h"
 
 #define COPIES_MAX 100
@@ -429,6 +430,17 @@ static bool can_daemon_read(const struct admin_file *file)
            ((file->mode & S_IRGRP) && strcmp(file->group, PROCESS_SOCKET_GROUP) == 0);
 }
 
+static int record_proxy_rules(const struct admin_snapshot *files, const struct settings *settings,
+                              struct err *err)
+{
+    const struct admin_file *rules = admin_snapshot_find(files, ADMIN_PROXY_RULES);
+    const bool is_on = rules && settings->registry_count > 0 &&
+                       settings->registries[0].has_proxy_rules &&
+                       settings->registries[0].has_node_proxy;
+
+    return proxy_gate_set_wanted(is_on ? rules->data : NULL, err);
+}
+
 int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
@@ -436,7 +448,7 @@ int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, str
     struct admin_file copy = {
         .path = SETTINGS_APPLIED_PATH, .user = "root", .group = PROCESS_SOCKET_GROUP, .mode = 0640};
     char digest[DIGEST_TEXT_BYTES];
-    const int r = admin_stage_parse(files, out, &settings, err);
+    int r = admin_stage_parse(files, out, &settings, err);
     FILE *stream = r < 0 ? NULL : open_memstream(&text, &copy.length);
 
     if (!stream)
@@ -450,7 +462,8 @@ int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, str
     if (fclose(stream) != 0)
         return err_set(err, ENOMEM, "out of memory");
     copy.data = text;
-    return admin_disk_write_file(settings, &copy, err);
+    r = record_proxy_rules(files, settings, err);
+    return r < 0 ? r : admin_disk_write_file(settings, &copy, err);
 }
 
 int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)

@@ -23,7 +23,7 @@
 struct stage {
     const struct admin_snapshot *snapshot;
     struct settings_host_ops disk_ops;
-    char dir[32]; /* Stands for "/": holds a private copy of the files below /etc/regha. */
+    char dir[64]; /* Stands for "/": holds a private copy of the files below /etc/regha. */
     size_t info_count;
     struct registry_config_info infos[SETTINGS_REGISTRIES_MAX];
     struct err registry_err;
@@ -256,20 +256,23 @@ static int read_copy(struct stage *stage, bool is_full_check, FILE *out,
 static int read_settings(const struct admin_snapshot *snapshot, bool is_full_check, FILE *out,
                          struct settings **ret_settings, struct err *err)
 {
+    const char *parent = getenv("REGHA_STAGE_DIR"); /* For a unit that cannot write to /run. */
     struct stage *stage = calloc(1, sizeof(*stage));
     int r;
 
     if (!stage)
         return err_set(err, ENOMEM, "out of memory");
     stage->snapshot = snapshot;
-    snprintf(stage->dir, sizeof(stage->dir), "/run/regha-stage.XXXXXX");
+    if (!parent)
+        parent = "/run";
+    snprintf(stage->dir, sizeof(stage->dir), "%s/regha-stage.XXXXXX", parent);
     if (mkdtemp(stage->dir)) {
         r = copy_files(stage, err);
         if (r == 0)
             r = read_copy(stage, is_full_check, out, ret_settings, err);
         (void)nftw(stage->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
     } else {
-        r = err_set_from_errno(err, "cannot create a directory in /run");
+        r = err_set_from_errno(err, "cannot create a directory in %s", parent);
     }
     free(stage);
     return r;

@@ -2,6 +2,7 @@
 #include "supervisord/tools/admin/proxy/command.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <inttypes.h>
 
 #include "base/cleanup.h"
@@ -9,16 +10,17 @@
 #include "base/monotime.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
+#include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/proxy/image.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/proxy/tree.h"
-#include "supervisord/tools/admin/proxy/update.h"
 
-#define RULES_BYTES_MAX ((size_t)64 * 1024)
+#define RULES_BYTES_MAX       ((size_t)64 * 1024)
+#define LOCAL_RULES_BYTES_MAX ((size_t)16 * 1024 * 1024)
 /* Leaves time to undo a change before a node stops serving. */
-#define WAIT_NS (ADMIN_PROXY_UPDATE_GRACE_S / 2 * NS_PER_S)
+#define WAIT_NS (PROXY_GATE_GRACE_S / 2 * NS_PER_S)
 
 static int begin(const struct admin_call *call, struct admin_proxy_config *config, struct err *err)
 {
@@ -37,7 +39,8 @@ static int begin(const struct admin_call *call, struct admin_proxy_config *confi
         return err_set(err, EPERM, "the node proxy is off: run reghactl setup --node-proxy");
     if (settings_is_local_node_witness(config->state->settings))
         return err_set(err, EPERM, "a witness has no proxy: run this command on another node");
-    if (!admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0"))
+    /* --force is for an unreachable node. A reachable one with 0.4.0 rejects the change itself. */
+    if (!call->is_forced && !admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0"))
         return err_set(
             err, EPERM,
             "a node is unreachable or runs a release before 0.5.0; see reghactl show cluster");
@@ -154,6 +157,24 @@ static void warn_about_bypass(const struct registry_config_info *info, FILE *out
         info->port, info->issuer_port);
 }
 
+/* nginx takes the first `allow` or `deny` that matches, and reads the cluster's rules first. */
+static void warn_about_local_denials(FILE *out)
+{
+    glob_t paths = {.gl_pathc = 0};
+
+    (void)glob(NODE_PROXY_LOCAL_RULES_DIR "/*.conf", 0, NULL, &paths);
+    for (size_t i = 0; i < paths.gl_pathc; i++) {
+        CLEANUP(file_free) struct file file = {.bytes = NULL};
+        struct err ignored_err;
+
+        if (file_read(paths.gl_pathv[i], LOCAL_RULES_BYTES_MAX, &file, &ignored_err) == 0 &&
+            strstr(file.bytes, "deny"))
+            fprintf(out, "Warning: an `allow` in these rules overrides a `deny` in %s\n",
+                    paths.gl_pathv[i]);
+    }
+    globfree(&paths);
+}
+
 int admin_proxy_command_rules(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
@@ -170,6 +191,8 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
         return r;
     if (path)
         warn_about_bypass(&config.info, call->out);
+    if (strstr(rules.to, "allow"))
+        warn_about_local_denials(call->out);
     if (call->is_dry_run)
         return 0;
     r = wait_for_nodes(&config, "rules", rules.to, err);

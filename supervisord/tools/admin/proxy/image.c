@@ -25,7 +25,7 @@ struct request {
     const char *host; /* NULL for this node. */
     const char *method;
     char path[URL_BYTES];      /* Relative to REPOSITORY_PATH. */
-    const char *header, *body; /* Both NULL for a download. */
+    const char *header, *body; /* A download has no body. */
     size_t body_bytes;
     long expected_status;
     FILE *response;           /* Receives the body, unless it is NULL. */
@@ -147,8 +147,8 @@ static int send_request(const struct admin_proxy_config *config, struct request 
     if (status == 405)
         return err_set(err, EPERM, "the registry is read-only");
     if (status != request->expected_status)
-        return err_set(err, EIO, "the registry returned status %ld for " NODE_PROXY_WEB_REPOSITORY,
-                       status);
+        return err_set(err, status == 404 ? ENOENT : EIO,
+                       "the registry returned status %ld for " NODE_PROXY_WEB_REPOSITORY, status);
     return 0;
 }
 
@@ -221,6 +221,16 @@ static int download(const struct admin_proxy_config *config, const char *digest,
         return r;
     request.host = address_format_host(vrrp_params_client_facing_address(&router->params), vip);
     return send_request(config, &request, err);
+}
+
+bool admin_image_is_deleted(const struct admin_proxy_config *config, const char *digest)
+{
+    struct request request = {
+        .method = "GET", .header = "Accept: " OCI_TYPE "manifest.v1+json", .expected_status = 200};
+    struct err ignored_err;
+
+    snprintf(request.path, sizeof(request.path), "manifests/%.*s", TAG_LENGTH, digest);
+    return send_request(config, &request, &ignored_err) == -ENOENT;
 }
 
 int admin_image_pull(const struct admin_proxy_config *config, const char *digest,

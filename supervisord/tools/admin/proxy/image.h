@@ -15,6 +15,9 @@
 int admin_image_push(const struct admin_proxy_config *config, const char *digest,
                      const struct file *archive, struct err *err);
 
+/* Returns false if this node's registry or the storage is down. */
+bool admin_image_is_deleted(const struct admin_proxy_config *config, const char *digest);
+
 /* Verifies the digest. Free the archive even after an error. */
 int admin_image_pull(const struct admin_proxy_config *config, const char *digest,
                      struct file *ret_archive, struct err *err);

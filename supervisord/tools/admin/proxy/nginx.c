@@ -12,6 +12,7 @@
 
 #define UNIT              "regha-proxy.service"
 #define RELOAD_ERROR_PATH "/run/regha-proxy/error"
+#define STATUS_NO_PROGRAM 3 /* Of proxy-control. */
 
 static int read_error(int fd, struct err *err)
 {
@@ -37,7 +38,26 @@ int admin_nginx_test_rules(const char *rules, struct err *err)
     r = process_run((const char *[]){program, "test", rules_path, NULL}, output_fd, output_fd);
     if (r < 0)
         return err_set(err, -r, "cannot run %s: %s", program, strerror(-r));
-    return r == 0 ? 0 : read_error(output_fd, err);
+    if (r == 0)
+        return 0;
+    (void)read_error(output_fd, err);
+    return r == STATUS_NO_PROGRAM ? -ENOENT : -EINVAL;
+}
+
+int admin_nginx_test_saved_rules(const struct admin_snapshot *files,
+                                 const struct settings_registry *registry, FILE *out,
+                                 struct err *err)
+{
+    const struct admin_file *rules = admin_snapshot_find(files, ADMIN_PROXY_RULES);
+
+    if (!rules || !registry->has_proxy_rules)
+        return 0;
+    const int r = admin_nginx_test_rules(rules->data, err);
+    if (r == -EINVAL)
+        return err_set(err, EINVAL, "the saved nginx rules fail here: %s", err->text);
+    if (r < 0)
+        fprintf(out, "Warning: the saved nginx rules are not tested: %s\n", err->text);
+    return 0;
 }
 
 int admin_nginx_check_last_reload(struct err *err)

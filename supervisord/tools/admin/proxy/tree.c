@@ -42,8 +42,28 @@ static const char *get_relative_path(const FTSENT *entry, const char *dir)
     return path + strspn(path, "/");
 }
 
-static int pack_file(const FTSENT *entry, const char *name, FILE *out, struct err *err)
+/* Follows no link below `dir`, whose owner may have replaced an entry since fts has checked it. */
+static int read_below(const char *dir, const char *name, struct file *ret_file, struct err *err)
 {
+    CLEANUP(cleanup_close) int fd = open(dir, O_PATH | O_CLOEXEC);
+    char path[PATH_MAX], *rest = path;
+
+    if (strbuf_format_exact(path, sizeof(path), "%s", name) < 0)
+        return err_set(err, ENAMETOOLONG, "is too long");
+    while (fd >= 0 && rest) {
+        CLEANUP(cleanup_close) const int parent_fd = fd;
+
+        fd = openat(parent_fd, strsep(&rest, "/"), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    }
+    if (fd < 0)
+        return err_set_from_errno(err, "cannot be opened");
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd); /* Opening it fails for a link. */
+    return file_read(path, ADMIN_TAR_BYTES_MAX, ret_file, err);
+}
+
+static int pack_file(const FTSENT *entry, const char *dir, FILE *out, struct err *err)
+{
+    const char *name = get_relative_path(entry, dir);
     CLEANUP(file_free) struct file file = {.bytes = NULL};
     char header[ADMIN_TAR_BLOCK_BYTES];
 
@@ -53,7 +73,7 @@ static int pack_file(const FTSENT *entry, const char *name, FILE *out, struct er
         return err_set(err, EINVAL,
                        "%s is a link or a special file; cp -rL makes a copy without links",
                        entry->fts_path);
-    const int r = file_read(entry->fts_path, ADMIN_TAR_BYTES_MAX, &file, err);
+    const int r = read_below(dir, name, &file, err);
     if (r < 0)
         return err_set(err, -r, "%s %s", entry->fts_path, err->text);
     if (!admin_tar_format_header(name, file.length_bytes, header))
@@ -77,7 +97,7 @@ static int pack_files(const char *dir, FILE *out, struct err *err)
             continue;
         if (++count > ADMIN_TAR_FILES_MAX)
             return err_set(err, E2BIG, "%s has more than %d files", dir, ADMIN_TAR_FILES_MAX);
-        const int r = pack_file(entry, get_relative_path(entry, dir), out, err);
+        const int r = pack_file(entry, dir, out, err);
         if (r < 0)
             return r;
     }

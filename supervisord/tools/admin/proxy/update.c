@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/monotime.h"
 #include "supervisord/settings/applied.h"
+#include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
@@ -87,7 +88,7 @@ static void stop_serving_outdated_rules(const struct proxy_report_hashes *hashes
     const int64_t age_s = time(NULL) - get_status(ADMIN_PROXY_INSTALLED_RULES).st_mtime;
 
     if (hashes->rejected_rules != 0 && hashes->loaded_rules != 0 &&
-        llabs(age_s) > ADMIN_PROXY_UPDATE_GRACE_S)
+        llabs(age_s) > PROXY_GATE_GRACE_S)
         admin_nginx_restart();
 }
 
@@ -110,8 +111,14 @@ static int update(struct err *err)
     struct proxy_report report = proxy_report_load();
     const int r = admin_proxy_load_config(&config, err);
 
-    if (r < 0)
+    if (r < 0) {
+        struct err ignored_err;
+
+        report.hashes.loaded_rules = 0;
+        report.nginx_err = *err;
+        (void)proxy_report_save(&report, &ignored_err);
         return r;
+    }
     const int nginx_result = update_nginx(&config, &report);
     (void)proxy_report_save(&report, err); /* The download must not delay this result. */
     stop_serving_outdated_rules(&report.hashes);

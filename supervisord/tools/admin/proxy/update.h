@@ -5,12 +5,6 @@
 
 #include "supervisord/tools/admin/call.h"
 
-/*
- * A proxy that cannot load the cluster's rules keeps its former ones for this long, so that
- * `reghactl proxy rules` can undo the change. It then stops serving.
- */
-#define ADMIN_PROXY_UPDATE_GRACE_S 120
-
 /* `regha-admin update-proxy`, which systemd repeats after a failure. It writes reghad's report. */
 admin_call_handler admin_proxy_update_run;
 

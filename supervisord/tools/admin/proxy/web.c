@@ -48,6 +48,10 @@ static int install(const struct admin_proxy_config *config, const char *digest, 
     char dir[COPY_PATH_BYTES];
 
     snprintf(dir, sizeof(dir), COPY_PREFIX "%s", digest);
+    if (is_served(dir) && admin_image_is_deleted(config, digest))
+        return err_set(err, ENOENT,
+                       "the image " NODE_PROXY_WEB_REPOSITORY
+                       " was deleted, and a new node needs it");
     if (is_served(dir))
         return 0;
     remove_unused_copies();

@@ -129,6 +129,10 @@ int admin_proxy_load_config(struct admin_proxy_config *config, struct err *err)
 {
     config->rules = "";
     int r = admin_state_load(stderr, &config->state, err);
+    /* The state does not keep the reason why it has no settings. */
+    if (r == 0 && config->state->generation.serial > 0 && !config->state->settings)
+        r = admin_stage_parse(admin_generation_get_active(&config->state->generation), stderr,
+                              &config->state->settings, err);
     if (r < 0)
         return r;
     const struct settings *settings = config->state->settings;
@@ -243,7 +247,9 @@ uint32_t admin_proxy_query_rules(void)
     uint32_t hash;
 
     (void)address_parse("127.0.0.1", &loopback);
-    return request_health(&loopback, &hash) != 0 ? hash : 0;
+    const long status = request_health(&loopback, &hash);
+    /* With 502, the request has passed the rules, and only the issuer is down. */
+    return status == ISSUER_HEALTH_STATUS || status == 502 ? hash : 0;
 }
 
 static int check_node(const struct settings_node *node, struct err *err)
@@ -256,6 +262,9 @@ static int check_node(const struct settings_node *node, struct err *err)
                        "node %s does not answer HTTPS on port %d: open that port, and run "
                        "systemctl enable --now regha-proxy there; --force overrides this",
                        node->name, NODE_PROXY_PORT);
+    /* The cluster's rules may refuse this node, but their hash identifies regha-proxy. */
+    if ((status == 401 || status == 403) && rules_hash != proxy_report_hash(""))
+        return 0;
     if (status != ISSUER_HEALTH_STATUS)
         return err_set(err, EPERM,
                        "node %s answers with status %ld on port %d: check that regha-proxy has "

@@ -26,7 +26,7 @@ const char *admin_proxy_get_registry_host(const struct registry_config_info *inf
 int admin_proxy_write_files(const struct admin_call *call, const struct admin_proxy_config *config,
                             struct err *err);
 
-/* Returns the hash of the rules that this node's nginx runs with, or 0 if it does not respond. */
+/* Returns the hash of the rules that this node's nginx runs with, or 0 if it fails the probe. */
 uint32_t admin_proxy_query_rules(void);
 
 /*

@@ -8,6 +8,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
+#include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/prompt.h"
@@ -65,6 +66,17 @@ static int check_ports(const struct setup_options *options, const struct admin_j
     return r < 0 ? r : setup_ports_check_node(files->settings, &registry, err);
 }
 
+/* Only a warning, because the rules may name saved files, which a dry run does not install. */
+static void warn_about_proxy_rules(const struct admin_join *files)
+{
+    struct err cause;
+
+    if (files->settings->registry_count > 0 &&
+        admin_nginx_test_saved_rules(&files->files, &files->settings->registries[0], stdout,
+                                     &cause) < 0)
+        printf("Warning: %s; setup would stop until you correct or remove them\n", cause.text);
+}
+
 /* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
 static int edit_and_install(const struct setup_options *options,
                             const struct setup_rebuild_source *source, struct admin_call *call,
@@ -89,6 +101,8 @@ static int edit_and_install(const struct setup_options *options,
     edited.settings = settings;
     if (r == 0)
         r = check_ports(options, &edited, err);
+    if (r == 0 && options->dry_run)
+        warn_about_proxy_rules(&edited);
     if (r == 0)
         r = setup_destination_confirm(options, &edited, err);
     if (r == 0)

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/settings/proxy_gate.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "supervisord/settings/proxy_report.h"
+
+#define WANTED_DIR        "/run/regha/proxy/wanted" /* Its mtime is that of the last change. */
+#define WANTED_FORMAT     WANTED_DIR "/%08" PRIx32
+#define WANTED_PATH_BYTES sizeof(WANTED_DIR "/12345678")
+#define OVERDUE_PATH      "/run/regha/reghad/rules-overdue"
+
+static int create_if_missing(const char *path)
+{
+    const struct file_replace_params params = {.path = path, .mode = 0644};
+
+    return access(path, F_OK) == 0 ? 0 : file_replace(AT_FDCWD, &params, "", 0);
+}
+
+static void remove_wanted_except(const char *path)
+{
+    glob_t files = {.gl_pathc = 0};
+
+    (void)glob(WANTED_DIR "/*", 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        if (strcmp(files.gl_pathv[i], path) != 0)
+            (void)unlink(files.gl_pathv[i]);
+    globfree(&files);
+}
+
+int proxy_gate_set_wanted(const char *rules, struct err *err)
+{
+    char path[WANTED_PATH_BYTES];
+
+    if (!rules) {
+        remove_wanted_except("");
+        (void)rmdir(WANTED_DIR);
+        return 0;
+    }
+    snprintf(path, sizeof(path), WANTED_FORMAT, proxy_report_hash(rules));
+    int r = file_make_parent_dirs(path);
+    if (r == 0)
+        r = create_if_missing(path);
+    if (r < 0)
+        return err_set(err, -r, "cannot create %s: %s", path, strerror(-r));
+    remove_wanted_except(path);
+    return chmod(WANTED_DIR, 0755) < 0 ? err_set_from_errno(err, "cannot chmod " WANTED_DIR) : 0;
+}
+
+bool proxy_gate_update(uint32_t loaded_hash)
+{
+    const bool was_overdue = access(OVERDUE_PATH, F_OK) == 0;
+    char path[WANTED_PATH_BYTES];
+    struct stat wanted;
+
+    snprintf(path, sizeof(path), WANTED_FORMAT, loaded_hash);
+    const bool is_overdue =
+        access(path, F_OK) < 0 && stat(WANTED_DIR, &wanted) == 0 &&
+        (was_overdue || llabs(time(NULL) - wanted.st_mtime) > PROXY_GATE_GRACE_S);
+    if (is_overdue)
+        (void)create_if_missing(OVERDUE_PATH);
+    else if (was_overdue)
+        (void)unlink(OVERDUE_PATH);
+    return is_overdue;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * proxy_gate - makes an nginx without the cluster's rules refuse clients, even if no updater runs.
+ *
+ * The root writer names a file after the hash of the wanted rules, and reghad creates a second file
+ * once those rules are overdue. While that one exists, nginx serves only if the first one has the
+ * hash of its own rules; see etc/nginx/nginx.conf. Both are on a tmpfs, so nothing here blocks.
+ */
+#ifndef SUPERVISORD_SETTINGS_PROXY_GATE_H
+#define SUPERVISORD_SETTINGS_PROXY_GATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* A proxy keeps its former rules for this long, so that `reghactl proxy rules` can undo a change. */
+#define PROXY_GATE_GRACE_S 120
+
+int proxy_gate_set_wanted(const char *rules, struct err *err); /* For root. NULL means none. */
+
+/* For reghad. `loaded_hash` is 0 if it is unknown. Returns whether the wanted rules are overdue. */
+bool proxy_gate_update(uint32_t loaded_hash);
+
+#endif
