@@ -123,7 +123,7 @@ def test_replace_a_node(cluster, ledger):
     """The load begins once the loss is noticed, because it breaks the node's connections."""
     cluster.destroy("n3")
     for node in cluster.members:
-        wait_for("the loss", lambda node=node: re.search(r"n3 +unreachable", node.shell("reghactl show cluster")))
+        wait_for("the loss", lambda node=node: re.search(r"n3 .*unreachable", node.shell("reghactl show cluster")))
     with step(cluster, ledger):
         join(cluster, "n3", "Replace a node")
         cluster.members[0].type(inline("Replace a node", "reghactl wait"))

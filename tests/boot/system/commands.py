@@ -43,6 +43,14 @@ def run_script(clients, node, name, script):
         return execute(event, node, script)
 
 
+def renew_certificate(clients, node):
+    """The ACME server sends its challenge to the VIP."""
+    script = SCRIPTS["certificate-renew"]
+    if node.path("/etc/regha/certbot").exists() and not node.has_vip():
+        script = f"reghactl switchover to {node.node_name}; {script}"
+    return run_script(clients, node, "certificate-renew", script)
+
+
 def change_user(clients, node, user, value, script):
     name = "user-add" if value else "user-remove"
     with clients.history.record("write", name, f"user {user}", value) as write:
@@ -125,3 +133,4 @@ def verify(clients, node):
 COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect, "backup": back_up}
 COMMANDS["images"] = functools.partial(run_collector, name="images")
 COMMANDS |= {name: functools.partial(run_script, name=name, script=script) for name, script in SCRIPTS.items()}
+COMMANDS["certificate-renew"] = renew_certificate
