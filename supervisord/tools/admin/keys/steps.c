@@ -34,7 +34,8 @@ static const char *const texts[STEP_COUNT] = {
                "of `reghactl certificate ca`, run `reghactl certificate replace-ca --finish`, and "
                "update the clients again. A client that lacks the new CA fails after --finish.",
     [CERTIFICATE] = "TLS key: run `reghactl certificate install CERT KEY` with a new key, and have "
-                    "the old certificate revoked. This interrupts nothing.",
+                    "the old certificate revoked. This interrupts nothing. With certbot, "
+                    "`reghactl certificate renew` creates the new key, unless reuse-key is set.",
     [PASSWORDS] = "Password hashes: run `reghactl user passwd NAME` for each of your users. A "
                   "user's clients fail until they have the new password.",
     [S3_SERVER] =
