@@ -89,6 +89,8 @@ def step(cluster, ledger):
 
 def join(cluster, name, heading):
     (node,), first = cluster.provision(name), cluster.members[0]
+    # The ARP cache can still have the MAC address of a replaced machine.
+    wait_for("ssh", lambda: first.status("ssh", "-o", "ConnectTimeout=3", node.address, "true") == 0, 120, 1)
     line = find_join_line(follow(heading, first))
     first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'")
     cluster.members.append(node)
