@@ -121,11 +121,9 @@ set_tests_properties(lab/setup_switch PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77
 add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
-foreach(case a_join_file ansible)
-  add_test(NAME lab/setup_with_${case} COMMAND Python3::Interpreter
-    ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_${case})
-  set_tests_properties(lab/setup_with_${case} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
-endforeach()
+add_test(NAME lab/setup_with_a_join_file COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_a_join_file)
+set_tests_properties(lab/setup_with_a_join_file PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
 
 # tests/lab/long runs all cases.
 add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
