@@ -261,6 +261,7 @@ static bool has_proxy_rules(const struct settings *settings)
     return settings && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
 }
 
+/* `settings` must be validated ones, because only those reflect config.yml. */
 static bool has_unused_proxy_rules(const struct settings *settings)
 {
     return has_proxy_rules(settings) && !settings->registries[0].has_node_proxy;
@@ -414,7 +415,7 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_proxy_rules(change, settings, err);
     if (r < 0)
         return r;
-    if (has_unused_proxy_rules(settings) && !has_unused_proxy_rules(change->settings))
+    if (has_unused_proxy_rules(settings))
         fputs("Warning: the cluster's nginx rules do not apply while the node proxy is off\n",
               call->out);
     if (change->has_local_edits) {

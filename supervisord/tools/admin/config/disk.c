@@ -434,9 +434,8 @@ static int record_proxy_rules(const struct admin_snapshot *files, const struct s
                               struct err *err)
 {
     const struct admin_file *rules = admin_snapshot_find(files, ADMIN_PROXY_RULES);
-    const bool is_on = rules && settings->registry_count > 0 &&
-                       settings->registries[0].has_proxy_rules &&
-                       settings->registries[0].has_node_proxy;
+    const bool is_on =
+        rules && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
 
     return proxy_gate_set_wanted(is_on ? rules->data : NULL, err);
 }
