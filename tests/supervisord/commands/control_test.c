@@ -243,7 +243,7 @@ static void test_line_protocol_replies(void **state)
            "help\n\nno such command; see reghactl help\n\n> ");
     expect("set exit-status on; registry registry restart; nagios x\n",
            "registry \"registry\" restarted as process 4242, ready after N ms\n# "
-           "rc=0\n\nusage: nagios\n# rc=2\n\n");
+           "rc=0\n\nunexpected argument \"x\"\nusage: nagios\n# rc=2\n\n");
 }
 
 static void test_half_close_drops_incomplete_line(void **state)

@@ -2,8 +2,7 @@
 /*
  * filter - finds out what the existing rules of ufw or firewalld mean for one port.
  *
- * Pure: no I/O, clock or global state. A rule that is not fully understood never admits anything, and
- * may concern the port.
+ * A rule that is not fully understood never admits anything, and may concern the port.
  */
 #ifndef SUPERVISORD_SETUP_SYSTEM_FILTER_H
 #define SUPERVISORD_SETUP_SYSTEM_FILTER_H
