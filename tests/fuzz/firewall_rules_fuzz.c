@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rules that ufw and firewalld print. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/strbuf.h"
+#include "supervisord/tools/setup/system/filter.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* A profile's name stands for its ports, so that the input also reaches their parser. */
+static bool read_profile(const char *name, char ret_ports[SETUP_FILTER_TEXT_BYTES])
+{
+    return strbuf_format_exact(ret_ports, SETUP_FILTER_TEXT_BYTES, "%s", name + 1) == 0 &&
+           name[0] != '?';
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    static const struct settings no_nodes;
+    char *text = calloc(1, size + 1);
+    struct address node;
+
+    if (!text || address_parse("192.0.2.11", &node) < 0)
+        abort();
+    memcpy(text, bytes, size);
+    const struct setup_filter_query query = {
+        .settings = &no_nodes,
+        .node = size % 2 == 0 ? &node : NULL,
+        .port = 443,
+        .last_port = 443,
+        .protocol = "tcp",
+        .read_profile = read_profile,
+    };
+    (void)setup_filter_evaluate_ufw(text, &query);
+    (void)setup_filter_evaluate_zone(&(struct setup_zone){.settings = text}, &query);
+    free(text);
+    return 0;
+}
