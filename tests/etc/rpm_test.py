@@ -62,7 +62,7 @@ def main():
         sys.exit(f"the package must own /etc/regha and require systemd for %post:\n{requires}")
     if wanted - files:
         sys.exit(f"not in the package: {sorted(wanted - files)}")
-    if settings:
+    if settings != ["/etc/needrestart/conf.d/regha.conf"]:
         sys.exit(f"marked as configuration, which an upgrade leaves as it was: {settings}")
     for script in ("postinstall", "posttrans"):
         if not re.search(rf"^{script} scriptlet.*:\n/usr/lib/regha/after-install", scripts, re.MULTILINE):
