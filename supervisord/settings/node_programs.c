@@ -103,7 +103,7 @@ static bool has_living_process(const char *report, const char *name)
 
 struct node_programs node_programs_load_replaced(const char *report_path, bool is_garage_managed)
 {
-    struct node_programs replaced;
+    struct node_programs replaced = {""};
     struct strbuf names = strbuf_from_buffer(replaced.names, sizeof(replaced.names));
     char report[REPORT_BYTES];
 

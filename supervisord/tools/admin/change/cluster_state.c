@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/change/cluster_state.h"
 
-#include "base/cleanup.h"
 #include "supervisord/tools/admin/change/target.h"
 
 static bool depends_on_state(const struct cli_line *line)
@@ -17,7 +16,7 @@ int admin_cluster_state_check_line(const struct cli_line *line, struct err *err)
     if (!depends_on_state(line))
         return 0;
 
-    CLEANUP(cleanup_fclose) FILE *discarded = fopen("/dev/null", "we");
+    FILE *discarded = fopen("/dev/null", "we");
     struct admin_call call = {.is_read_only = true, .out = discarded ? discarded : stderr};
     struct admin_target target = {.change = NULL};
     struct err ignored_err;
@@ -29,5 +28,7 @@ int admin_cluster_state_check_line(const struct cli_line *line, struct err *err)
         r = cluster_state_check(target.registry, line->command->states, err);
     admin_target_close(&target);
     admin_change_free(target.change);
+    if (discarded)
+        fclose(discarded);
     return r;
 }

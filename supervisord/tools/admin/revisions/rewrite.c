@@ -43,10 +43,12 @@ static int edit_file(struct admin_change *change, const char *path, struct edit 
 static bool has_top_level_setting(const struct admin_file *file, const char *path)
 {
     CLEANUP(cleanup_free_string) char *name = strndup(path, strcspn(path, ".["));
-    CLEANUP(cleanup_free_string) char *copy = strdup(file->data);
+    char *copy = strdup(file->data);
     struct err ignored_err;
 
-    return name && copy && settings_edit_remove(&copy, name, &ignored_err) > 0;
+    const bool has_setting = name && copy && settings_edit_remove(&copy, name, &ignored_err) > 0;
+    free(copy);
+    return has_setting;
 }
 
 static int edit_regha_conf(struct admin_change *change, struct edit edit, struct err *err)

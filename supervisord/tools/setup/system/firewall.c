@@ -404,7 +404,7 @@ void setup_firewall_inspect(const struct settings *settings, const struct requir
     char rules[RULES_BYTES];
 
     if (registry)
-        snprintf(ports.registry, sizeof(ports.registry), "%u/tcp",
+        snprintf(ports.registry, sizeof(ports.registry), "%d/tcp",
                  registry->is_behind_proxy ? issuer_port : registry->port);
     if (issuer_port != 0)
         snprintf(ports.issuer, sizeof(ports.issuer), "%u/tcp", issuer_port);
