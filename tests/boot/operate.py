@@ -18,7 +18,7 @@ RECOVER = ROOT / "man/regha-recover.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
 # Root's own state, the files of one node, and saved copies
-LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup)")
+LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup|dpkg-dist)")
 
 
 def section(heading, page=None):
