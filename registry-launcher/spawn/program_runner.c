@@ -87,7 +87,7 @@ static void append_output(struct registry_program_runner *runner, const char *by
  */
 static bool read_output(struct registry_program_runner *runner)
 {
-    char bytes[64 * 1024]; /* All that a pipe holds, so that one call gets the final output. */
+    char bytes[64 * 1024]; /* The capacity of a pipe, so one read gets the final output. */
     const ssize_t length = read(runner->output_io.fd, bytes, sizeof(bytes));
 
     if (length > 0)

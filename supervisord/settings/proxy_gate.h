@@ -3,7 +3,7 @@
  * proxy_gate - makes an nginx without the cluster's rules refuse clients, even if no updater runs.
  *
  * The root writer names a file after the hash of the wanted rules, and reghad creates a second file
- * once those rules are overdue. While that one exists, nginx serves only if the first one has the
+ * once those rules are overdue. nginx then serves only if the root writer's file is named after the
  * hash of its own rules; see etc/nginx/nginx.conf. Both are on a tmpfs, so nothing here blocks.
  */
 #ifndef SUPERVISORD_SETTINGS_PROXY_GATE_H

@@ -47,7 +47,7 @@ struct cli_argument {
     const char *placeholder;
     enum cli_type type;
     bool is_optional, is_repeated;
-    const char *if_empty; /* What the command then acts on, for a warning. Optional. */
+    const char *if_empty; /* The default target, which a warning names. Optional. */
 };
 
 struct cli_option {

@@ -2,7 +2,7 @@
 /*
  * health/requirements - the unmet requirements of all nodes.
  *
- * They are notes, because the node still works. The failure that one causes later has its own code.
+ * They are notes, because the node still works. A resulting failure has its own health code.
  */
 #ifndef SUPERVISORD_CONSOLE_HEALTH_REQUIREMENTS_H
 #define SUPERVISORD_CONSOLE_HEALTH_REQUIREMENTS_H

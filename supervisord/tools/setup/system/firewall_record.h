@@ -6,7 +6,7 @@
  * command of a rule: "+" if regha has added the rule, and "=" if it is the operator's concern. Only a
  * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
  *
- * Rules in the form of 0.4.0 also begin a record. That one lacks the line "+ requested", and only follows
+ * Rules in the form of 0.4.0 also begin a record. Such a record lacks the line "+ requested", and only follows
  * the node list.
  */
 #ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
