@@ -16,6 +16,7 @@
 #define WANTED_DIR        "/run/regha/proxy/wanted" /* Its mtime is that of the last change. */
 #define WANTED_FORMAT     WANTED_DIR "/%08" PRIx32
 #define WANTED_PATH_BYTES sizeof(WANTED_DIR "/12345678")
+#define FORCED_PATH       "/run/regha/proxy/rules-forced"
 #define OVERDUE_PATH      "/run/regha/reghad/rules-overdue"
 
 static int create_if_missing(const char *path)
@@ -36,10 +37,12 @@ static void remove_wanted_except(const char *path)
     globfree(&files);
 }
 
-int proxy_gate_set_wanted(const char *rules, struct err *err)
+int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err)
 {
     char path[WANTED_PATH_BYTES];
 
+    if (!is_forced)
+        (void)unlink(FORCED_PATH);
     if (!rules) {
         remove_wanted_except("");
         (void)rmdir(WANTED_DIR);
@@ -52,19 +55,23 @@ int proxy_gate_set_wanted(const char *rules, struct err *err)
     if (r < 0)
         return err_set(err, -r, "cannot create %s: %s", path, strerror(-r));
     remove_wanted_except(path);
-    return chmod(WANTED_DIR, 0755) < 0 ? err_set_from_errno(err, "cannot chmod " WANTED_DIR) : 0;
+    if (chmod(WANTED_DIR, 0755) < 0)
+        return err_set_from_errno(err, "cannot chmod " WANTED_DIR);
+    r = is_forced ? create_if_missing(FORCED_PATH) : 0;
+    return r < 0 ? err_set(err, -r, "cannot create " FORCED_PATH ": %s", strerror(-r)) : 0;
 }
 
 bool proxy_gate_update(uint32_t loaded_hash)
 {
     const bool was_overdue = access(OVERDUE_PATH, F_OK) == 0;
+    const bool is_forced = access(FORCED_PATH, F_OK) == 0;
     char path[WANTED_PATH_BYTES];
     struct stat wanted;
 
     snprintf(path, sizeof(path), WANTED_FORMAT, loaded_hash);
     const bool is_overdue =
         access(path, F_OK) < 0 && stat(WANTED_DIR, &wanted) == 0 &&
-        (was_overdue || llabs(time(NULL) - wanted.st_mtime) > PROXY_GATE_GRACE_S);
+        (was_overdue || is_forced || llabs(time(NULL) - wanted.st_mtime) > PROXY_GATE_GRACE_S);
     if (is_overdue)
         (void)create_if_missing(OVERDUE_PATH);
     else if (was_overdue)

@@ -4,7 +4,8 @@
  *
  * The root writer names a file after the hash of the wanted rules, and reghad creates a second file
  * once those rules are overdue. nginx then serves only if the root writer's file is named after the
- * hash of its own rules; see etc/nginx/nginx.conf. Both are on a tmpfs, so nothing here blocks.
+ * hash of its own rules; see etc/nginx/nginx.conf. Forced rules are never undone, so the root writer
+ * itself marks them as overdue. All these files are on a tmpfs, so nothing here blocks.
  */
 #ifndef SUPERVISORD_SETTINGS_PROXY_GATE_H
 #define SUPERVISORD_SETTINGS_PROXY_GATE_H
@@ -17,7 +18,8 @@
 /* A proxy keeps its former rules for this long, so that `reghactl proxy rules` can undo a change. */
 #define PROXY_GATE_GRACE_S 120
 
-int proxy_gate_set_wanted(const char *rules, struct err *err); /* For root. NULL means none. */
+/* For root. `rules` is NULL if there are none. */
+int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err);
 
 /* For reghad. `loaded_hash` is 0 if it is unknown. Returns whether the wanted rules are overdue. */
 bool proxy_gate_update(uint32_t loaded_hash);

@@ -152,8 +152,7 @@ def test_node_that_rejects_the_rules(cluster):
 
     cluster.set_rules(LOCATION, "--force", status=1)
     wait_for_health(first, "proxy-rules-rejected")
-    second.run("touch", "-d", "-3 minutes", "/run/regha/proxy/rules.conf")
-    cluster.wait_statuses(401, None)
+    cluster.wait_statuses(401, 503)
     path_of(second, LOCAL_RULES).unlink()
     cluster.wait_statuses(410, 410, path="/private")
     remove_rules(cluster)
@@ -169,7 +168,7 @@ def test_node_without_its_updater_serves_only_with_the_rules(cluster):
     first, second = cluster.nodes
     second.run("touch", "/run/no-update")
     (cluster.shared / "rules.conf").write_text(DENY)
-    command = first.spawn(ADMIN, "proxy", "rules", "/media/rules.conf", "--force", log=first.log("rules"))
+    command = first.spawn(ADMIN, "proxy", "rules", "/media/rules.conf", log=first.log("rules"))
     cluster.wait_statuses(403, 401)
     wait_for("the wanted rules", lambda: second.run("ls", "/run/regha/proxy/wanted", check=False).stdout, 60, 0.2)
     second.run("touch", "-d", "-3 minutes", "/run/regha/proxy/wanted")
@@ -186,6 +185,20 @@ def test_node_without_its_updater_serves_only_with_the_rules(cluster):
     second.run("touch", "-d", "-6 minutes", "/run/regha/proxy/report")
     wait_for_health(second, "has not confirmed the cluster's rules")
     second.run("rm", "/run/no-update")
+    remove_rules(cluster)
+
+
+@pytest.mark.long
+def test_forced_rules_close_a_node_without_its_updater_at_once(cluster):
+    first, second = cluster.nodes
+    second.run("touch", "/run/no-update")
+    (cluster.shared / "rules.conf").write_text(DENY)
+    command = first.spawn(ADMIN, "proxy", "rules", "/media/rules.conf", "--force", log=first.log("rules"))
+    wait_for("the change", lambda: "proxy_rules" in second.run("cat", "/run/regha/applied.conf").stdout, 60, 0.1)
+    assert cluster.get(second, "/v2/").status == 503
+    second.run("rm", "/run/no-update")
+    assert command.wait(COMMAND_S) == 0
+    cluster.wait_statuses(403, 403)
     remove_rules(cluster)
 
 

@@ -436,8 +436,9 @@ static int record_proxy_rules(const struct admin_snapshot *files, const struct s
     const struct admin_file *rules = admin_snapshot_find(files, ADMIN_PROXY_RULES);
     const bool is_on =
         rules && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
+    const bool is_forced = is_on && admin_snapshot_find(files, ADMIN_PROXY_FORCED);
 
-    return proxy_gate_set_wanted(is_on ? rules->data : NULL, err);
+    return proxy_gate_set_wanted(is_on ? rules->data : NULL, is_forced, err);
 }
 
 int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, struct err *err)

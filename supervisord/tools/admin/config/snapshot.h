@@ -16,6 +16,7 @@
 #define ADMIN_CREDENTIALS_DIR ADMIN_REGHA_DIR "/credentials"
 
 #define ADMIN_PROXY_RULES      ADMIN_REGHA_DIR "/proxy/rules.conf"
+#define ADMIN_PROXY_FORCED     ADMIN_REGHA_DIR "/proxy/rules.forced"
 #define ADMIN_PROXY_WEB_DIGEST ADMIN_REGHA_DIR "/proxy/web.sha256"
 
 #define ADMIN_SNAPSHOT_FILES_MAX      200

@@ -22,6 +22,11 @@
 /* Leaves time to undo a change before a node stops serving. */
 #define WAIT_NS (PROXY_GATE_GRACE_S / 2 * NS_PER_S)
 
+static bool are_all_nodes_ready(const struct admin_proxy_config *config)
+{
+    return admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0");
+}
+
 static int begin(const struct admin_call *call, struct admin_proxy_config *config, struct err *err)
 {
     const bool is_off = cli_line_has(call->line, "--off");
@@ -40,7 +45,7 @@ static int begin(const struct admin_call *call, struct admin_proxy_config *confi
     if (settings_is_local_node_witness(config->state->settings))
         return err_set(err, EPERM, "a witness has no proxy: run this command on another node");
     /* --force is for an unreachable node. A reachable one with 0.4.0 rejects the change itself. */
-    if (!call->is_forced && !admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0"))
+    if (!call->is_forced && !are_all_nodes_ready(config))
         return err_set(
             err, EPERM,
             "a node is unreachable or runs a release before 0.5.0; see reghactl show cluster");
@@ -85,6 +90,7 @@ struct rules_change {
     const char *from; /* Unless it is NULL, only these rules are replaced. */
     const char *to;
     bool needs_all_nodes;
+    bool is_forced;
 };
 
 static int commit_rules(struct admin_target *target, const void *argument, struct err *err)
@@ -106,6 +112,10 @@ static int commit_rules(struct admin_target *target, const void *argument, struc
         r = admin_target_put_file(target, ADMIN_PROXY_RULES, rules->to, ADMIN_ACCESS_ROOT, err);
     if (!is_on)
         admin_change_remove(target->change, ADMIN_PROXY_RULES);
+    if (r >= 0 && rules->is_forced)
+        r = admin_target_put_file(target, ADMIN_PROXY_FORCED, "\n", ADMIN_ACCESS_ROOT, err);
+    else
+        admin_change_remove(target->change, ADMIN_PROXY_FORCED);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -180,7 +190,11 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
     CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
     CLEANUP(file_free) struct file file = {.bytes = NULL};
     const char *path = call->line->arguments[0];
-    struct rules_change rules = {.to = "", .needs_all_nodes = path && !call->is_forced};
+    struct rules_change rules = {
+        .to = "",
+        .needs_all_nodes = path && !call->is_forced,
+        .is_forced = path && call->is_forced,
+    };
     int r = begin(call, &config, err);
 
     if (r == 0 && path)
@@ -196,6 +210,9 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
     if (call->is_dry_run)
         return 0;
     r = wait_for_nodes(&config, "rules", rules.to, err);
+    /* That wait skips unreachable nodes. */
+    if (r == 0 && rules.needs_all_nodes && !are_all_nodes_ready(&config))
+        r = err_set(err, EIO, "a node became unreachable during the change");
     if (r < 0 && rules.needs_all_nodes && call->is_changed)
         return undo_rules(call, &config, rules.to, err);
     if (r < 0)
