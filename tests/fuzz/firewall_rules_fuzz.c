@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rules that ufw and firewalld print. */
+/* The rules that ufw, firewalld, iptables and nftables print. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/tools/setup/netfilter/walk.h"
 #include "supervisord/tools/setup/system/filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
@@ -13,6 +14,34 @@ static bool read_profile(const char *name, char ret_ports[SETUP_FILTER_TEXT_BYTE
 {
     return strbuf_format_exact(ret_ports, SETUP_FILTER_TEXT_BYTES, "%s", name + 1) == 0 &&
            name[0] != '?';
+}
+
+static const char *find_bridge(const void *name, const struct address *container)
+{
+    return container->family == AF_INET ? name : NULL;
+}
+
+static void walk_listing(const char *text, const struct address *node)
+{
+    char lines[512];
+    struct strbuf rules = strbuf_from_buffer(lines, sizeof(lines));
+    struct setup_match_networks sources = {.count = 0};
+    const struct setup_match_packet packet = {
+        .source = *node, .sources = &sources, .host = {*node, 443, "eth0"}};
+    struct setup_walk walk = {
+        .iptables = text,
+        .legacy_iptables = "",
+        .nftables = text,
+        .units = text,
+        .find_bridge = find_bridge,
+        .context = "docker0",
+        .container_port = 5000,
+        .budget_bytes = 8192,
+        .rules = &rules,
+    };
+
+    if (setup_walk_run(&walk, packet) == 0)
+        abort();
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
@@ -34,6 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     };
     (void)setup_filter_evaluate_ufw(text, &query);
     (void)setup_filter_evaluate_zone(&(struct setup_zone){.settings = text}, &query);
+    walk_listing(text, &node);
     free(text);
     return 0;
 }
