@@ -123,6 +123,7 @@ enum tag {
     TLV_PROXY_FILES = 57,       /* The members of struct proxy_report_hashes (4 bytes each). */
     TLV_BACKUP_FAILURES = 61,   /* Like TLV_GC_POSTPONEMENTS. */
     TLV_CERTBOT_FAILURES = 73,  /* Like TLV_GC_TIMES. */
+    TLV_ALLOWED_NETWORKS = 81,  /* No value. Present if the node can enforce that key. */
 };
 
 #define REGISTRY_OFFSET(member) offsetof(struct peer_status_registry, member)
@@ -500,6 +501,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     if (status->supports_node_proxy)
         tlv_put_number(&writer, true, 1);
     append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
+    append_tlv_if(&writer, TLV_ALLOWED_NETWORKS, status->supports_allowed_networks);
     encode_advert_sources(&writer, status);
     encode_times(&writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
     encode_times(&writer, status, TLV_GC_TIMES, REGISTRY_OFFSET(gc_success_s));
@@ -829,6 +831,8 @@ static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct pee
         parse_times(tlv, status, REGISTRY_OFFSET(followed_s));
     else if (tag == TLV_CERTBOT_FAILURES)
         parse_times(tlv, status, REGISTRY_OFFSET(certbot_failure_s));
+    else if (tag == TLV_ALLOWED_NETWORKS)
+        status->supports_allowed_networks = true;
 }
 
 static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)

@@ -274,6 +274,7 @@ struct peer_status {
     bool lb_ports_not_ready;
     /* The node understands several roles per user, the catalog grant and anonymous patterns. */
     bool supports_extended_grants;
+    bool supports_allowed_networks;
     bool has_push_tokens;   /* A token that the node has issued still permits pushes. */
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */

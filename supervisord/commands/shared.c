@@ -219,6 +219,14 @@ static const char *find_node_without_extended_grants(const struct world *world)
     return "-";
 }
 
+static const char *find_node_without_allowed_networks(const struct world *world)
+{
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local && !world->nodes[i]->status.supports_allowed_networks)
+            return world->nodes[i]->settings.name;
+    return "-";
+}
+
 /* A node that has sent no heartbeat yet has an empty version. */
 static bool are_all_nodes_at_least(const struct world *world, const char *version)
 {
@@ -343,6 +351,9 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "no-grants") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    find_node_without_extended_grants(replication->world));
+    if (strcmp(action, "no-allowed-networks") == 0)
+        return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
+                                   find_node_without_allowed_networks(replication->world));
     if (strcmp(action, "supports-proxy") == 0)
         return answer(call, can_use_proxy(replication->world));
     if (strcmp(action, "supports-node-proxy") == 0)

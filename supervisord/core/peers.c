@@ -271,6 +271,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
     status->replica = replica_watch_get_status(&core->world.replica, now);
     status->supports_extended_grants = true;
+    status->supports_allowed_networks = true;
     status->requirements = core->world.requirements;
     status->has_push_tokens = storage_watch_has_push_tokens(core, now);
     status->health = core->health_summary;

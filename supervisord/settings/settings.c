@@ -154,6 +154,14 @@ void settings_free(struct settings *settings)
     arena_free(settings->arena);
 }
 
+bool settings_has_allowed_networks(const struct settings *settings)
+{
+    for (size_t i = 0; settings && i < settings->registry_count; i++)
+        if (settings->registries[i].allowed_networks.is_set)
+            return true;
+    return false;
+}
+
 void settings_dump(const struct settings *settings, FILE *out)
 {
     dump_write_effective_config(settings, out);

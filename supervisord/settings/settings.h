@@ -52,4 +52,7 @@ void settings_write_allowlist(const struct settings *settings, FILE *out);
 void settings_write_firewall_ports(const struct settings *settings,
                                    const struct settings_host_ops *host, FILE *out);
 
+/* Returns true if any registry restricts its clients. Accepts NULL. */
+bool settings_has_allowed_networks(const struct settings *settings);
+
 #endif

@@ -506,6 +506,16 @@ static void derive_schedules(struct defaults_context *defaults, struct settings_
         gc->schedule_offset_ns = gc->daily_at_ns;
 }
 
+static void check_allowed_networks(struct defaults_context *defaults, struct allowed_networks *list)
+{
+    struct err err;
+
+    list->is_set = defaults_is_field_set(defaults, list->networks);
+    for (size_t i = 0; i < list->count; i++)
+        if (allowed_networks_check(&list->networks[i], &err) < 0)
+            report_config_error(defaults, &list->networks[i], "%s", err.text);
+}
+
 void settings_registry_fill_defaults(struct defaults_context *defaults, size_t registry_index)
 {
     struct settings_registry *registry = &defaults->settings->registries[registry_index];
@@ -513,6 +523,7 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_name(defaults, registry, registry_index);
     set_default_router(defaults, registry);
     set_default_user(defaults, registry);
+    check_allowed_networks(defaults, &registry->allowed_networks);
     derive_schedules(defaults, registry);
     derive_backup(defaults->settings->origins, &registry->backup);
     set_default_command(defaults, registry);

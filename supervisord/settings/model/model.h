@@ -12,6 +12,7 @@
 
 #include "base/err.h"
 #include "base/net/address.h"
+#include "base/net/allowed_networks.h"
 #include "base/net/issuer_names.h"
 #include "base/net/node_proxy.h"
 #include "probes/params.h"
@@ -218,6 +219,7 @@ struct settings_registry {
     bool is_behind_proxy;               /* Clients log in through a reverse proxy. */
     bool has_node_proxy;                /* That proxy runs on every node. */
     char public_name[PROBE_HOST_BYTES]; /* The DNS name at which clients log in, or "". */
+    struct allowed_networks allowed_networks;
     size_t trusted_proxy_count;
     struct address trusted_proxies[ISSUER_TRUSTED_PROXIES_MAX];
     char client_url[PROBE_URL_BYTES]; /* The scheme, host and port that clients use, or "". */

@@ -14,6 +14,7 @@
 #include "supervisord/tools/admin/config/backup_reach.h"
 #include "supervisord/tools/admin/config/clients.h"
 #include "supervisord/tools/admin/config/disk.h"
+#include "supervisord/tools/admin/config/networks.h"
 #include "supervisord/tools/admin/config/protections.h"
 #include "supervisord/tools/admin/config/report.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -407,6 +408,9 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_paths(change, settings, err);
     if (r == 0)
         r = check_grants(change, settings, err);
+    if (r == 0 && settings_has_allowed_networks(settings) &&
+        !settings_has_allowed_networks(change->settings))
+        r = admin_networks_check_nodes(settings, err);
     if (r == 0)
         r = admin_apr1_check_run(call, &change->base, &change->files, settings, err);
     if (r == 0)

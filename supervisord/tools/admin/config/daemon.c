@@ -14,11 +14,12 @@
 #include "base/strbuf.h"
 #include "supervisord/settings/applied.h"
 
-#define OUTPUT_BYTES_MAX  (4 * 1024 * 1024)
-#define ARGUMENTS_MAX     8
-#define POLL_INTERVAL_MS  200
-#define EXIT_NO_DAEMON    3
-#define EXIT_PRECONDITION 6
+#define HEARTBEAT_TIMEOUT_NS (5 * NS_PER_S) /* reghad may just have started. */
+#define OUTPUT_BYTES_MAX     (4 * 1024 * 1024)
+#define ARGUMENTS_MAX        8
+#define POLL_INTERVAL_MS     200
+#define EXIT_NO_DAEMON       3
+#define EXIT_PRECONDITION    6
 
 /* `arguments` ends with NULL. If the program fails, `err` holds its output as one line. */
 static int run_program(const char *const *arguments, char **ret_output, struct err *err)
@@ -149,4 +150,24 @@ bool admin_daemon_are_nodes_at_least(const struct settings *settings, const char
 {
     return settings->node_count <= 1 ||
            admin_daemon_is_true(settings, "bundle admin at-least %s", release);
+}
+
+bool admin_daemon_find_unsupporting_node(const struct settings *settings, const char *query,
+                                         char ret_node[SETTINGS_NAME_BYTES])
+{
+    const struct monotime deadline = monotime_add(monotime_now(), HEARTBEAT_TIMEOUT_NS);
+
+    for (;; admin_daemon_pause()) {
+        CLEANUP(cleanup_free_string) char *answer = NULL;
+        struct err ignored_err;
+        const int r =
+            admin_daemon_command(settings, &answer, &ignored_err, "bundle admin %s", query);
+
+        if (r == -ECONNREFUSED || (r == 0 && strcmp(answer, "-\n") == 0))
+            return false;
+        const char *node = r == 0 ? answer : settings_get_local_node_name(settings);
+        snprintf(ret_node, SETTINGS_NAME_BYTES, "%.*s", (int)strcspn(node, "\n"), node);
+        if (monotime_is_deadline_reached(deadline, monotime_now()))
+            return true;
+    }
 }

@@ -35,4 +35,11 @@ int admin_daemon_reload(const struct settings *settings, bool have_secrets_chang
 /* Waits between two queries of a condition. */
 void admin_daemon_pause(void);
 
+/*
+ * Returns true if reghad keeps answering `bundle admin QUERY` with the name of a node that lacks a
+ * feature. Returns false if reghad is not running.
+ */
+bool admin_daemon_find_unsupporting_node(const struct settings *settings, const char *query,
+                                         char ret_node[SETTINGS_NAME_BYTES]);
+
 #endif

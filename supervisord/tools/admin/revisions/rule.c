@@ -47,7 +47,8 @@ static const struct row {
     {"registries.", ADMIN_RULE_SECRET, "environment"},
     {"registries.", ADMIN_RULE_KEEP,
      "name config follows command files local_files environment_file user backend credentials "
-     "anonymous_pull anonymous_repositories trusted_proxies token_lifetime require_login proxy_rules"},
+     "anonymous_pull anonymous_repositories trusted_proxies token_lifetime require_login proxy_rules "
+     "allowed_networks"},
     {"registries.", ADMIN_RULE_RESTORE,
      "mode share ready start_timeout drain_timeout stall_timeout handover publish bundle_wait "
      "on_transition"},

@@ -2,14 +2,10 @@
 #include "supervisord/tools/admin/users/grant_check.h"
 
 #include <errno.h>
-#include <string.h>
 
-#include "base/cleanup.h"
 #include "base/text/htpasswd.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
-
-#define HEARTBEAT_TIMEOUT_NS (5 * NS_PER_S) /* reghad may just have started. */
 
 static bool has_user_with_extended_grants(const struct admin_snapshot *files,
                                           const struct settings_registry *registry)
@@ -43,20 +39,12 @@ unsigned admin_grant_check_find_features(const struct admin_snapshot *files,
 
 int admin_grant_check_nodes(const struct settings *settings, struct err *err)
 {
-    const struct monotime deadline = monotime_add(monotime_now(), HEARTBEAT_TIMEOUT_NS);
+    char node[SETTINGS_NAME_BYTES];
 
-    for (;; admin_daemon_pause()) {
-        CLEANUP(cleanup_free_string) char *answer = NULL;
-        const int r = admin_daemon_command(settings, &answer, err, "bundle admin no-grants");
-
-        if (r == -ECONNREFUSED || (r == 0 && strcmp(answer, "-\n") == 0))
-            return 0;
-        const char *node = r == 0 ? answer : settings_get_local_node_name(settings);
-        if (monotime_is_deadline_reached(deadline, monotime_now()))
-            return err_set(
-                err, EPERM,
-                "node %.*s is down or runs an older release; several roles, --catalog and "
-                "anonymous_repositories need regha 0.3.0 on every node",
-                (int)strcspn(node, "\n"), node);
-    }
+    if (!admin_daemon_find_unsupporting_node(settings, "no-grants", node))
+        return 0;
+    return err_set(err, EPERM,
+                   "node %s is down or runs an older release; several roles, --catalog and "
+                   "anonymous_repositories need regha 0.3.0 on every node",
+                   node);
 }

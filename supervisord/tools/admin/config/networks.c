@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/tools/admin/config/networks.h"
+
+#include <errno.h>
+
+#include "base/strbuf.h"
+#include "supervisord/settings/syntax/edit.h"
+#include "supervisord/tools/admin/config/daemon.h"
+
+int admin_networks_edit(char **text, size_t registry_index, const struct allowed_networks *list,
+                        struct err *err)
+{
+    char path[64], value[2 * ALLOWED_NETWORKS_TEXT_BYTES], network[ADDRESS_TEXT_BYTES];
+    struct strbuf buf = strbuf_from_buffer(value, sizeof(value));
+
+    snprintf(path, sizeof(path), "registries[%zu].allowed_networks", registry_index);
+    if (!list->is_set)
+        return settings_edit_remove(text, path, err);
+    strbuf_add(&buf, "(");
+    for (size_t i = 0; i < list->count; i++)
+        strbuf_format(&buf, "%s \"%s\"", i > 0 ? "," : "",
+                      address_format(&list->networks[i], network));
+    strbuf_add(&buf, " )");
+    return settings_edit_set(text, path, value, err);
+}
+
+int admin_networks_check_nodes(const struct settings *settings, struct err *err)
+{
+    char node[SETTINGS_NAME_BYTES];
+
+    if (!admin_daemon_find_unsupporting_node(settings, "no-allowed-networks", node))
+        return 0;
+    return err_set(err, EPERM,
+                   "node %s is down or cannot enforce allowed_networks, which needs regha 0.5.0 "
+                   "and Linux 5.13 on every node",
+                   node);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* networks - sets a registry's allowed_networks, and checks that the nodes can enforce it. */
+#ifndef SUPERVISORD_ADMIN_CONFIG_NETWORKS_H
+#define SUPERVISORD_ADMIN_CONFIG_NETWORKS_H
+
+#include "supervisord/settings/settings.h"
+
+/*
+ * Writes `list` into the text of regha.conf, or removes the key if the list is not set. `text` and
+ * the result are those of settings_edit_set().
+ */
+int admin_networks_edit(char **text, size_t registry_index, const struct allowed_networks *list,
+                        struct err *err);
+
+/*
+ * Fails unless every node supports the key. admin_change_commit() calls this for a cluster's first
+ * list; call it earlier to fail before other work.
+ */
+int admin_networks_check_nodes(const struct settings *settings, struct err *err);
+
+#endif
