@@ -16,7 +16,7 @@ foreach(source ${sources})
       COMMAND regha-manual ${source} > ${page}.md)
     set(source ${CMAKE_CURRENT_BINARY_DIR}/${page}.md)
   endif()
-  add_custom_command(OUTPUT ${page} DEPENDS ${source} convert.cmake
+  add_custom_command(OUTPUT ${page} DEPENDS ${source} convert.cmake links.awk
     COMMAND ${CMAKE_COMMAND} -DLOWDOWN=${LOWDOWN} -DSOURCE=${source} -DPAGE=${page}
       -DVERSION=${PROJECT_VERSION} -DDATE=${date} -P ${CMAKE_CURRENT_SOURCE_DIR}/convert.cmake)
   list(APPEND pages ${CMAKE_CURRENT_BINARY_DIR}/${page})

@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Converts one Markdown page to a man page:
-#   cmake -DLOWDOWN=PROGRAM -DSOURCE=reghad.8.md -DPAGE=reghad.8 -DVERSION=1.0 -DDATE=2026-01-31 -P convert.cmake
+#   cmake -DLOWDOWN=PROGRAM -DSOURCE=$PWD/reghad.8.md -DPAGE=reghad.8 -DVERSION=1.0 -DDATE=2026-01-31 -P convert.cmake
 get_filename_component(name ${PAGE} NAME_WLE)
 string(TOUPPER ${name} title)
 string(REGEX MATCH "[1-8]$" section ${PAGE})
 
-# The page's header replaces the title line, and a terminal cannot follow a link to another file.
-file(READ ${SOURCE} text)
+execute_process(COMMAND awk -f links.awk ${SOURCE} WORKING_DIRECTORY ${CMAKE_CURRENT_LIST_DIR}
+  OUTPUT_VARIABLE text RESULT_VARIABLE status)
+if(NOT status EQUAL 0)
+  message(FATAL_ERROR "awk cannot convert the links of ${SOURCE}: ${status}")
+endif()
+# The page's header replaces the title line.
 string(REGEX REPLACE "^<!--[^\n]*\n# [^\n]*\n" "" text "${text}")
-string(REGEX REPLACE "\\[([^]\n]+)\\]\\(([.a-z0-9/_-]+\\.md|[.a-z0-9/_-]*#[a-z0-9_-]+)\\)" "\\1" text "${text}")
 file(WRITE ${PAGE}.in "${text}")
 
 # lowdown 0.10 lacks -t, and later versions still accept -T.

@@ -65,6 +65,15 @@ def check_man_pages(sources, built):
     return [line for line in (done.stdout + done.stderr).splitlines() if not HARMLESS.search(line)]
 
 
+def check_link_destinations(source, built):
+    """The man page must name another page at least as often as its source links to that page."""
+    text = re.sub(r"\\[&%]?", "", (built / source.stem).read_text())
+    links = re.findall(r"\]\((regha[\w.-]*)\.(\d)\.md", source.read_text())
+    for name, section in sorted(set(links)):
+        if text.count(f"{name}({section})") < links.count((name, section)):
+            yield f"{source}:1: the man page loses links to {name}({section})"
+
+
 def main(root, built):
     sources = sorted((root / "man").glob("*.md"))
     findings = [finding for page in (*sources, *root.glob("*.md"))
@@ -74,6 +83,7 @@ def main(root, built):
                  if not re.search(pattern, manual)]
     if shutil.which("mandoc") and shutil.which("lowdown"):
         findings += check_man_pages(sources, built)
+        findings += [finding for source in sources for finding in check_link_destinations(source, built)]
     else:
         print("skipped: the man pages, because mandoc or lowdown is missing")
     print("\n".join(findings))
