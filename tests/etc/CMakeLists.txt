@@ -26,3 +26,6 @@ set_tests_properties(etc/rpm PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
 add_test(NAME etc/nodelay COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/nodelay_test.py)
 set_tests_properties(etc/nodelay PROPERTIES LABELS "unit;plain" ENVIRONMENT LD_PRELOAD=$<TARGET_FILE:garage-nodelay>)
 set_property(TEST etc/completion APPEND PROPERTY ENVIRONMENT REGHA_BIN=${CMAKE_BINARY_DIR}/bin)
+add_test(NAME etc/site COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/site_test.py
+  ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+set_tests_properties(etc/site PROPERTIES TIMEOUT 2400 SKIP_RETURN_CODE 77 LABELS "slow;plain;computes")

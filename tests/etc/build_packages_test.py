@@ -92,6 +92,13 @@ class BuildPackages(unittest.TestCase):
         self.assertEqual(self.build("--self-contained", "--garage", "none", status=1), set())
         self.assertIn("needs exactly one garage_*.deb", self.errors)
 
+    def test_manual_is_packed_on_request(self):
+        (self.tree / "man/site").mkdir(parents=True)
+        for name, body in (("man/site/build.py", 'mkdir "$2"'), ("etc/build-version", "echo 1")):
+            (self.tree / name).write_text(f"#!/bin/sh\n{body}\n")
+            (self.tree / name).chmod(0o755)
+        self.assertEqual(self.build("--garage", "none", "--manual"), {"regha_1.deb", "manual_1.tar.gz"})
+
     def test_unknown_source_is_refused(self):
         self.assertEqual(self.build("--garage", "newest", status=2), set())
 

@@ -15,6 +15,7 @@ cd "$(dirname "$0")/.."
 [ "$2" != broken ]
 for file in "regha_$(etc/build-version).deb" "garage_$2.deb" "garage_$2.tar.gz"; do echo "$file" >"$file"; done
 if [ "$3" = --self-contained ]; then echo "$2" >components_all.txt; fi
+if [ "$4" = --manual ]; then touch manual_1.tar.gz; fi
 """
 LIBRARY_SOURCES = """#!/bin/sh
 grep -v outdated "$1" >"$2"
@@ -64,7 +65,7 @@ class BuildRelease(unittest.TestCase):
         (self.tree / "garage_local.deb").touch()
         self.assertEqual(self.build(), "")
         expected = {"regha-1.2.0.tar.gz", "regha_1.2.0.deb", "garage_crate.deb", "garage_crate.tar.gz"}
-        expected |= {"components_all.txt", "library-sources_all.tar"}
+        expected |= {"components_all.txt", "library-sources_all.tar", "manual_1.tar.gz"}
         self.assertEqual(self.files(), expected | {"SHA256SUMS"})
         verified = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.output, text=True)
         self.assertEqual({line.partition(":")[0] for line in verified.splitlines()}, expected)
