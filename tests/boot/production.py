@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The cluster of "A production cluster" in regha-install(7), made with that section's commands."""
+"""The cluster of "A production cluster" in regha-start(7), made with that section's commands."""
 
 import contextlib
 import dataclasses
@@ -22,9 +22,9 @@ from registry_client import RegistryClient
 from run import expect
 from traffic import in_namespace
 
-HEADING = "A PRODUCTION CLUSTER"
-COMMANDS = "".join(blocks(HEADING, "sh", guide.PAGE)).replace("\\\n", "").splitlines()
-(RULES,) = blocks(HEADING, "nginx", guide.PAGE)
+PAGE, HEADING = guide.PAGE.with_name("regha-start.7.md"), "A PRODUCTION CLUSTER"
+COMMANDS = "".join(blocks(HEADING, "sh", PAGE)).replace("\\\n", "").splitlines()
+(RULES,) = blocks(HEADING, "nginx", PAGE)
 DENIED_ADDRESS = "192.0.2.1"
 WEB_FILES = {"index.html": "<title>Registry</title>\n", "js/app.js": random.Random(0).randbytes(1_200_000).hex()}
 METADATA_DIRECTORY, BACKUP_DIRECTORY = "/srv/ssd", "/srv/backup"
