@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Converts the manual to HTML pages that need no server, with Sphinx.
 
-Sphinx's search finds pages, so each chapter of a man page becomes a page of its own.
+Sphinx's search finds pages, so each chapter of a long man page becomes a page of its own.
 """
 
 import argparse
@@ -17,7 +17,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 README = ROOT / "README.md"
 METRICS = ROOT / "man/regha-metrics.7.md"
 OTHER_DOCUMENTS = {ROOT / "NEWS.md": "news", ROOT / "tests/bench/README.md": "benchmarks"}
-FRONT_CHAPTERS = ("NAME", "SYNOPSIS", "DESCRIPTION", "SEE ALSO")
+FRONT_CHAPTERS = ("NAME", "SYNOPSIS", "DESCRIPTION")
+LONG_PAGE_WORDS = 2000
 LINK = re.compile(r"\[([^][]+)\]\(([^():#]*)(?:#([\w-]+))?\)")
 SKIPS_NUMBERS = r"queryTerm.match(/^\d+$/)"
 
@@ -47,6 +48,7 @@ class Document:
         self.chapters = {}
         self.anchors = set()
         self.title = ""
+        self.is_split = False
 
     def convert_link(self, link):
         text, path, anchor = link.groups()
@@ -62,9 +64,7 @@ class Document:
         anchor = anchor_of(heading)
         if level == 1:
             self.title, anchor = heading, "top"
-        elif level == 2 and heading in FRONT_CHAPTERS:
-            self.current = self.front
-        elif level == 2 and self.path.parent.name == "man":
+        elif level == 2 and self.is_split and heading not in FRONT_CHAPTERS:
             self.current = self.chapters[heading] = []
             heading += f" · {self.title}"
         if self.current is not self.front:
@@ -75,6 +75,8 @@ class Document:
         self.current.append(f"{'#' * level} {heading}")
 
     def read(self, text):
+        self.is_split = self.path.parent.name == "man" and len(text.split()) > LONG_PAGE_WORDS
+        text = re.sub(r"(?m)^## SEE ALSO\n[^#]*", "", text)  # The sidebar lists all pages.
         in_code = False
         for line in text.splitlines():
             if line.lstrip().startswith("```"):

@@ -26,8 +26,9 @@ class Site(unittest.TestCase):
 
     def search(self, query):
         command = [*CHROMIUM, f"--user-data-dir={self.directory}/{query}", f"file://{self.site}/search.html?q={query}"]
-        page = subprocess.run(command, capture_output=True, text=True, check=True).stdout
-        return re.findall(r'href="([\w-]+)\.html[^"]*" data-score', page)
+        done = subprocess.run([*command, "--enable-logging=stderr"], capture_output=True, text=True, check=True)
+        self.assertNotIn("Uncaught", done.stderr)
+        return re.findall(r'href="([\w-]+)\.html[^"]*" data-score', done.stdout)
 
     def test_search_finds_a_generated_metric(self):
         self.assertIn("regha-metrics-7_fields-and-metrics", self.search("regha_peers_expected"))
