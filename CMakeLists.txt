@@ -49,7 +49,6 @@ pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 pkg_check_modules(APRUTIL REQUIRED apr-util-1)
 find_library(APRUTIL_LIBRARY aprutil-1 HINTS ${APRUTIL_LIBRARY_DIRS} REQUIRED)
 if(BUILD_TESTING)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
   if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2) # cmocka 1 lacks the successors of the deprecated macros.
     target_compile_definitions(PkgConfig::CMOCKA INTERFACE CMOCKA_DISABLE_DEPRECATION_WARNINGS)

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Each directory lists the tests of the product directory with the same name. README.md explains
 # the labels.
+add_executable(Python3::Interpreter IMPORTED)
+set_target_properties(Python3::Interpreter PROPERTIES IMPORTED_LOCATION ${CMAKE_CURRENT_SOURCE_DIR}/python)
 foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrrp vrrp/net probes registry-launcher)
   add_subdirectory(${folder})
 endforeach()
@@ -47,5 +49,8 @@ if(ACTIONLINT)
   file(GLOB workflows CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/.github/workflows/*.yml)
   add_test(NAME lint/workflows COMMAND ${ACTIONLINT} ${workflows})
   set_tests_properties(lint/workflows PROPERTIES LABELS "unit;plain")
+endif()
+if(NOT REGHA_SANITIZE) # Some tests do not exist under sanitizers.
+  regha_lint(registered registered.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 endif()
 regha_lint(levels levels.py ${CMAKE_CTEST_COMMAND} ${CMAKE_BINARY_DIR})

@@ -10,7 +10,7 @@ from check_run import last, run
 from vrrp.stalls import Stalls
 
 PYTEST = (sys.executable, "-m", "pytest")
-TESTS_FAILED = 1  # pytest's exit status
+TESTS_FAILED, ALL_SKIPPED = 1, 77  # pytest's exit statuses
 FAILOVER_STALL_S = 0.2  # two advertisement intervals
 
 
@@ -65,7 +65,7 @@ def job(path, seconds, *options, label="", **environment):
         failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
         if failures:
             summary.say(last(output, 150))
-        if not cases or status != (TESTS_FAILED if failures else 0):
+        if not cases or status not in ((TESTS_FAILED,) if failures else (0, ALL_SKIPPED)):
             summary.fail(name, f"status {status}{last(output, 30)}")
 
     return name, steps

@@ -8,6 +8,7 @@ import signal
 import pytest
 
 FAILED_STEP = pytest.StashKey[str]()
+SKIPPED = 77
 END_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 # The other directories have programs for ctest. tests/boot is collected only if it is named.
@@ -34,6 +35,14 @@ def interrupt(*_):
 def pytest_sessionstart():
     for number in END_SIGNALS:
         signal.signal(number, interrupt)
+
+
+def pytest_sessionfinish(session, exitstatus):
+    """A run that has skipped all its scenarios has not passed."""
+    results = session.config.pluginmanager.get_plugin("terminalreporter").stats
+    is_all_skipped = "skipped" in results and "passed" not in results
+    if exitstatus == pytest.ExitCode.OK and is_all_skipped and not session.config.getoption("setupplan"):
+        session.exitstatus = SKIPPED
 
 
 @pytest.hookimpl(hookwrapper=True)

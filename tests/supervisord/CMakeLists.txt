@@ -60,10 +60,10 @@ regha_test(supervisord/issuer/grant supervisord_issuer_pure)
 regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)
 add_test(NAME supervisord/issuer/browser COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/browser_test.py ${CMAKE_BINARY_DIR}/bin OwnPage.test_same_origin)
+  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/browser_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/issuer/browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
 add_test(NAME supervisord/issuer/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/program_test.py ${CMAKE_BINARY_DIR}/bin Grants Logins)
+  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/program_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/issuer/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME supervisord/admin/tls COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/admin/tls_test.py ${CMAKE_BINARY_DIR}/bin)
@@ -131,15 +131,14 @@ add_test(NAME lab/setup_with_a_join_file COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_a_join_file)
 set_tests_properties(lab/setup_with_a_join_file PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
 
-# tests/lab/long runs all cases.
 add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin Directories Guards Checks SoftMounts Rebuild Moves SecondSite Buckets ListDownloads KillsInDirectories)
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
 add_test(NAME supervisord/backup/air_gap COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/air_gap_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/backup/air_gap PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin Rebuilds Drills Takeovers Promotions WayBack RebuildsFromBuckets)
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_test(NAME supervisord/backup/versions COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/backup/versions_test.py ${CMAKE_BINARY_DIR}/bin)
@@ -151,12 +150,6 @@ regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
-# tests/lab/long runs all cases of these tests.
-set(lock_cases OnGarage WithClock Recovery OnVersionedCeph.test_ceph_needs_no_setting_and_its_runs_leave_nothing_behind)
-set(verify_cases Minio3 Garage2 FaultyStore)
-set(uploads_cases Minio3 Garage2 FaultyStore)
-set(undelete_cases InBucket Minio3.test_every_way_of_removal_can_be_undone)
-set(unreadable_cases Minio Directory Guards)
 foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays)
   get_filename_component(name ${path} NAME)
   add_library(${name} MODULE ${path}.c)
@@ -166,22 +159,24 @@ foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays)
 endforeach()
 target_link_libraries(intercept PRIVATE ${CMAKE_DL_LIBS})
 target_link_libraries(random_delays PRIVATE ${CMAKE_DL_LIBS})
+foreach(name undelete unreadable uploads verify lock)
+  set(${name}_options --short)
+endforeach()
 foreach(name inventory race reports retention undelete unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
-    ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_cases})
+    ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_options})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
 add_test(NAME supervisord/gc/model COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/model_test.py)
 set_tests_properties(supervisord/gc/model PROPERTIES TIMEOUT 900 LABELS "slow;plain;computes")
 add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin
-  -k OnGarage.test_frees_space_under_an_object_quota -k without_a_record -k undo_period -k free_inode)
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_executable(store_driver gc/store_driver.c)
 target_link_libraries(store_driver PRIVATE store distribution strict)
 set_target_properties(store_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_test(NAME supervisord/gc/store COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin Directory FaultyStore Minio)
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin --short)
 set_tests_properties(supervisord/gc/store PROPERTIES TIMEOUT 600 LABELS "slow;sanitized")
 add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)

@@ -12,7 +12,7 @@ import pytest
 from lab import ROOT
 
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
-          "tests/vrrp/stalls.py")
+          "tests/vrrp/stalls.py", "tests/python")
 TOY = """
 import os, signal, time
 import pytest
@@ -48,6 +48,15 @@ def test_terminated(resource):
 
 def test_after_terminated():
     pass
+"""
+SCRIPT = """
+import suite, unittest
+class New(unittest.TestCase):
+    def test_short(self): pass
+    def test_slow(self): self.fail()
+@unittest.skip("needs a program")
+class Absent(New): pass
+suite.main(long=["*.test_slow"])
 """
 CHECK = """
 import os, sys, check_pytest, check_run
@@ -89,6 +98,19 @@ def test_long_passes_with_the_steps_that_it_needs(tree):
 def test_long_fails_with_a_scenario(tree):
     status, output = run(tree, "tests/lab/long", "toy_test", BROKEN="1")
     assert status == 1 and "as intended" in output and output.endswith("0 passed, 2 failed\n"), output
+
+
+def test_file_with_only_skipped_scenarios_has_not_passed(tree):
+    (tree / "tests/lab/toy/toy_test.py").write_text(TOY + "pytestmark = pytest.mark.skip")
+    status, output = run(tree, "tests/lab/long", "lab/toy")
+    assert status == 1 and "SKIPPED -m pytest" in output and "\n0 passed" in output, output
+    assert check(tree, "figure")[1].endswith("0 passed, 0 failed, 1 skipped\n")
+
+
+@pytest.mark.parametrize(("words", "expected"), [([], 1), (["--short"], 0), (["Absent"], 77), (["-k", "typo"], 77)])
+def test_script_discovers_its_cases(words, expected):
+    status, output = run("/", ROOT / "tests/python", "-c", SCRIPT, *words)
+    assert status == expected, output
 
 
 def test_long_fails_without_a_match(tree):

@@ -24,6 +24,7 @@ from one_node import CONFIG_YML, REGHA_CONF, shell
 import intercept
 import pretended
 import real
+import suite
 import unreliable
 
 # isort: split
@@ -1627,9 +1628,21 @@ class KillsOfMovesToBuckets(InBuckets):
             self.assertTrue(f":{port}" in CONFIG_YML.read_text() and not is_frozen())
 
 
+LONG = [
+    "LongOutages",
+    "LongOutagesOfMounts",
+    "RemoteTarget",
+    "OldVersions",
+    "BackupOnGarage",
+    "SecondSiteInBuckets",
+    "KillsWithLargeLayers",
+    "KillsInBuckets",
+    "KillsOfMovesToBuckets",
+]
+
 if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
     real.is_installed("garage")  # The first call may need the network.
     one_node.enter()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=LONG)

@@ -6,7 +6,6 @@ import pathlib
 import re
 import subprocess
 import sys
-import unittest
 
 import one_node
 from one_node import CONFIG_YML, REGHA_CONF, shell
@@ -15,6 +14,8 @@ from program_test import BIN, BehindProxy, Case, admin, content, pullable_tags, 
 # isort: split
 import pretended
 import real
+import suite
+import upgrade
 
 NAME, OTHER_VIP = "registry.example.org", "192.0.2.101"
 CA, CERTIFICATE = REGHA_CONF.with_name("ca.crt"), CONFIG_YML.with_name("tls.crt")
@@ -425,11 +426,11 @@ class WayBack(TwoSites):
         self.assertNotRegex(CONFIG_YML.read_text() + REGHA_CONF.read_text(), "readonly|follow")
 
 
-@unittest.skipUnless("REGHA_FORMER_BIN" in os.environ, "REGHA_FORMER_BIN must name the programs of 0.3.0")
 class FormerRelease(TwoSites):
     @staticmethod
     def former(*words, **options):
-        return one_node.run(pathlib.Path(os.environ["REGHA_FORMER_BIN"], "regha-admin"), *words, **options)
+        build = upgrade.build(os.environ.get("REGHA_FORMER", "6e95bff9"), "regha-admin")
+        return one_node.run(build / "bin/regha-admin", *words, **options)
 
     def test_former_release_follows_and_writes_until_a_takeover(self):
         self.former("backup")
@@ -491,4 +492,4 @@ if __name__ == "__main__":
         sys.exit(77)
     real.is_installed("garage")  # The first call may need the network.
     one_node.enter()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=["FormerRelease"])

@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 import real
+import suite
 from pretended import Reghad, Rule, data
 
 
@@ -188,6 +189,15 @@ class OnMinio(OnSmallDisk):
         self.frees_space()
 
 
+LONG = [
+    "OnCeph",
+    "OnMinio",
+    "OnGarage.*_a_size_quota",
+    "OnGarage.*_some_of_its_objects",
+    "OnGarage.test_the_claim_*",
+    "InDirectory.*_a_free_block",
+]
+
 if __name__ == "__main__":
     if os.geteuid() != 0 or not all(map(real.is_installed, real.STORES)):
         print("skipped: needs root, Garage, Ceph and MinIO")
@@ -195,4 +205,4 @@ if __name__ == "__main__":
     if "REGHA_OWN_MOUNTS" not in os.environ:
         os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "REGHA_OWN_MOUNTS": ""})
     PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
-    unittest.main()
+    suite.main(long=LONG)

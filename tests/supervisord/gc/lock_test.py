@@ -13,6 +13,7 @@ import time
 import unittest
 
 import real
+import suite
 from pretended import DAY, Bucket, Reghad, Rule, data, error
 
 OLDEST_TAG = "repositories/ci/_manifests/tags/b0/current/link"
@@ -325,4 +326,4 @@ class Recovery(WithGarbage):
 if not real.is_installed("garage"):
     print("skipped: Garage is not installed")
     sys.exit(77)
-unittest.main()
+suite.main(long=["OnCeph", "OnVersionedCeph.test_of_two_collectors_*"])

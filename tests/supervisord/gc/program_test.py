@@ -15,6 +15,7 @@ import time
 import unittest
 
 import real
+import suite
 from pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -565,4 +566,4 @@ class InBucket(Either, unittest.TestCase):
         self.assertIn(data(self.garbage), self.store.keys())
 
 
-unittest.main()
+suite.main()

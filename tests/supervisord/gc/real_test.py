@@ -16,6 +16,7 @@ import threading
 import unittest
 
 import real
+import suite
 from pretended import IMAGE, Reghad, data, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -360,4 +361,4 @@ class Distribution3(EitherRegistry, Case):
 if not real.find_minio():
     print("skipped: MinIO is not installed; tests/lab/kit/minio.py builds it")
     sys.exit(77)
-unittest.main()
+suite.main()

@@ -13,6 +13,7 @@ import time
 import unittest
 
 import real
+import suite
 from pretended import IMAGE, SIZES, Bucket, Reghad, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -281,4 +282,4 @@ class Usage(Case):
         self.assertIn("pull-through", self.run_job("gc").report.reason)
 
 
-unittest.main()
+suite.main()

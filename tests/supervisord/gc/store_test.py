@@ -16,6 +16,7 @@ import unittest
 
 import pretended
 import real
+import suite
 
 DRIVER = pathlib.Path(sys.argv.pop(1)).resolve().parent / "tests/store_driver"
 Result = collections.namedtuple("Result", "error progress_count message")
@@ -186,4 +187,4 @@ class FaultyStore(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main(long=["Ceph", "Garage"])

@@ -12,6 +12,7 @@ import time
 import unittest
 
 import real
+import suite
 from pretended import DAY, LAST_RUN, Bucket, Folder, Reghad, Restore, Rule, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -429,4 +430,4 @@ for kind, version in itertools.product(("directory", "minio", "garage"), (2, 3))
     globals()[name] = type(name, (Real, unittest.TestCase), {"kind": kind, "version": version})
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main(long=["InFolder", "Directory[23]", "Garage[23]", "Minio2", "Minio3.test_the_last_repository_*"])

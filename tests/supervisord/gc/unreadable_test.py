@@ -12,6 +12,7 @@ import tempfile
 import unittest
 
 import real
+import suite
 from pretended import IMAGE, Bucket, Handler, Reghad, data, error, revision
 
 BIN = pathlib.Path(sys.argv.pop(1)).resolve()
@@ -291,4 +292,4 @@ class SlowGuards(FaultyStore):
         self.assertEqual(before - self.store.keys(), {data(self.layer)})
 
 
-unittest.main()
+suite.main(long=["Garage", "GarageWithRegistry3", "SlowGuards"])

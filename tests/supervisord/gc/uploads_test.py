@@ -12,6 +12,7 @@ import unittest
 import urllib.parse
 
 import real
+import suite
 from pretended import DAY, Bucket, Reghad, data, error
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -190,4 +191,4 @@ class FaultyStore(Case):
         self.assertEqual((self.run_job(), self.store.uploads), ((1, 1005), {}))
 
 
-unittest.main()
+suite.main(long=["Minio2", "Garage3", "Ceph[23]"])

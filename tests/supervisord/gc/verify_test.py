@@ -15,6 +15,7 @@ import time
 import unittest
 
 import real
+import suite
 from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -305,4 +306,4 @@ class FaultyStore(unittest.TestCase):
         self.assertGreater(time.monotonic() - begun, 0.75)
 
 
-unittest.main()
+suite.main(long=["Minio2", "Garage3", "Ceph[23]", "Directory[23]"])

@@ -139,4 +139,4 @@ if os.geteuid() != 0 or not shutil.which("chromium"):
     print("skipped: needs root and chromium")
     sys.exit(77)
 engines.unpack("nginx", "nginx")  # This needs the network, which main() leaves.
-main()
+main(long=["OwnPage.test_other_origin_*", "OwnPage.test_reader_*", "OwnPageWithDistribution3", "Joxit*"])

@@ -21,6 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests/lab/kit"), str(ROOT / "tests/supervisord/gc")]
 import lab  # noqa: E402
 import real  # noqa: E402
+import suite  # noqa: E402
 from machine import wait_for  # noqa: E402
 from pretended import message, text  # noqa: E402
 from token_client import TokenClient  # noqa: E402
@@ -39,7 +40,7 @@ OUTCOMES = ("accepted", "anonymous", "no_credentials", "rejected", "repeated", "
 LIMITS = ("connections", "address_connections", "time", "scopes")
 
 
-def main():
+def main(long=()):
     """Runs the tests in their own namespaces, in which the VIP is a local address."""
     if os.geteuid() != 0:
         print("skipped: needs root")
@@ -54,7 +55,7 @@ def main():
         ip link add lan type veth peer name far; for link in lan far; do ip link set $link addrgenmode none; done
         for link in lo lan far; do ip link set $link up; done
         ip address add 192.0.2.11/24 dev lan; ip address add {VIP}/24 dev lan""")
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=long)
 
 
 def shell(script):

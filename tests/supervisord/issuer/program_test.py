@@ -229,4 +229,4 @@ class FormerIssuer(Case):
         self.assertEqual(client().ask(*scopes).status, 401)
 
 
-main()
+main(long=["Load", "FormerIssuer"])

@@ -1,0 +1,32 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Fails if neither ctest nor tests/lab/long runs a test file, or its long cases. Usage: registered.py ROOT BUILD"""
+
+import pathlib
+import re
+import sys
+
+# pytest discovers the first two, and the third needs another preset.
+OTHER_DIRECTORIES = ("tests/lab/", "tests/boot/", "tests/fuzz/")
+
+
+def read_ctest_files(directory):
+    text = (directory / "CTestTestfile.cmake").read_text()
+    return text + "".join(read_ctest_files(directory / name) for name in re.findall(r'subdirs\("(.*)"\)', text))
+
+
+def check(root, build):
+    ctest, long = read_ctest_files(build / "tests"), (root / "tests/lab/long").read_text()
+    registrations = {".py": ctest + long, ".c": (build / "compile_commands.json").read_text()}
+    for path in sorted((root / "tests").rglob("*_test.*")):
+        name = str(path.relative_to(root))
+        if path.suffix not in registrations or name.startswith(OTHER_DIRECTORIES):
+            continue
+        if name not in registrations[path.suffix]:
+            yield f"{name}: nothing runs this file; add it to CMakeLists.txt or tests/lab/long"
+        elif re.search(rf'{re.escape(name)}".*"--short"', ctest) and name not in long:
+            yield f"{name}: nothing runs its long cases; add the file to tests/lab/long"
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(check(*map(pathlib.Path, sys.argv[1:]))) or None)
