@@ -16,7 +16,7 @@ from run import ROOT, say
 
 pytestmark = pytest.mark.long
 
-ADOPT, IMPORT = blocks("Take over in place", "sh", ROOT / "man/regha-install.7.md")
+ADOPT, IMPORT = blocks("Take over in place", "sh", ROOT / "man/regha-legacy.7.md")
 LOGIN = ("alice", "old$ecret")
 HTPASSWD, OLD_DIRECTORY = "/etc/docker/registry/htpasswd", "/var/lib/docker-registry"
 USERS = "alice:$2b$05$bpY7SyQMyDZQaZzxN.ba4eH8Ay87fQyyQNWAZLedJmqVovK0wSHl.\n"

@@ -253,7 +253,7 @@ def test_take_over(cluster):
     first = cluster.nodes["n1"]
     images, servers = push_images(cluster, "kept"), cluster.on_all(lambda node: node.pid("garage"))
     with under_load(cluster):
-        follow("Take over Garage", first)
+        follow("Manage Garage yourself", first)
     first.shell("sed -i /block_size/d /etc/garage.toml; reghactl setup --yes; ! grep block_size /etc/garage.toml")
     layout = first.shell("garage layout show")
     first.shell("reghactl node remove n3")

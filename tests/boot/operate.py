@@ -15,6 +15,7 @@ from traffic import Traffic
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
 OPERATE = ROOT / "man/regha-operate.7.md"
 RECOVER = ROOT / "man/regha-recover.7.md"
+LEGACY = ROOT / "man/regha-legacy.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
 # Root's own state, the files of one node, and saved copies
@@ -22,7 +23,7 @@ LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup
 
 
 def section(heading, page=None):
-    text = page.read_text() if page else OPERATE.read_text() + RECOVER.read_text()
+    text = page.read_text() if page else OPERATE.read_text() + RECOVER.read_text() + LEGACY.read_text()
     match = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
     expect(match, f"the guide has no heading {heading}")
     return match[1]

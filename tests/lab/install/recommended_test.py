@@ -17,7 +17,6 @@ from default_cluster import USER, DefaultCluster, RolesCluster
 from machine import wait_for
 from pulling_client import PullingClient
 from real_clients import REFUSAL, RealClient
-from recipe import OPERATE
 from shared_config import REGHA_CONF, files_of, path_of, run
 
 pytestmark = pytest.mark.cluster(make=DefaultCluster, fresh=True)
@@ -25,7 +24,8 @@ pytestmark = pytest.mark.cluster(make=DefaultCluster, fresh=True)
 
 def turn_on_roles(node):
     """Returns the output of the guide's preview and of its command."""
-    lines = "".join(guide.blocks("TURN ON THE RECOMMENDED SETTINGS", page=OPERATE)).splitlines()
+    page = guide.PAGE.with_name("regha-legacy.7.md")
+    lines = "".join(guide.blocks("TURN ON THE RECOMMENDED SETTINGS", page=page)).splitlines()
     return [run(node, *line.split()[1:]) for line in lines]
 
 
