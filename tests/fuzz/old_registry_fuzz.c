@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/setup/compose/override.h"
 #include "supervisord/tools/setup/source/config.h"
 #include "supervisord/tools/setup/source/nginx.h"
 #include "supervisord/tools/setup/source/starter.h"
@@ -29,7 +30,8 @@ static void read_nginx(const char *text)
     struct err err;
 
     if (setup_nginx_syntax_parse(text, arena, &root, &err) == 0 &&
-        setup_nginx_find_site(root, &backend, arena, &site, &err) == 1)
+        setup_nginx_find_site(root, &backend, &(struct setup_losses){.arena = arena}, &site,
+                              &err) == 1)
         assert(site.port != 0 && site.file[0] == '/' &&
                (!site.users_path || site.users_path[0] == '/'));
     arena_free(arena);
@@ -48,6 +50,27 @@ static void read_container(const char *text)
         assert(mount.host_path[0] == '/');
     (void)setup_inspect_find_published_port(&container, 5000, &host);
     (void)setup_inspect_has_address(&container, host);
+    (void)setup_inspect_publishes(&container, 443);
+}
+
+static void read_compose_project(const char *text)
+{
+    const struct setup_inspect container = {.image = "registry:2"};
+    const struct yaml_tree_node *root = NULL;
+    struct setup_starter_project_unit unit;
+    struct arena *arena = arena_new();
+    struct err err;
+
+    (void)setup_starter_starts_project(text, "/srv", "/srv/compose.yml", &unit);
+    const int r = yaml_tree_parse(text, strlen(text), arena, &root, &err);
+    for (unsigned relay = 0; r == 0 && relay < SETUP_COMPOSE_RELAY_COUNT; relay++) {
+        const struct setup_compose_override_input input = {root, &container, "5000",
+                                                           (const char *[]){NULL}};
+        struct setup_compose_plan plan = {.service = "r", .container = "c", .relay = relay};
+
+        (void)setup_compose_override_plan(&input, &plan, &err);
+    }
+    arena_free(arena);
 }
 
 /* A semicolon ends config.yml and each variable. */
@@ -73,6 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length)
 
     read_nginx(text);
     read_container(text);
+    read_compose_project(text);
     (void)setup_starter_starts_container(text, "docker", "registry");
     read_settings(text);
     return 0;

@@ -97,6 +97,7 @@ add_test(NAME lab/setup_port_filter COMMAND Python3::Interpreter
 set_tests_properties(lab/setup_port_filter PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
 regha_test(supervisord/setup/firewalld setup)
 regha_test(supervisord/setup/source setup)
+regha_test(supervisord/setup/compose setup)
 regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")

@@ -61,8 +61,8 @@ struct setup_choices {
     bool uses_node_proxy;                                /* False leaves the proxy as it is. */
     char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */
 
-    const struct setup_adoption *adoption; /* NULL unless `reghactl adopt` founds the cluster. */
-    const struct setup_drill *drill;       /* NULL unless the new cluster is one. */
+    struct setup_adoption *adoption; /* NULL unless `reghactl adopt` founds the cluster. */
+    const struct setup_drill *drill; /* NULL unless the new cluster is one. */
     bool is_correction; /* This cluster replaces a draft, which other nodes may still run. */
     /* The backup directory of that draft, or "". This cluster may take its snapshots over. */
     char former_backup_location[SETUP_ANSWERS_DIRECTORY_BYTES];

@@ -10,6 +10,8 @@
 struct setup_adopt_options {
     const char *source, *users_path; /* NULL if not given. */
     bool allows_open_access, keeps_apr1, uses_node_proxy, skips_broken_images, cuts_over;
+    const char *proxy_url, *proxy_addresses, *proxy_login_path, *proxy_code, *allowed_networks;
+    bool allows_bypass, changes_compose, drops_rules;
 };
 
 struct setup_options {

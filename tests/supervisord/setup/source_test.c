@@ -12,7 +12,9 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/setup/adopt/names.h"
+#include "supervisord/tools/setup/adopt/reply.h"
 #include "supervisord/tools/setup/source/config.h"
 #include "supervisord/tools/setup/source/nginx.h"
 #include "supervisord/tools/setup/source/starter.h"
@@ -88,6 +90,7 @@ static void test_other_settings_are_refused_with_the_reason(void **unused)
 {
     static const char *const cases[][2] = {
         {"REGISTRY_PROXY_REMOTEURL=https://registry.example.org", "pull-through cache"},
+        {"REGISTRY_HTTP_NET=unix", "Unix socket"},
         {"REGISTRY_HTTP_TLS_CLIENTCAS=[/certs/ca.crt]", "client certificates"},
         {"REGISTRY_HTTP_TLS_LETSENCRYPT_CACHEFILE=/cache", "certbot"},
         {"REGISTRY_AUTH={silly: {realm: a, service: b}}", "neither htpasswd nor token"},
@@ -173,8 +176,8 @@ static bool is_registry(const void *owner, const char *host, uint16_t port)
     return strcmp(host, "127.0.0.1") == 0 && port == 5000;
 }
 
-static int find_site(void **arena, const char *in_main_file, const char *in_site_file,
-                     struct setup_nginx_site *site, struct err *err)
+static int inspect_site(struct setup_losses *losses, const char *in_main_file,
+                        const char *in_site_file, struct setup_nginx_site *site, struct err *err)
 {
     const struct setup_nginx_directive *root;
     char dump[2048];
@@ -184,10 +187,79 @@ static int find_site(void **arena, const char *in_main_file, const char *in_site
              "http { upstream backend { server 127.0.0.1:5000; } include sites/*; %s }\n\n"
              "# configuration file /etc/nginx/sites/registry:\n%s\n",
              in_main_file, in_site_file);
-    const int r = setup_nginx_syntax_parse(dump, *arena, &root, err);
+    const int r = setup_nginx_syntax_parse(dump, losses->arena, &root, err);
     return r < 0 ? r
                  : setup_nginx_find_site(root, &(struct setup_nginx_backend){NULL, is_registry},
-                                         *arena, site, err);
+                                         losses, site, err);
+}
+
+static int find_site(void **arena, const char *in_main_file, const char *in_site_file,
+                     struct setup_nginx_site *site, struct err *err)
+{
+    return inspect_site(&(struct setup_losses){.arena = *arena}, in_main_file, in_site_file, site,
+                        err);
+}
+
+static void test_every_loss_is_listed(void **arena)
+{
+    /* The http block, the server block, and the losses. "!" marks a rule. */
+    static const char *const cases[][3] = {
+        {"sendfile on; types { text/html html; } gzip on;", LOGIN "location / { " PASS " }", ""},
+        {"",
+         "location / { root /www; } location /v2/ { allow 10.0.0.1; deny all; limit_except GET { " LOGIN
+         "} " PASS "}",
+         "location /|!allow 10.0.0.1|!deny all|!limit_except GET, with auth_basic_user_file users"},
+        {"geo $realm { default on; }",
+         "auth_basic $realm; auth_basic_user_file u; location / { " PASS "}",
+         "!auth_basic $realm, so only some requests need a login"},
+        {"map $host $b { default backend; }", "location / { deny all; proxy_pass http://$b; }",
+         "proxy_pass http://$b|!deny all"},
+        {"", "set $b 127.0.0.1; location / { proxy_pass http://$b:5000; }",
+         "set $b|proxy_pass http://$b:5000"},
+        {"", "listen 8443 ssl; listen [::]:443 ssl proxy_protocol; location / { " PASS "}",
+         "listen 8443 ssl|listen [::]:443 ssl proxy_protocol"},
+        {"server { listen 81; location / { deny all; " PASS "} }", "location / { " PASS "}",
+         "a further site for the registry, on port 81|!deny all"},
+        {"auth_gss on;", "location / { proxy_method GET; " PASS "}",
+         "!proxy_method GET|!auth_gss on"},
+        {"", "if ($http_token != secret) { return 403; } location / { " PASS "}",
+         "!if ($http_token, with return 403"},
+    };
+    struct setup_nginx_site site;
+    char server[1024], text[1024];
+    struct err err;
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        struct setup_losses losses = {.arena = *arena};
+        struct strbuf list = strbuf_from_buffer(text, sizeof(text));
+
+        snprintf(server, sizeof(server), "server { " TLS " %s }", cases[i][1]);
+        assert_int_not_equal(inspect_site(&losses, cases[i][0], server, &site, &err), 0);
+        for (const struct setup_loss *loss = losses.first; loss; loss = loss->next)
+            strbuf_add_item(&list, "|", "%s%s", loss->kind == SETUP_LOSS_RULE ? "!" : "",
+                            strchr(loss->text, ' ') + 1);
+        assert_string_equal(text, cases[i][2]);
+    }
+}
+
+static void test_only_the_code_proves_that_a_proxy_reaches_the_cluster(void **unused)
+{
+    static const struct {
+        struct setup_adopt_reply reply;
+        enum setup_adopt_reply_verdict verdict;
+    } cases[] = {
+        {{401, .has_code = true}, SETUP_ADOPT_REPLY_FROM_CLUSTER},
+        {{503, .has_code = true}, SETUP_ADOPT_REPLY_NO_BACKEND},
+        {{401, .has_api_header = true}, SETUP_ADOPT_REPLY_NEEDS_LOGIN},
+        {{401, .body = "{\"errors\":[{\"code\":\"UNAUTHORIZED\""}, SETUP_ADOPT_REPLY_FROM_REGISTRY},
+        {{200, .body = "{}"}, SETUP_ADOPT_REPLY_FROM_REGISTRY},
+        {{200, .body = "<html>"}, SETUP_ADOPT_REPLY_OTHER_SITE},
+        {{.status = 403}, SETUP_ADOPT_REPLY_DENIED},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+        assert_int_equal(setup_adopt_reply_classify(&cases[i].reply), cases[i].verdict);
 }
 
 static void test_a_site_with_tls_and_a_login_is_replaced(void **arena)
@@ -291,6 +363,8 @@ int main(void)
         cmocka_unit_test(test_a_docker_container_shows_its_mounts_and_ports),
         cmocka_unit_test(test_only_a_unit_that_starts_the_container_counts),
         cmocka_unit_test(test_a_site_with_tls_and_a_login_is_replaced),
+        cmocka_unit_test(test_every_loss_is_listed),
+        cmocka_unit_test(test_only_the_code_proves_that_a_proxy_reaches_the_cluster),
         cmocka_unit_test(test_a_site_that_does_more_is_refused),
     };
 

@@ -6,7 +6,7 @@ import os
 import shutil
 import sys
 
-from adoption_test import CLOSED_CONFIG, HTPASSWD, LOGIN, OLD, OPEN_CONFIG, USERS, OldNode
+from adoption_test import CLOSED_CONFIG, CONF, HTPASSWD, LOGIN, OLD, OPEN_CONFIG, USERS, OldNode
 from names_test import run_cases
 from program_test import ADDRESS, NODE, images, wait_for
 
@@ -21,6 +21,8 @@ TOKEN_AUTH = """auth:
     rootcertbundle: /etc/ssl/own.crt
 """
 APR1_USER = "carol:$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0\n"
+PROXY = f"{NODE}:8443"
+PROXY_PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "front_proxy.py")
 
 
 class SwitchingNode(OldNode):
@@ -47,6 +49,15 @@ class SwitchingNode(OldNode):
     def stop_old(self):
         self.shell("kill $(cat /run/test/old.pid); rm /run/test/old.pid")
         wait_for("the end of the old registry", lambda: not self.is_listening(), 30)
+
+    def set_proxy(self, backend="http://127.0.0.1:5000", login=LOGIN, denies=False):
+        self.write("proxy.json", json.dumps({"backend": backend, "login": login, "denies": denies}))
+        if not self.exists("/run/test/proxy.pid"):
+            self.shell(f"{sys.executable} {PROXY_PROGRAM} proxy.json >/dev/null 2>&1 & echo $! >/run/test/proxy.pid")
+            wait_for("the proxy", lambda: self.shell("ss -Hltn sport 8443"), 30)
+
+    def record(self):
+        return json.loads(self.shell("cat $(find /etc/regha /var/lib -name adoption.json)"))
 
     def line(self, options="", source=None):
         return (
@@ -131,6 +142,7 @@ def the_cutover_has_every_change_and_is_not_repeated(node):
     assert "add --cutover" in node.ctl(node.line())
     assert node.old_files() == before and node.read(HTPASSWD) == USERS
     assert ACME in node.shell("cat /etc/regha/certbot/*.ini")
+    assert "allowed_networks = ( )" in node.read(CONF) and node.record()["version"] == 2
     assert "adoption-unfinished" in node.shell("reghactl -j show health || true")
     node.refuses(f"import {OLD}", "finish reghactl adopt")
     node.refuses("store move --yes --directory /var/lib/other", "an adoption is unfinished")
@@ -141,12 +153,75 @@ def the_cutover_has_every_change_and_is_not_repeated(node):
     before = node.old_files()
     assert "All 3 tags and 2 digests are equal" in node.ctl(node.line("--cutover"))
     assert node.old_files() == before and "readonly" not in node.read(NEW_CONFIG)
+    assert "allowed_networks" not in node.read(CONF) and node.record()["version"] == 1
     first, other = (f"sha256:{image.digest}" for image in (node.image, node.other_image))
     assert node.digests() == {"v1": first, "kept": first, "latest": other}
     node.pull("v1")
     node.push_other("kept")
     assert "has replaced" in node.ctl(node.line("--cutover"))
     assert node.digests()["kept"] == other
+
+
+def a_rule_is_lost_only_by_choice(node):
+    node.start_old(OPEN_CONFIG)
+    line = node.line("--open --dry-run")
+    rule = "type filter hook input priority 0; tcp dport 5000 ip saddr != 192.0.2.0/25 drop"
+    node.shell(f"nft 'table ip old {{ chain input {{ {rule}; }}; }}'")
+    assert "--allow-from 192.0.2.0/25" in node.refuses(line, "--drop-rules")
+    assert "Only the nodes and 192.0.2.0/25" in node.ctl(f"{line} --allow-from 192.0.2.0/25")
+    assert "would lose these rules" in node.ctl(f"{line} --drop-rules")
+    node.shell("nft delete table ip old")
+
+
+def a_proxy_that_still_has_the_port_stops_nothing(node):
+    node.start_old(OPEN_CONFIG)
+    node.set_proxy()
+    node.shell("touch /run/test/starts-regha")
+    line = node.line(f"--port 8443 --users {HTPASSWD}")
+    node.ctl(line)
+    output = node.ctl(f"{line} --cutover", fails=True)
+    assert "free the cluster's port" in output and "nothing was stopped" in output, output
+
+
+def a_kept_proxy_must_reach_the_cluster_with_its_login(node):
+    node.start_old(OPEN_CONFIG)
+    node.set_proxy()
+    line, backend = node.line(f"--keep-proxy https://{PROXY}"), f"http://{ADDRESS}:5003"
+    node.refuses(line, "--allow-bypass")
+    node.shell(f"touch /run/test/starts-regha; echo '{LOGIN}' >login; echo alice:wrong >wrong")
+    output = node.ctl(f"{line} --allow-bypass")
+    assert f"backend to {backend}" in output and "no failover" in output and "not encrypted" in output, output
+    line += " --cutover"
+    assert "--proxy-login" in node.ctl(line, fails=True)
+    assert "rejects that login" in node.ctl(f"{line} --proxy-login wrong", fails=True)
+    assert "not this cluster's" in node.ctl(f"{line} --proxy-code 0123", fails=True)
+    line += " --proxy-login login"
+    node.set_proxy(backend, denies=True)
+    assert "--proxy-code" in node.ctl(line, fails=True)
+    node.set_proxy(backend, "")
+    assert "no longer requires the proxy's login" in node.ctl(line, fails=True)
+
+    node.push("last")
+    node.set_proxy(backend)
+    node.stop_old()
+    assert "Leave DNS as it is" in node.ctl(line)
+    upload = node.shell(f"curl -ski --noproxy '*' -u '{LOGIN}' -X POST https://{PROXY}/v2/app/blobs/uploads/")
+    assert f"Location: https://{PROXY}/v2/app/" in upload and "X-Regha-Adoption" not in upload, upload
+    assert set(node.digests()) == {"v1", "last"}
+    assert "allowed_networks = ( )" in node.read(CONF) and node.record()["version"] == 2
+
+
+def a_kept_proxy_leaves_the_registry_its_tls_and_login(node):
+    node.start_old()
+    node.set_proxy("https://127.0.0.1:5000", "")
+    node.shell("touch /run/test/starts-regha")
+    line = node.line(f"--keep-proxy https://{PROXY} --allow-bypass")
+    assert "the nodes is encrypted" in node.ctl(line)
+    node.set_proxy(f"https://{ADDRESS}:5003", "")
+    node.stop_old()
+    node.ctl(f"{line} --cutover")
+    assert "401" in node.shell(f"curl -ski --noproxy '*' https://{PROXY}/v2/")
+    assert "public_name" not in node.read(CONF), node.read(CONF)
 
 
 CASES = (
@@ -156,6 +231,10 @@ CASES = (
     only_images_that_are_known_to_be_broken_are_skipped,
     links_that_hide_images_are_refused,
     the_cutover_has_every_change_and_is_not_repeated,
+    a_rule_is_lost_only_by_choice,
+    a_proxy_that_still_has_the_port_stops_nothing,
+    a_kept_proxy_must_reach_the_cluster_with_its_login,
+    a_kept_proxy_leaves_the_registry_its_tls_and_login,
 )
 
 

@@ -27,13 +27,11 @@ static int complete_port(const struct setup_source *source, const struct setup_o
         return 0;
     }
     if (text[0] == '\0' && !setup_prompt_is_interactive(options))
-        return err_set(err, EINVAL,
-                       "%s does not show the port that clients use; give it with --port",
-                       source->description);
+        return err_set(
+            err, EINVAL,
+            "%s does not show the port that clients use; give it with --port, or keep a proxy with --keep-proxy",
+            source->description);
     if (text[0] == '\0') {
-        if (source->has_unknown_proxy)
-            puts("Its clients must use a proxy, whose settings adopt cannot read. The cluster can\n"
-                 "replace a proxy that adds only TLS and a login.");
         snprintf(text, sizeof(text), "%u",
                  source->has_unknown_proxy ? (unsigned)NODE_PROXY_PORT : source->own_port);
         if (strcmp(text, "0") == 0)
@@ -202,29 +200,61 @@ static int offer_node_proxy(const struct setup_options *options, struct setup_ad
     return 0;
 }
 
-int setup_adopt_access_complete(const struct setup_source *source,
-                                const struct setup_options *options,
-                                struct setup_adopt_access *access, struct err *err)
+static bool needs_tls(const struct setup_source *source, uint16_t port)
+{
+    /* A registry or an nginx that has this port without a certificate serves plain HTTP there. */
+    return (port == NODE_PROXY_PORT && source->port != port) ||
+           string_has_prefix(source->config.info.external_url, "https:");
+}
+
+int setup_adopt_access_complete_address(const struct setup_source *source,
+                                        const struct setup_options *options,
+                                        struct setup_adopt_access *access, struct err *err)
 {
     int r = complete_port(source, options, access, err);
 
     if (r == 0)
         r = complete_certificate(source, options, access, err);
-    if (r == 0 && access->certificate_path[0] == '\0' &&
-        (access->port == NODE_PROXY_PORT ||
-         string_has_prefix(source->config.info.external_url, "https:")))
+    if (r == 0 && access->certificate_path[0] == '\0' && needs_tls(source, access->port))
         r = err_set(
             err, EINVAL,
             "clients use HTTPS, so the cluster needs their certificate; give it with --certificate");
-    if (r == 0)
-        r = complete_name(source, options, access, err);
-    if (r == 0)
-        r = find_certbot(source, access, err);
+    return r < 0 ? r : complete_name(source, options, access, err);
+}
+
+int setup_adopt_access_complete_login(const struct setup_source *source,
+                                      const struct setup_options *options,
+                                      struct setup_adopt_access *access, struct err *err)
+{
+    int r = find_certbot(source, access, err);
+
     if (r == 0)
         r = setup_adopt_users_complete(source, options, &access->users, err);
     if (r == 0 && access->users.has_token_server)
         r = check_token_server(source, access, err);
     return r < 0 ? r : offer_node_proxy(options, access, err);
+}
+
+int setup_adopt_access_complete_behind_proxy(const struct setup_source *source,
+                                             const struct setup_options *options,
+                                             struct setup_adopt_access *access, struct err *err)
+{
+    *access = (struct setup_adopt_access){.port = 0};
+    int r =
+        options->given.answers.port[0] != '\0' ? complete_port(source, options, access, err) : 0;
+
+    if (r == 0 && (source->certificate_path || options->given.certificate_path))
+        r = complete_certificate(source, options, access, err);
+    if (r == 0 && access->certificate_path[0] != '\0')
+        r = complete_name(source, options, access, err);
+    if (r < 0 || (source->config.info.is_open && !options->adopt.users_path))
+        return r;
+    /* A directory does not show whether the proxy or the registry has checked the logins. */
+    r = setup_adopt_users_complete(source, options, &access->users, err);
+    if (r == 0 && access->users.uses_roles)
+        return err_set(err, ENOTSUP,
+                       "behind a kept proxy, only the proxy can check apr1 passwords");
+    return r;
 }
 
 void setup_adopt_access_fini(struct setup_adopt_access *access)

@@ -15,7 +15,8 @@
 
 /* To initialize it, zero it. */
 struct setup_adopt_access {
-    char public_name[URL_HOST_BYTES]; /* "" if clients use none. */
+    char public_name[URL_HOST_BYTES];         /* "" if clients use none. */
+    char foreign_address[ADDRESS_TEXT_BYTES]; /* Of that name, if it is another machine's. */
     uint16_t port;
     char certificate_path[PATH_MAX], key_path[PATH_MAX]; /* "" without TLS. */
     struct admin_ca_names certificate_names;
@@ -26,9 +27,19 @@ struct setup_adopt_access {
     bool uses_node_proxy; /* Instead of the second port that roles need. */
 };
 
-int setup_adopt_access_complete(const struct setup_source *source,
-                                const struct setup_options *options,
-                                struct setup_adopt_access *access, struct err *err);
+/* For a cluster that serves the clients itself, call these two in order. */
+int setup_adopt_access_complete_address(const struct setup_source *source,
+                                        const struct setup_options *options,
+                                        struct setup_adopt_access *access, struct err *err);
+int setup_adopt_access_complete_login(const struct setup_source *source,
+                                      const struct setup_options *options,
+                                      struct setup_adopt_access *access, struct err *err);
+
+/* Takes only the registry's own TLS and login. The port is 0 unless an option gives it. */
+int setup_adopt_access_complete_behind_proxy(const struct setup_source *source,
+                                             const struct setup_options *options,
+                                             struct setup_adopt_access *access, struct err *err);
+
 void setup_adopt_access_fini(struct setup_adopt_access *access);
 
 #endif

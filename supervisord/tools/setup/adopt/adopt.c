@@ -7,17 +7,20 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/backup/backup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
+#include "supervisord/tools/setup/adopt/front.h"
 #include "supervisord/tools/setup/adopt/readiness.h"
 #include "supervisord/tools/setup/adopt/report.h"
+#include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/check.h"
+#include "supervisord/tools/setup/compose/project.h"
 #include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/source/proxy.h"
 #include "supervisord/tools/setup/ssh/join.h"
 #include "supervisord/tools/setup/system/ports.h"
 
@@ -91,17 +94,27 @@ static int confirm_cutover(const struct setup_task *task, struct setup_adopt_rec
 }
 
 static int prepare_cutover(const struct setup_task *task, const struct setup_adopt_images *images,
-                           struct err *err)
+                           struct setup_adopt_verifier *verifier, struct err *err)
 {
     const struct setup_machine *machine = &task->machine;
     const struct registry_config_info *info = &machine->registry;
 
     puts("\nImporting the images. The old registry keeps serving.");
+    setup_adopt_record_set_target(images->record, machine->configured_values.virtual_address,
+                                  info->adoption.port);
     int r = setup_adopt_images_import(images, err);
     if (r == 0)
-        r = setup_adopt_readiness_check_source(machine, images->record, err);
+        r = setup_adopt_readiness_check_source(machine, task->options, images->record, err);
+    if (r == 0)
+        r = setup_adopt_cutover_admit_networks(images, err);
+    if (r == 0)
+        r = setup_adopt_record_save(images->record, err);
     if (r == 0)
         r = confirm_cutover(task, images->record, err);
+    if (r == 0)
+        r = setup_adopt_verify_prepare(verifier, err);
+    if (r == 0)
+        r = setup_adopt_readiness_check_steps(machine, images->record, err);
     if (r == 0 && info->port != info->adoption.port && !info->adoption.uses_node_proxy)
         r = setup_ports_check_other_nodes(machine, &machine->configured_values, info->adoption.port,
                                           err);
@@ -110,7 +123,7 @@ static int prepare_cutover(const struct setup_task *task, const struct setup_ado
         r = setup_adopt_images_import(images, err);
     if (r == 0 && !is_cluster_complete(machine))
         r = err_set(err, EPERM, "the cutover needs all nodes; see `reghactl show cluster`");
-    return r;
+    return r != 0 ? r : setup_adopt_verify_await_backend(verifier, err);
 }
 
 /* The end. */
@@ -120,13 +133,25 @@ static void guide_name_change(const struct setup_task *task,
 {
     const char *vip = task->machine.configured_values.virtual_address;
     const char *name = record->public_name;
+    char address[ADDRESS_TEXT_BYTES];
 
+    if (record->proxy.url[0] != '\0') {
+        puts(
+            "\nLeave DNS as it is. The proxy has no failover; see \"Retire the proxy\" in regha-install(7).\n"
+            "Next: check the cluster with `reghactl show health`.");
+        return;
+    }
     if (name[0] == '\0') {
         printf("\nNext: give the clients the address %s, which has failover.\n", vip);
         return;
     }
     while (name_lookup_run(task->machine.settings, name) != NAME_LOOKUP_VIP) {
         printf("\nNext: point %s at %s in DNS. Until then, clients have no failover.\n", name, vip);
+        if (record->is_process && setup_machine_resolve(&task->machine, name, address) &&
+            !setup_check_is_local_address(&task->machine, address))
+            printf(
+                "However, if %s is a proxy, leave DNS as it is, and change that proxy's backend.\n",
+                address);
         if (!setup_prompt_confirm_if_interactive(task->options, "Check the name now?", true))
             return;
     }
@@ -151,10 +176,16 @@ static int finish(struct setup_task *task, struct setup_adopt_record *record, st
 {
     const struct setup_adopt_images images = {task->options, task->call, record};
     const bool cuts_over = record->phase != SETUP_ADOPT_PHASE_FINISHED;
-    int r = record->phase == SETUP_ADOPT_PHASE_IMPORTING ? prepare_cutover(task, &images, err) : 0;
+    CLEANUP(setup_adopt_verify_fini)
+    struct setup_adopt_verifier verifier = {task->options, .record = record};
+    int r = 0;
 
+    if (record->phase == SETUP_ADOPT_PHASE_IMPORTING)
+        r = prepare_cutover(task, &images, &verifier, err);
+    else if (record->phase < SETUP_ADOPT_PHASE_OPENING)
+        r = setup_adopt_verify_prepare(&verifier, err);
     if (r == 0 && cuts_over)
-        r = setup_adopt_cutover_run(&images, &task->machine.registry, err);
+        r = setup_adopt_cutover_run(&images, &task->machine.registry, &verifier, err);
     if (r != 0)
         return r;
     printf("\nThe cluster has replaced %s.\n", record->description);
@@ -178,22 +209,25 @@ static int report_result(const struct setup_task *task, const struct setup_adopt
 
 /* The first run. */
 
-static int inspect_proxy(const struct setup_task *task, struct setup_source *source,
+static int offer_compose(const struct setup_options *options, struct setup_adoption *adoption,
                          struct err *err)
 {
-    const struct setup_options *options = task->options;
-    const int r = setup_proxy_inspect(source, &task->machine, err);
-    const bool knows_login =
-        options->adopt.users_path || source->config.info.auth_backend[0] != '\0' ||
-        (options->adopt.allows_open_access && !source->may_have_login_in_proxy);
+    struct setup_adopt_record *record = &adoption->record;
 
-    if (r == 0)
-        return 0;
-    if (options->given.answers.port[0] == '\0' || !knows_login) {
-        fprintf(stderr, "To replace the proxy anyway, give --port, --certificate and --users%s.\n",
-                source->may_have_login_in_proxy ? "" : " or --open");
-        return r;
+    if (!options->adopt.changes_compose) {
+        if (!setup_compose_project_exists(&adoption->source))
+            return 0;
+        puts(
+            "\nCompose starts the registry. Adopt can take it out of the project and keep the other\n"
+            "services working (--compose). The plan then shows that change.");
+        if (!setup_prompt_confirm_if_interactive(
+                options, "Change the Compose project at the cutover?", true))
+            return 0;
     }
+    const int r = setup_compose_project_plan(&adoption->source, record->proxy.is_local,
+                                             &record->compose, err);
+    if (r == 0 || options->adopt.changes_compose)
+        return r;
     fprintf(stderr, "Warning: %s.\n", err->text);
     return 0;
 }
@@ -205,14 +239,16 @@ static int inspect_source(struct setup_task *task, struct setup_adoption *adopti
     int r = setup_source_find(task->options->adopt.source, source, err);
 
     if (r == 0)
-        r = inspect_proxy(task, source, err);
+        r = setup_adopt_rules_read_option(task->options, &adoption->record, err);
     if (r == 0)
         r = setup_adopt_record_set_source(&adoption->record, source, err);
     if (r < 0)
         return r;
-    printf("Checking %s%s.\n", source->description, source->proxy_file ? ", behind nginx" : "");
+    printf("Checking %s.\n", source->description);
     r = setup_adopt_images_check(&images, &adoption->images, err);
-    return r < 0 ? r : setup_adopt_access_complete(source, task->options, &adoption->access, err);
+    if (r == 0)
+        r = setup_adopt_front_decide(task->options, &task->machine, adoption, err);
+    return r < 0 ? r : offer_compose(task->options, adoption, err);
 }
 
 int setup_adopt_begin(struct setup_task *task, struct err *err)
@@ -242,8 +278,13 @@ static int check_same_answers(const struct setup_task *task,
 {
     const char *source = task->options->adopt.source,
                *vip = task->machine.configured_values.virtual_address;
+    const char *url = task->options->adopt.proxy_url;
     struct address given, configured;
 
+    if (url && (record->proxy.url[0] == '\0' || !string_has_prefix(url, record->proxy.url)))
+        return err_set(
+            err, EEXIST,
+            "this adoption began without that proxy; to keep it, start over with `reghactl reset` on each node");
     /* The path of config.yml also selects a service. */
     if (source && !setup_source_has_name(record->source_name, source) &&
         (!record->is_process || access(source, F_OK) < 0))
@@ -307,6 +348,8 @@ int setup_adopt_continue(struct setup_task *task, struct err *err)
         r = check_same_answers(task, &record, err);
     if (r == 0)
         r = correct_phase(task, &record, err);
+    if (r == 0)
+        r = setup_adopt_rules_read_option(task->options, &record, err);
     if (r < 0)
         return r;
     if (task->options->dry_run && record.phase != SETUP_ADOPT_PHASE_FINISHED)

@@ -12,6 +12,9 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/users/roles.h"
+#include "supervisord/tools/setup/adopt/readiness.h"
+#include "supervisord/tools/setup/adopt/reply.h"
+#include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/system/ports.h"
@@ -43,7 +46,8 @@ static uint16_t choose_first_port(const struct setup_adoption *adoption)
 {
     const struct setup_adopt_access *access = &adoption->access;
 
-    if (!access->uses_node_proxy && !is_port_taken(&adoption->source, access->port))
+    if (access->port != 0 && !access->uses_node_proxy &&
+        !is_port_taken(&adoption->source, access->port))
         return access->port;
     if (!is_port_taken(&adoption->source, DEFAULT_PORT))
         return DEFAULT_PORT;
@@ -51,22 +55,6 @@ static uint16_t choose_first_port(const struct setup_adoption *adoption)
     while (port < UINT16_MAX && is_port_taken(&adoption->source, port))
         port++;
     return port;
-}
-
-static void plan_release_of_port(struct setup_adoption *adoption)
-{
-    const struct setup_source *source = &adoption->source;
-    const uint16_t port = adoption->access.port;
-    char description[ERR_TEXT_BYTES];
-    struct port_owner owner;
-
-    if (is_own_port(source, port) || (source->proxy_file && port == source->port) ||
-        !port_owner_exists("", port))
-        return;
-    port_owner_find("", port, &owner);
-    port_owner_describe(&owner, description, sizeof(description));
-    setup_stop_add_manual_step(&adoption->record.stop, "free the cluster's port for good: %s",
-                               description);
 }
 
 /* realpath() would take a file inside a container for this machine's file of the same name. */
@@ -105,12 +93,17 @@ static void complete_record(struct setup_adoption *adoption)
     const struct setup_adopt_access *access = &adoption->access;
     struct setup_adopt_record *record = &adoption->record;
 
+    setup_source_digest_access(&adoption->source, record->access_digest);
+    /* A firewall that adopt cannot see may protect the old port, but not the temporary one. */
+    record->has_private_port =
+        choose_first_port(adoption) != access->port ||
+        (adoption->source.process && !is_own_port(&adoption->source, access->port));
     memcpy(record->public_name, access->public_name, sizeof(record->public_name));
     if (!resolve(access->users.path, record->users_path))
         record->users_path[0] = '\0';
     memcpy(record->users_digest, access->users.digest, sizeof(record->users_digest));
     record->stays_readonly = adoption->source.config.info.readonly;
-    plan_release_of_port(adoption);
+    setup_adopt_readiness_plan_stop(&adoption->source, access->port, record);
 }
 
 int setup_adoption_prepare(struct setup_adoption *adoption, struct setup_machine *machine,
@@ -123,6 +116,14 @@ int setup_adoption_prepare(struct setup_adoption *adoption, struct setup_machine
         return err_set(err, EEXIST,
                        ADMIN_REGHA_CONF
                        " exists; adopt needs a machine that regha does not use yet");
+    /* Behind a proxy, the cluster keeps its first port, so the backend can change before the stop. */
+    if (access->port == 0)
+        adoption->access.port = choose_first_port(adoption);
+    if (adoption->record.proxy.url[0] != '\0' && is_port_taken(&adoption->source, access->port))
+        return err_set(
+            err, EADDRINUSE,
+            "behind a kept proxy, the cluster needs a free port, but %u is in use; omit --port",
+            access->port);
     if (is_default_directory_in_use(adoption, machine))
         snprintf(machine->registry_path, sizeof(machine->registry_path),
                  SETUP_CONFIG_SEPARATE_REGISTRY_PATH);
@@ -217,12 +218,14 @@ static int check_storage(const struct setup_choices *choices, struct err *err)
     return r;
 }
 
-int setup_adoption_check(const struct setup_machine *machine, const struct setup_choices *choices,
-                         struct err *err)
+int setup_adoption_complete(const struct setup_machine *machine,
+                            const struct setup_choices *choices, struct err *err)
 {
     const struct setup_adopt_access *access = &choices->adoption->access;
     const int r = check_storage(choices, err);
 
+    setup_adopt_record_set_target(&choices->adoption->record, choices->answers.virtual_address,
+                                  access->port);
     return r < 0 ? r : setup_ports_check_other_nodes(machine, &choices->answers, access->port, err);
 }
 
@@ -285,6 +288,21 @@ static int stage_freeze(const struct setup_adopt_access *access, struct admin_ta
     return r < 0 ? r : admin_target_set_keys(target, keys, err);
 }
 
+/* Without http.host, the registry builds the URLs of uploads from the proxy's headers. */
+static int stage_kept_proxy(const struct setup_adoption *adoption, struct admin_target *target,
+                            struct err *err)
+{
+    const char *url = adoption->source.config.info.external_url;
+    char code[sizeof(adoption->record.proxy.code) + sizeof("['']")];
+    const struct admin_target_key keys[] = {
+        {"http.headers." SETUP_ADOPT_REPLY_HEADER, code, true},
+        {.path = "http.host", .value = url[0] != '\0' ? url : NULL},
+        {.path = NULL}};
+
+    snprintf(code, sizeof(code), "['%s']", adoption->record.proxy.code);
+    return admin_target_set_keys(target, keys, err);
+}
+
 int setup_adoption_stage(const struct setup_adoption *adoption, struct admin_change *change,
                          struct err *err)
 {
@@ -296,6 +314,10 @@ int setup_adoption_stage(const struct setup_adoption *adoption, struct admin_cha
         r = stage_old_settings(&adoption->source, &target, err);
     if (r >= 0)
         r = stage_freeze(access, &target, err);
+    if (r >= 0 && adoption->record.proxy.url[0] != '\0')
+        r = stage_kept_proxy(adoption, &target, err);
+    if (r >= 0)
+        r = setup_adopt_rules_stage(&adoption->record, false, &target, err);
     if (r >= 0 && access->users.list.count > 0)
         r = admin_import_stage_users(change, NULL, &access->users.list, err);
     if (r >= 0 && access->uses_certbot)

@@ -20,9 +20,9 @@ struct setup_adoption {
 int setup_adoption_prepare(struct setup_adoption *adoption, struct setup_machine *machine,
                            struct setup_choices *choices, struct err *err);
 
-/* Fails if the completed choices would disturb the old registry, or leave no room for its images. */
-int setup_adoption_check(const struct setup_machine *machine, const struct setup_choices *choices,
-                         struct err *err);
+/* Records the VIP. Fails if the choices would disturb the old registry, or leave no room for its images. */
+int setup_adoption_complete(const struct setup_machine *machine,
+                            const struct setup_choices *choices, struct err *err);
 
 /* Adds the old registry's settings and users, and the refusal of pushes. Set the certificate first. */
 int setup_adoption_stage(const struct setup_adoption *adoption, struct admin_change *change,

@@ -12,7 +12,10 @@
 #include "supervisord/tools/admin/backup/adoption.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/setup/adopt/reply.h"
+#include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/compose/services.h"
 #include "supervisord/tools/setup/probe_image.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 
@@ -33,10 +36,13 @@ static int restart_old_registry(struct setup_adopt_record *record, struct err *e
     int r = disable_node_proxy(err);
 
     if (r == 0)
+        r = setup_compose_services_undo(&record->compose, err);
+    if (r == 0)
         r = setup_stop_undo(&record->stop, err);
     if (r < 0) {
         fprintf(stderr, "The old registry could not be started: %s\nThese commands start it:\n",
                 err->text);
+        setup_compose_services_print_undo_commands(&record->compose, stderr);
         setup_stop_print_undo_commands(&record->stop, stderr);
         return err_set(err, -r, "the old registry is not running");
     }
@@ -45,6 +51,9 @@ static int restart_old_registry(struct setup_adopt_record *record, struct err *e
                 record->stop.manual_steps);
     else
         fputs("The old registry was started again. It has all images.\n", stderr);
+    if (record->proxy.url[0] != '\0')
+        fputs("If you have changed the proxy's backend, pushes fail until you change it back.\n",
+              stderr);
     return setup_adopt_record_enter(record, SETUP_ADOPT_PHASE_IMPORTING, err);
 }
 
@@ -151,9 +160,11 @@ static int stop_old_registry(const struct setup_adopt_record *record,
     /* An interrupted cutover may have left the proxy on the port. */
     int r = info->has_node_proxy ? 0 : disable_node_proxy(err);
 
-    if (r == 0 && record->stop.action_count > 0) {
+    if (r == 0 && (record->stop.action_count > 0 || record->compose.project[0] != '\0')) {
         puts("Stopping the old registry.");
-        r = setup_stop_run(&record->stop, err);
+        r = setup_compose_services_stop(&record->compose, record->target.text, err);
+        if (r == 0)
+            r = setup_stop_run(&record->stop, err);
     }
     const struct monotime deadline = monotime_add(monotime_now(), STOP_TIMEOUT_NS);
     while (r == 0 && (check_stopped(record, err) < 0 || check_port_free(info, err) < 0)) {
@@ -175,11 +186,24 @@ static int run_briefly(const struct setup_adopt_images *images, admin_target_han
     return admin_target_run(&call, NULL, handler, images->record, err);
 }
 
-static int commit_port(struct admin_target *target, const void *unused, struct err *err)
+static int commit_networks(struct admin_target *target, const void *record, struct err *err)
 {
-    const int r = admin_adoption_stage_client_port(target, true, err);
+    const int r = setup_adopt_rules_stage(record, false, target, err);
 
-    (void)unused;
+    return r <= 0 ? r : admin_change_commit(target->change, err);
+}
+
+int setup_adopt_cutover_admit_networks(const struct setup_adopt_images *images, struct err *err)
+{
+    return images->record->networks.is_set ? run_briefly(images, commit_networks, err) : 0;
+}
+
+static int commit_port(struct admin_target *target, const void *record, struct err *err)
+{
+    int r = admin_adoption_stage_client_port(target, true, err);
+
+    if (r >= 0)
+        r = setup_adopt_rules_stage(record, true, target, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -205,6 +229,8 @@ static int take_port(const struct setup_adopt_images *images,
 
 static int commit_thaw(struct admin_target *target, const void *argument, struct err *err)
 {
+    static const struct admin_target_key without_code[] = {
+        {.path = "http.headers." SETUP_ADOPT_REPLY_HEADER}, {.path = NULL}};
     const struct setup_adopt_record *record = argument;
 
     if (!cluster_state_is(target->registry, CLI_STATE_ADOPTION))
@@ -212,6 +238,10 @@ static int commit_thaw(struct admin_target *target, const void *argument, struct
     int r = admin_freeze_set(target, false, err);
     if (r == 0 && record->stays_readonly)
         r = admin_freeze_set(target, true, err);
+    if (r == 0 && record->proxy.url[0] != '\0')
+        r = admin_target_set_keys(target, without_code, err);
+    if (r >= 0)
+        r = setup_adopt_rules_stage(record, true, target, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -242,7 +272,8 @@ static int accept_pushes(const struct setup_adopt_images *images, struct err *er
 /* The sequence. */
 
 static int replace_old_registry(const struct setup_adopt_images *images,
-                                const struct registry_config_info *info, struct err *err)
+                                const struct registry_config_info *info,
+                                struct setup_adopt_verifier *verifier, struct err *err)
 {
     struct setup_adopt_record *record = images->record;
     CLEANUP(release_guard) struct guard guard = {.pipe_fds = {-1, -1}, .exit_fd = -1};
@@ -259,6 +290,10 @@ static int replace_old_registry(const struct setup_adopt_images *images,
     if (r == 0)
         r = setup_adopt_images_compare(images, err);
     if (r == 0)
+        r = setup_compose_services_start(&record->compose, err);
+    if (r == 0)
+        r = setup_adopt_verify_cluster(verifier, err);
+    if (r == 0)
         r = check_stopped(record, err);
     if (r < 0)
         return r;
@@ -267,12 +302,13 @@ static int replace_old_registry(const struct setup_adopt_images *images,
 }
 
 int setup_adopt_cutover_run(const struct setup_adopt_images *images,
-                            const struct registry_config_info *info, struct err *err)
+                            const struct registry_config_info *info,
+                            struct setup_adopt_verifier *verifier, struct err *err)
 {
     int r = 0;
 
     if (images->record->phase < SETUP_ADOPT_PHASE_OPENING)
-        r = replace_old_registry(images, info, err);
+        r = replace_old_registry(images, info, verifier, err);
     else if (check_stopped(images->record, err) < 0)
         r = err_set(err, EBUSY, "%s; stop it, and add its new images with `reghactl import` later",
                     err->text);

@@ -4,6 +4,8 @@
  *
  *     stop the old registry -> import -> compare -> take its port -> accept pushes
  *
+ * Behind a kept proxy, a check of the clients' URL replaces the change of the port.
+ *
  * Until the last step only the old registry has taken pushes, so a repeated cutover begins with the
  * first step again. If the command ends before the cluster has the port, the old registry is started.
  */
@@ -11,10 +13,15 @@
 #define SUPERVISORD_SETUP_ADOPT_CUTOVER_H
 
 #include "supervisord/tools/setup/adopt/images.h"
+#include "supervisord/tools/setup/adopt/verify.h"
+
+/* Applies networks that the record has gained since the first run. */
+int setup_adopt_cutover_admit_networks(const struct setup_adopt_images *images, struct err *err);
 
 /* Continues from the record's phase. `info` is the cluster's config.yml. */
 int setup_adopt_cutover_run(const struct setup_adopt_images *images,
-                            const struct registry_config_info *info, struct err *err);
+                            const struct registry_config_info *info,
+                            struct setup_adopt_verifier *verifier, struct err *err);
 
 /* Whether this node adopts a registry, and the cluster has not yet accepted a push. */
 bool setup_adopt_cutover_can_undo(void);

@@ -10,11 +10,13 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/strbuf.h"
 
 #define RECORD_PATH      SETUP_ADOPT_RECORD_PATH
 #define LOCK_PATH        "/run/regha-adopt.lock"
-#define RECORD_VERSION   1
+#define FIRST_VERSION    1
+#define RECORD_VERSION   2
 #define RECORD_BYTES_MAX (256 * 1024 * 1024) /* It can list every image of the old registry. */
 
 struct text_field {
@@ -40,6 +42,39 @@ static const struct text_field action_fields[] = {
     {"engine", MEMBER(setup_stop_action, engine)},
     {"restart_policy", MEMBER(setup_stop_action, restart_policy)},
     {.key = NULL},
+};
+
+static const struct text_field version_2_fields[] = {
+    {"proxy_url", MEMBER(setup_adopt_record, proxy.url)},
+    {"proxy_code", MEMBER(setup_adopt_record, proxy.code)},
+    {"target", MEMBER(setup_adopt_record, target.text)},
+    {"compose_project", MEMBER(setup_adopt_record, compose.project)},
+    {"compose_service", MEMBER(setup_adopt_record, compose.service)},
+    {"compose_container", MEMBER(setup_adopt_record, compose.container)},
+    {"compose_unit", MEMBER(setup_adopt_record, compose.unit)},
+    {"compose_program", MEMBER(setup_adopt_record, compose.program)},
+    {"compose_directory", MEMBER(setup_adopt_record, compose.directory)},
+    {"compose_files", MEMBER(setup_adopt_record, compose.files)},
+    {"compose_env_files", MEMBER(setup_adopt_record, compose.env_files)},
+    {"compose_path", MEMBER(setup_adopt_record, compose.path)},
+    {"compose_change", MEMBER(setup_adopt_record, compose.change)},
+    {"compose_address", MEMBER(setup_adopt_record, compose.address)},
+    {"compose_dependents", MEMBER(setup_adopt_record, compose.dependents)},
+    {.key = NULL},
+};
+
+static const struct {
+    const char *key;
+    size_t offset;
+} flag_fields[] = {
+    {"is_process", offsetof(struct setup_adopt_record, is_process)},
+    {"stays_readonly", offsetof(struct setup_adopt_record, stays_readonly)},
+    {"has_private_port", offsetof(struct setup_adopt_record, has_private_port)},
+    {"networks_is_set", offsetof(struct setup_adopt_record, networks.is_set)},
+    {"proxy_is_local", offsetof(struct setup_adopt_record, proxy.is_local)},
+    {"proxy_has_login", offsetof(struct setup_adopt_record, proxy.has_login)},
+    {"proxy_has_tls_backend", offsetof(struct setup_adopt_record, proxy.has_tls_backend)},
+    {"compose_has_unnamed_volume", offsetof(struct setup_adopt_record, compose.has_unnamed_volume)},
 };
 
 static void put_object(struct json_object **object)
@@ -74,6 +109,30 @@ static struct json_object *encode_actions(const struct setup_stop *stop)
     return list;
 }
 
+/* An earlier release must refuse a record of which it would follow only a part. */
+static int choose_version(const struct setup_adopt_record *record)
+{
+    const bool changes_networks = record->phase != SETUP_ADOPT_PHASE_FINISHED &&
+                                  (record->has_private_port || record->networks.is_set);
+
+    return changes_networks || record->proxy.url[0] != '\0' || record->compose.project[0] != '\0'
+               ? RECORD_VERSION
+               : FIRST_VERSION;
+}
+
+static void encode_version_2(struct json_object *root, const struct setup_adopt_record *record)
+{
+    char text[ALLOWED_NETWORKS_TEXT_BYTES];
+
+    encode_texts(root, version_2_fields, record);
+    json_object_object_add(
+        root, "networks", json_object_new_string(allowed_networks_format(&record->networks, text)));
+    json_object_object_add(root, "compose_relay", json_object_new_int((int)record->compose.relay));
+    json_object_object_add(root, "compose_file", json_object_new_int((int)record->compose.file));
+    json_object_object_add(root, "compose_driver",
+                           json_object_new_int((int)record->compose.driver));
+}
+
 int setup_adopt_record_save(const struct setup_adopt_record *record, struct err *err)
 {
     const struct file_replace_params params = {.path = RECORD_PATH,
@@ -84,11 +143,17 @@ int setup_adopt_record_save(const struct setup_adopt_record *record, struct err 
 
     if (!root)
         return err_set(err, ENOMEM, "out of memory");
-    json_object_object_add(root, "version", json_object_new_int(RECORD_VERSION));
+    json_object_object_add(root, "version", json_object_new_int(choose_version(record)));
     json_object_object_add(root, "phase", json_object_new_int((int)record->phase));
     encode_texts(root, record_fields, record);
-    json_object_object_add(root, "is_process", json_object_new_boolean(record->is_process));
-    json_object_object_add(root, "stays_readonly", json_object_new_boolean(record->stays_readonly));
+    for (size_t i = 0; i < ARRAY_SIZE(flag_fields); i++) {
+        const bool *flag = (const bool *)((const char *)record + flag_fields[i].offset);
+
+        json_object_object_add(root, flag_fields[i].key, json_object_new_boolean(*flag));
+    }
+    if (choose_version(record) == RECORD_VERSION)
+        encode_version_2(root, record);
+    json_object_object_add(root, "dropped_rules", json_object_get(record->dropped_rules));
     json_object_object_add(root, "tag_count", json_object_new_int64((int64_t)record->tag_count));
     json_object_object_add(root, "other_container_count",
                            json_object_new_int((int)record->other_container_count));
@@ -159,6 +224,24 @@ static bool decode_actions(struct json_object *list, struct setup_stop *stop)
     return true;
 }
 
+static bool decode_version_2(struct json_object *root, struct setup_adopt_record *record)
+{
+    const char *networks = json_object_get_string(get(root, "networks", json_type_string));
+    const int relay = decode_enum(root, "compose_relay", SETUP_COMPOSE_RELAY_COUNT);
+    const int file = decode_enum(root, "compose_file", SETUP_COMPOSE_FILE_COUNT);
+    const int driver = decode_enum(root, "compose_driver", SETUP_COMPOSE_DRIVER_COUNT);
+    struct err ignored_err;
+
+    if (!networks || relay < 0 || file < 0 || driver < 0 ||
+        !decode_texts(root, version_2_fields, record))
+        return false;
+    record->compose.relay = (enum setup_compose_relay)relay;
+    record->compose.file = (enum setup_compose_file)file;
+    record->compose.driver = (enum setup_compose_driver)driver;
+    return networks[0] == '\0' ||
+           allowed_networks_parse(networks, &record->networks, &ignored_err) >= 0;
+}
+
 int setup_adopt_record_load(struct setup_adopt_record *record, struct err *err)
 {
     CLEANUP(file_free) struct file file = {.bytes = NULL};
@@ -168,14 +251,17 @@ int setup_adopt_record_load(struct setup_adopt_record *record, struct err *err)
         return err_set(err, -r, RECORD_PATH " %s", err->text);
     CLEANUP(put_object) struct json_object *root = json_tokener_parse(file.bytes);
     const int phase = decode_enum(root, "phase", SETUP_ADOPT_PHASE_COUNT);
-    if (json_object_get_int(get(root, "version", json_type_int)) != RECORD_VERSION || phase < 0 ||
+    const int version = decode_enum(root, "version", RECORD_VERSION + 1);
+    if (version < FIRST_VERSION || phase < 0 ||
+        (version == RECORD_VERSION && !decode_version_2(root, record)) ||
         !decode_texts(root, record_fields, record) ||
         !decode_actions(get(root, "stop_actions", json_type_array), &record->stop))
         return err_set(err, EBADMSG, RECORD_PATH " is damaged, or from a later release");
     record->phase = (enum setup_adopt_phase)phase;
-    record->is_process = json_object_get_boolean(get(root, "is_process", json_type_boolean));
-    record->stays_readonly =
-        json_object_get_boolean(get(root, "stays_readonly", json_type_boolean));
+    for (size_t i = 0; i < ARRAY_SIZE(flag_fields); i++)
+        *(bool *)((char *)record + flag_fields[i].offset) =
+            json_object_get_boolean(get(root, flag_fields[i].key, json_type_boolean));
+    record->dropped_rules = json_object_get(get(root, "dropped_rules", json_type_object));
     record->tag_count = (uint64_t)json_object_get_int64(get(root, "tag_count", json_type_int));
     record->other_container_count =
         (size_t)json_object_get_int(get(root, "other_container_count", json_type_int));
@@ -188,6 +274,7 @@ void setup_adopt_record_fini(struct setup_adopt_record *record)
 {
     put_object(&record->storage);
     put_object(&record->skipped_images);
+    put_object(&record->dropped_rules);
 }
 
 void setup_adopt_record_remove(void)
@@ -227,8 +314,6 @@ int setup_adopt_record_set_source(struct setup_adopt_record *record,
                           source->description);
     record->is_process = source->process != NULL;
     record->other_container_count = source->other_container_count;
-    record->stop = source->stop;
-    setup_source_digest_access(source, record->access_digest);
     put_object(&record->storage);
     record->storage = encode_storage(&source->storage);
     return record->storage ? 0 : err_set(err, ENOMEM, "out of memory");
@@ -259,6 +344,15 @@ int setup_adopt_record_locate_storage(const struct setup_adopt_record *record,
     return r;
 }
 
+void setup_adopt_record_set_target(struct setup_adopt_record *record, const char *vip,
+                                   uint16_t port)
+{
+    char host[ADDRESS_TEXT_BYTES];
+
+    snprintf(host, sizeof(host), "%.*s", (int)strcspn(vip, "/"), vip);
+    record->target = url_format_authority(host, port);
+}
+
 int setup_adopt_record_is_source_running(const struct setup_adopt_record *record, struct err *err)
 {
     return record->is_process
@@ -266,7 +360,16 @@ int setup_adopt_record_is_source_running(const struct setup_adopt_record *record
                : 0;
 }
 
-/* Skipped images. */
+/* What the operator has given up. */
+
+static int add_key(struct json_object **set, const char *key, struct err *err)
+{
+    if (!*set)
+        *set = json_object_new_object();
+    if (!*set || json_object_object_add(*set, key, NULL) < 0)
+        return err_set(err, ENOMEM, "out of memory");
+    return 0;
+}
 
 bool setup_adopt_record_is_skipped(const struct setup_adopt_record *record, const char *image)
 {
@@ -275,11 +378,17 @@ bool setup_adopt_record_is_skipped(const struct setup_adopt_record *record, cons
 
 int setup_adopt_record_skip(struct setup_adopt_record *record, const char *image, struct err *err)
 {
-    if (!record->skipped_images)
-        record->skipped_images = json_object_new_object();
-    if (!record->skipped_images || json_object_object_add(record->skipped_images, image, NULL) < 0)
-        return err_set(err, ENOMEM, "out of memory");
-    return 0;
+    return add_key(&record->skipped_images, image, err);
+}
+
+bool setup_adopt_record_is_dropped(const struct setup_adopt_record *record, const char *rule)
+{
+    return json_object_object_get_ex(record->dropped_rules, rule, NULL);
+}
+
+int setup_adopt_record_drop(struct setup_adopt_record *record, const char *rule, struct err *err)
+{
+    return add_key(&record->dropped_rules, rule, err);
 }
 
 int setup_adopt_record_lock(struct err *err)

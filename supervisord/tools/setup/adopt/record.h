@@ -8,8 +8,10 @@
 #define SUPERVISORD_SETUP_ADOPT_RECORD_H
 
 #include "base/digest.h"
+#include "base/net/allowed_networks.h"
 #include "base/net/url.h"
 #include "supervisord/tools/admin/config/snapshot.h"
+#include "supervisord/tools/setup/compose/plan.h"
 #include "supervisord/tools/setup/source/source.h"
 
 #define SETUP_ADOPT_RECORD_PATH ADMIN_LOCAL_DIR "/adoption.json"
@@ -22,6 +24,13 @@ enum setup_adopt_phase {
     SETUP_ADOPT_PHASE_OPENING,   /* The cluster may accept pushes, so no import may follow. */
     SETUP_ADOPT_PHASE_FINISHED,
     SETUP_ADOPT_PHASE_COUNT,
+};
+
+/* A proxy that stays in front of the cluster. */
+struct setup_adopt_kept_proxy {
+    char url[256]; /* That clients use, without a final slash; "" if no proxy stays. */
+    char code[17]; /* The cluster sends it in a header until the cutover; see reply.h. */
+    bool is_local, has_login, has_tls_backend;
 };
 
 /* To initialize it, zero it. */
@@ -38,8 +47,16 @@ struct setup_adopt_record {
     struct setup_stop stop;
     uint64_t tag_count; /* Of the last import. */
 
+    /* Release 0.4.0 lacks these, so their use raises the version of the file. */
+    struct setup_adopt_kept_proxy proxy;
+    struct setup_compose_plan compose;
+    struct allowed_networks networks; /* From the cutover on. */
+    bool has_private_port;       /* Until then, the cluster admits only the nodes and `networks`. */
+    struct url_authority target; /* The VIP and the final port. */
+
     /* Private. */
     struct json_object *storage;
+    struct json_object *dropped_rules; /* Its keys are the rules that the operator has given up. */
     struct json_object
         *skipped_images; /* Its keys are the images that the operator has given up. */
 };
@@ -54,17 +71,23 @@ void setup_adopt_record_remove(void);
 int setup_adopt_record_enter(struct setup_adopt_record *record, enum setup_adopt_phase phase,
                              struct err *err);
 
-/* Copies the source's name, storage and stop. */
+/* Copies the source's name and storage. */
 int setup_adopt_record_set_source(struct setup_adopt_record *record,
                                   const struct setup_source *source, struct err *err);
 int setup_adopt_record_locate_storage(const struct setup_adopt_record *record,
                                       struct backup_location *ret_location, struct err *err);
+
+void setup_adopt_record_set_target(struct setup_adopt_record *record, const char *vip,
+                                   uint16_t port);
 
 /* Returns like setup_source_is_running(), and 0 for a registry on another machine. */
 int setup_adopt_record_is_source_running(const struct setup_adopt_record *record, struct err *err);
 
 bool setup_adopt_record_is_skipped(const struct setup_adopt_record *record, const char *image);
 int setup_adopt_record_skip(struct setup_adopt_record *record, const char *image, struct err *err);
+
+bool setup_adopt_record_is_dropped(const struct setup_adopt_record *record, const char *rule);
+int setup_adopt_record_drop(struct setup_adopt_record *record, const char *rule, struct err *err);
 
 /* Excludes another adoption on this node. Returns a descriptor. */
 int setup_adopt_record_lock(struct err *err);

@@ -4,19 +4,114 @@
 #include <string.h>
 
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/adopt/users.h"
+#include "supervisord/tools/setup/compose/services.h"
 #include "supervisord/tools/setup/config.h"
 
-static void print_stop(const struct setup_stop *stop, FILE *out)
+static void print_backend(const struct setup_adopt_record *record, FILE *out)
 {
+    const char *scheme = record->proxy.has_tls_backend ? "https" : "http";
+
+    if (record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE)
+        fprintf(
+            out,
+            "The proxy needs no change, because it reaches the VIP through the relay. You can also\n"
+            "  change the proxy's backend to %s://%s\n",
+            scheme, record->target.text);
+    else
+        fprintf(
+            out,
+            "Before it stops anything, adopt will wait for you to\n"
+            "  change the proxy's backend to %s://%s\n"
+            "From that change until the last import, pushes fail, and pulls can miss the newest tags.\n",
+            scheme, record->target.text);
+    if (record->proxy.is_local && record->networks.count > 0)
+        fputs(
+            "A container with that backend needs a fixed subnet, because allowed_networks lists it.\n",
+            out);
+}
+
+static void print_stop(const struct setup_adopt_record *record, FILE *out)
+{
+    const struct setup_stop *stop = &record->stop;
+
     if (stop->manual_steps[0] != '\0')
         fprintf(out, "You must first:\n%sThen adopt will:\n", stop->manual_steps);
     else
         fputs("Adopt will:\n", out);
+    setup_compose_services_print_plan(&record->compose, record->target.text, out);
     setup_stop_print_plan(stop, out);
-    fputs("  import the last pushes, and compare all tags and digests\n"
-          "  serve the clients, and accept their pushes\n",
-          out);
+    fputs("  import the last pushes, and compare all tags and digests\n", out);
+    if (record->proxy.url[0] != '\0')
+        fprintf(out, "  check that %s reaches the cluster, or else start the old registry again\n",
+                record->proxy.url);
+    fputs("  serve the clients, and accept their pushes\n", out);
+    if (record->proxy.url[0] != '\0')
+        print_backend(record, out);
+}
+
+static void print_kept_proxy(const struct setup_adoption *adoption, FILE *out)
+{
+    const struct setup_adopt_record *record = &adoption->record;
+    const uint16_t old_port = adoption->source.own_port;
+
+    fprintf(out,
+            "  They keep %s, with the proxy's TLS, logins, rules and other sites.\n"
+            "  The proxy has no failover: while it or its machine is down, so is the registry.\n"
+            "  The traffic between the proxy and the nodes is %s.\n",
+            record->proxy.url,
+            record->proxy.has_tls_backend ? "encrypted" : "not encrypted, including any passwords");
+    if (old_port != 0 && record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE)
+        fprintf(out, "  The registry's own port %u stays as open as it is, through the relay.\n",
+                old_port);
+    else if (old_port != 0)
+        fprintf(out,
+                "  A program that connects to the registry's own port %u must use the proxy.\n",
+                old_port);
+}
+
+static void print_networks(const struct setup_adopt_record *record, FILE *out)
+{
+    char text[ALLOWED_NETWORKS_TEXT_BYTES];
+
+    if (record->networks.is_set)
+        fprintf(out, "  Only the nodes%s%s can connect to the cluster (allowed_networks).\n",
+                record->networks.count > 0 ? " and " : "",
+                allowed_networks_format(&record->networks, text));
+    else if (record->has_private_port)
+        fputs("  Until the cutover, only the nodes can connect to the cluster.\n", out);
+}
+
+static void print_neighbors(const struct setup_adoption *adoption, FILE *out)
+{
+    const struct setup_source *source = &adoption->source;
+    const struct setup_adopt_access *access = &adoption->access;
+    const bool has_same_protocol =
+        source->config.info.uses_tls == (access->certificate_path[0] != '\0') &&
+        !(source->config.info.is_open && access->users.list.count > 0);
+
+    if (source->neighbors[0] == '\0')
+        return;
+    fprintf(out, "  These containers share a network with the old registry: %s.\n",
+            source->neighbors);
+    if (adoption->record.compose.relay == SETUP_COMPOSE_RELAY_NONE)
+        fputs(
+            "  One that uses its name, such as a web interface, stops working or starting until you give it\n"
+            "  the clients' URL; see \"Compose\" in regha-install(7).\n",
+            out);
+    else if (has_same_protocol)
+        fputs("  They keep its name and port, through the relay.\n", out);
+    else
+        fputs("  They keep its name and port, but must then use the clients' TLS and login.\n",
+              out);
+}
+
+static void print_other_names(const struct setup_adoption *adoption, FILE *out)
+{
+    for (const char *const *name = adoption->source.site_names; name && *name; name++)
+        if (strchr(*name, '.') && strcasecmp(*name, adoption->access.public_name) != 0)
+            fprintf(out, "  nginx also serves the name %s; point it at the VIP too.\n", *name);
 }
 
 static void print_address(const struct setup_plan *plan, FILE *out)
@@ -28,12 +123,18 @@ static void print_address(const struct setup_plan *plan, FILE *out)
     const char *scheme = uses_tls ? "https" : "http";
     const uint16_t port = access->port == (uses_tls ? 443 : 80) ? 0 : access->port;
 
-    if (access->public_name[0] != '\0')
+    if (access->foreign_address[0] != '\0')
+        fprintf(
+            out,
+            "  They reach the registry through %s. After the cutover, you point that proxy or NAT at %s://%s.\n",
+            access->foreign_address, scheme, url_format_authority(vip, port).text);
+    else if (access->public_name[0] != '\0')
         fprintf(out, "  They keep %s://%s. After the cutover, you point that name at %s.\n", scheme,
                 url_format_authority(access->public_name, port).text, vip);
     else
         fprintf(out, "  They get failover only at the new address %s://%s.\n", scheme,
                 url_format_authority(vip, port).text);
+    print_other_names(plan->choices->adoption, out);
     if (source->process && source->own_port != 0 && source->own_port != access->port)
         fprintf(out, "  A program that connects to the registry's own port %u must use port %u.\n",
                 source->own_port, access->port);
@@ -47,7 +148,10 @@ static void print_login(const struct setup_plan *plan, FILE *out)
 {
     const struct setup_adopt_access *access = &plan->choices->adoption->access;
 
-    if (access->users.has_token_server)
+    if (plan->choices->adoption->record.proxy.url[0] != '\0' && !access->users.has_token_server &&
+        access->users.list.count == 0)
+        fputs("  The cluster has no login of its own.\n", out);
+    else if (access->users.has_token_server)
         fputs("  They log in at the same token server.\n", out);
     else if (access->users.list.count == 0)
         fputs("  They need no login: anyone who reaches a node or the VIP can pull and push.\n",
@@ -114,6 +218,8 @@ static void print_renewal(const struct setup_adopt_access *access, FILE *out)
 
 void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
 {
+    const struct setup_adoption *adoption = plan->choices->adoption;
+
     if (strcmp(plan->machine->registry_path, SETUP_CONFIG_REGISTRY_PATH) != 0)
         fprintf(out,
                 "  write the cluster's config.yml to %s, and leave " SETUP_CONFIG_REGISTRY_DIR
@@ -122,9 +228,17 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
     fputs("  join the other nodes, and import the images while the old registry serves\n"
           "\nThe cutover needs another confirmation. ",
           out);
-    print_stop(&plan->choices->adoption->record.stop, out);
+    print_stop(&adoption->record, out);
     fputs("\nWhat clients will notice:\n", out);
-    print_address(plan, out);
+    if (adoption->record.proxy.url[0] != '\0')
+        print_kept_proxy(adoption, out);
+    else
+        print_address(plan, out);
+    print_networks(&adoption->record, out);
+    print_neighbors(adoption, out);
+    setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_RULE, "  These rules end:", out);
+    setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_FEATURE,
+                            "  These parts of the proxy end:", out);
     print_login(plan, out);
     print_differences(plan, out);
     print_renewal(&plan->choices->adoption->access, out);
@@ -133,7 +247,7 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
 void setup_adopt_report_cutover(const struct setup_adopt_record *record)
 {
     fputs("\nThe cluster is ready for the cutover, during which pulls and pushes fail. ", stdout);
-    print_stop(&record->stop, stdout);
+    print_stop(record, stdout);
 }
 
 void setup_adopt_report_way_back(const struct setup_adopt_record *record)
@@ -141,8 +255,16 @@ void setup_adopt_report_way_back(const struct setup_adopt_record *record)
     puts(
         "The old storage is unchanged. To return to the old registry and keep all new pushes, follow\n"
         "\"Go back\" in regha-install(7).");
-    if (record->stop.action_count == 0)
+    if (record->stop.manual_steps[0] != '\0')
+        printf("You must then undo your own steps:\n%s", record->stop.manual_steps);
+    if (strstr(record->stop.manual_steps, "Compose"))
+        puts(
+            "After `compose down`, run `compose up -d` instead of the commands for the container.");
+    if (record->proxy.url[0] != '\0')
+        puts("If you have changed the proxy's backend, you must then change it back.");
+    if (record->stop.action_count == 0 && record->compose.project[0] == '\0')
         return;
     puts("In that procedure, these commands start the old registry:\n");
+    setup_compose_services_print_undo_commands(&record->compose, stdout);
     setup_stop_print_undo_commands(&record->stop, stdout);
 }

@@ -165,6 +165,20 @@ static int make_paths_absolute(char **text, const char *directory, struct arena 
     return MIN(r, 0);
 }
 
+static int check_listens_on_tcp(const char *text, struct arena *arena, struct err *err)
+{
+    const struct yaml_tree_node *root = NULL;
+    const int r = yaml_tree_parse(text, strlen(text), arena, &root, err);
+    const struct yaml_tree_node *network = r < 0 ? NULL : find(root, "http.net");
+
+    if (network && strcmp(network->text, "unix") == 0)
+        return err_set(
+            err, ENOTSUP,
+            "the registry listens on a Unix socket (http.net or REGISTRY_HTTP_NET); "
+            "give it a TCP port on 127.0.0.1, or name its directory and add --keep-proxy");
+    return r;
+}
+
 static int check_settings(const struct setup_source_config *config, struct err *err)
 {
     const struct registry_config_info *info = &config->info;
@@ -194,6 +208,8 @@ int setup_source_config_parse(const struct registry_config_source *source, const
     int r = apply_variables(&text, source->environment, arena, err);
     if (r == 0)
         r = make_paths_absolute(&text, directory, arena, err);
+    if (r == 0)
+        r = check_listens_on_tcp(text, arena, err);
     if (r < 0)
         return r;
 

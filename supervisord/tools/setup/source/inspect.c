@@ -60,6 +60,9 @@ int setup_inspect_parse(const char *text, struct setup_inspect *ret_inspect, str
         .document = document,
         .container = container,
         .id = get_string(container, "Id"),
+        .image = get_string(get(container, "Config", json_type_object), "Image"),
+        .has_health_check =
+            get(get(container, "State", json_type_object), "Health", json_type_object) != NULL,
         .name = name + (name[0] == '/'), /* Docker writes the slash. */
         .pid = json_object_get_int(
             get(get(container, "State", json_type_object), "Pid", json_type_int)),
@@ -146,17 +149,95 @@ uint16_t setup_inspect_find_published_port(const struct setup_inspect *inspect, 
     return host_port;
 }
 
+const char *setup_inspect_get_label(const struct setup_inspect *inspect, const char *name)
+{
+    struct json_object *config = get(inspect->container, "Config", json_type_object);
+
+    return get_string(get(config, "Labels", json_type_object), name);
+}
+
+static struct json_object *get_network_setting(const struct setup_inspect *inspect, const char *key)
+{
+    return get(get(inspect->container, "NetworkSettings", json_type_object), key, json_type_object);
+}
+
+/* Returns NULL after the last member. Accepts NULL. */
+static const char *get_key(struct json_object *object, size_t index)
+{
+    if (!object || index >= (size_t)json_object_object_length(object))
+        return NULL;
+    struct json_object_iterator member = json_object_iter_begin(object);
+    for (size_t i = 0; i < index; i++)
+        json_object_iter_next(&member);
+    return json_object_iter_peek_name(&member);
+}
+
+bool setup_inspect_publishes(const struct setup_inspect *inspect, uint16_t host_port)
+{
+    struct json_object *ports = get_network_setting(inspect, "Ports");
+    const char *key;
+
+    for (size_t i = 0; (key = get_key(ports, i)); i++) {
+        struct json_object *bindings = get(ports, key, json_type_array);
+
+        for (size_t k = 0; k < get_length(bindings); k++) {
+            const char *text = get_string(json_object_array_get_idx(bindings, k), "HostPort");
+
+            if (url_parse_port(text, strlen(text)) == host_port)
+                return true;
+        }
+    }
+    return false;
+}
+
+static struct address parse_subnet(const char *host, int prefix_bits)
+{
+    struct address subnet;
+
+    if (address_parse(host, &subnet) < 0 || prefix_bits <= 0 || prefix_bits > subnet.prefix_bits)
+        return (struct address){.family = 0};
+    for (int bit = prefix_bits; bit < subnet.prefix_bits; bit++)
+        subnet.bytes[bit / CHAR_BIT] &= (uint8_t) ~(0x80U >> bit % CHAR_BIT);
+    subnet.prefix_bits = (uint8_t)prefix_bits;
+    return subnet;
+}
+
+bool setup_inspect_get_network(const struct setup_inspect *inspect, size_t index,
+                               struct setup_inspect_network *ret_network)
+{
+    struct json_object *networks = get_network_setting(inspect, "Networks");
+
+    ret_network->name = get_key(networks, index);
+    if (!ret_network->name)
+        return false;
+    struct json_object *network = get(networks, ret_network->name, json_type_object);
+    ret_network->address = get_string(network, "IPAddress");
+    ret_network->gateway = get_string(network, "Gateway");
+    ret_network->subnet = parse_subnet(
+        ret_network->address, json_object_get_int(get(network, "IPPrefixLen", json_type_int)));
+    return true;
+}
+
+bool setup_inspect_is_neighbor(const struct setup_inspect *inspect,
+                               const struct setup_inspect *other)
+{
+    struct setup_inspect_network network;
+
+    if (strcmp(inspect->name, other->name) == 0)
+        return false;
+    for (size_t i = 0; setup_inspect_get_network(inspect, i, &network); i++)
+        if (network.address[0] != '\0' &&
+            get(get_network_setting(other, "Networks"), network.name, json_type_object))
+            return true;
+    return false;
+}
+
 bool setup_inspect_has_address(const struct setup_inspect *inspect, const char *address)
 {
-    struct json_object *networks = get(get(inspect->container, "NetworkSettings", json_type_object),
-                                       "Networks", json_type_object);
+    struct setup_inspect_network network;
 
-    if (!networks)
-        return false;
-    const struct json_object_iterator end = json_object_iter_end(networks);
-    for (struct json_object_iterator i = json_object_iter_begin(networks);
-         !json_object_iter_equal(&i, &end); json_object_iter_next(&i))
-        if (strcmp(get_string(json_object_iter_peek_value(&i), "IPAddress"), address) == 0)
+    for (size_t i = 0; setup_inspect_get_network(inspect, i, &network); i++)
+        if (strcmp(network.address, address) == 0)
             return true;
     return false;
 }

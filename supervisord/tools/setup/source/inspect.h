@@ -13,15 +13,16 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/net/address.h"
 
 struct json_object;
 
 struct setup_inspect {
     struct json_object *document, *container;
-    const char *name, *id;
+    const char *name, *id, *image;
     pid_t pid;
     const char *restart_policy; /* As an argument of --restart; "" if there is none. */
-    bool is_removed_at_stop, uses_host_network;
+    bool is_removed_at_stop, uses_host_network, has_health_check;
     const char *systemd_unit;  /* That podman has recorded. */
     const char *compose_files; /* Of the Compose project. */
     const char *orchestrator; /* "Swarm", "Kubernetes" or "a pod", if one controls the container. */
@@ -44,6 +45,22 @@ bool setup_inspect_find_mount(const struct setup_inspect *inspect, const char *p
 /* Returns the host's port for a port of the container, or 0. `*ret_host` is "" for all addresses. */
 uint16_t setup_inspect_find_published_port(const struct setup_inspect *inspect, uint16_t port,
                                            const char **ret_host);
+
+bool setup_inspect_publishes(const struct setup_inspect *inspect, uint16_t host_port);
+const char *setup_inspect_get_label(const struct setup_inspect *inspect, const char *name);
+
+struct setup_inspect_network {
+    const char *name, *address, *gateway;
+    struct address subnet; /* Its family is 0 if the container has no IPv4 address there. */
+};
+
+/* Returns false after the last network. */
+bool setup_inspect_get_network(const struct setup_inspect *inspect, size_t index,
+                               struct setup_inspect_network *ret_network);
+
+/* Whether another container can reach this one by its name or its address. */
+bool setup_inspect_is_neighbor(const struct setup_inspect *inspect,
+                               const struct setup_inspect *other);
 
 /* Whether the container has this address in one of its networks. */
 bool setup_inspect_has_address(const struct setup_inspect *inspect, const char *address);

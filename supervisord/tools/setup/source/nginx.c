@@ -9,6 +9,7 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/distribution/yaml_value.h"
+#include "supervisord/tools/setup/source/nginx_names.h"
 
 #define HTTP_PORT 80
 
@@ -16,26 +17,14 @@
     for (const struct setup_nginx_directive *child = (parent)->first_child; child;                 \
          child = child->next)
 
-/* These change how a request is transported or logged, but not who may send it. */
-#define HARMLESS_NAMES                                                                             \
-    "listen server_name auth_basic auth_basic_user_file add_header more_set_headers access_log "   \
-    "error_log log_not_found chunked_transfer_encoding send_timeout sendfile server_tokens "       \
-    "charset root index error_page default_type http2 large_client_header_buffers "                \
-    "ignore_invalid_headers underscores_in_headers ssl"
-static const char *const harmless_prefixes[] = {"ssl_",       "proxy_", "client_", "gzip",
-                                                "keepalive_", "tcp_",   "resolver"};
-
-/* The http block has too many harmless directives to list, and these apply to all its sites. */
-#define RESTRICTING_NAMES                                                                                   \
-    "allow deny satisfy auth_request auth_pam auth_ldap auth_jwt ssl_client_certificate ssl_verify_client " \
-    "access_by_lua_file access_by_lua_block js_access modsecurity"
-
 struct search {
     const struct setup_nginx_directive *root, *http;
     const struct setup_nginx_backend *backend;
     struct arena *arena;
     struct err *err;
     const struct setup_nginx_directive *server, *location;
+    struct setup_losses *losses;
+    bool is_refused;
 };
 
 static bool is(const struct setup_nginx_directive *directive, const char *name)
@@ -72,10 +61,41 @@ static bool has_argument(const struct setup_nginx_directive *directive, const ch
     return false;
 }
 
-static int refuse(const struct search *search, const struct setup_nginx_directive *directive)
+/* The arguments of other directives can be secrets, such as a token that a condition compares. */
+static size_t count_printable_arguments(const struct setup_nginx_directive *directive)
 {
-    return err_set(search->err, ENOTSUP, "nginx does more than TLS and a login: %s has \"%s %s\"",
-                   directive->file, directive->name, directive->arguments[0]);
+    const bool is_public =
+        yaml_value_is_choice("location limit_except listen", directive->name, true) ||
+        strcmp(directive->arguments[0], "($request_method") == 0;
+
+    return MIN(directive->argument_count, is_public ? SETUP_NGINX_SYNTAX_ARGUMENTS_MAX : 1U);
+}
+
+static void add_loss(const struct search *search, const struct setup_nginx_directive *directive,
+                     enum setup_loss_kind kind)
+{
+    char text[ERR_TEXT_BYTES];
+    struct strbuf line = strbuf_from_buffer(text, sizeof(text));
+
+    strbuf_add(&line, directive->name);
+    for (size_t i = 0; i < count_printable_arguments(directive); i++)
+        strbuf_format(&line, " %s", directive->arguments[i]);
+    FOR_EACH_CHILD (child, directive)
+        if (kind == SETUP_LOSS_RULE &&
+            (!setup_nginx_names_is_harmless(child->name) || is(child, "auth_basic_user_file")))
+            strbuf_format(&line, ", with %s %s", child->name, child->arguments[0]);
+    setup_losses_add(search->losses, kind, "%s: %s", directive->file, text);
+}
+
+static void refuse(struct search *search, const struct setup_nginx_directive *directive,
+                   enum setup_loss_kind kind)
+{
+    add_loss(search, directive, kind);
+    if (!search->is_refused)
+        (void)err_set(search->err, ENOTSUP,
+                      "nginx does more than TLS and a login: %s has \"%s %s\"", directive->file,
+                      directive->name, directive->arguments[0]);
+    search->is_refused = true;
 }
 
 /* The site. */
@@ -100,19 +120,60 @@ static bool has_registry_as_server(const struct search *search,
     return false;
 }
 
-static bool forwards_to_registry(const struct search *search,
-                                 const struct setup_nginx_directive *location)
+static bool leads_to_registry(const struct search *search, const char *target)
 {
-    const struct setup_nginx_directive *pass = find_child(location, "proxy_pass");
     struct registry_endpoint endpoint;
 
-    if (!is(location, "location") || !pass ||
-        !registry_endpoint_parse(pass->arguments[0], &endpoint))
+    if (!registry_endpoint_parse(target, &endpoint))
         return false;
     FOR_EACH_CHILD (upstream, search->http)
         if (is(upstream, "upstream") && strcmp(upstream->arguments[0], endpoint.host) == 0)
             return has_registry_as_server(search, upstream);
-    return names_registry(search, pass->arguments[0]);
+    return names_registry(search, target);
+}
+
+/* Variables are not evaluated, so each value that `set` or `map` can give them counts. */
+static bool assigns_registry(const struct search *search,
+                             const struct setup_nginx_directive *directive, const char *target)
+{
+    if (is(directive, "set"))
+        return strstr(target, directive->arguments[0]) &&
+               leads_to_registry(search, directive->arguments[1]);
+    if (!is(directive, "map") || !strstr(target, directive->arguments[1]))
+        return false;
+    FOR_EACH_CHILD (entry, directive)
+        if (leads_to_registry(search, entry->arguments[0]))
+            return true;
+    return false;
+}
+
+static bool may_lead_to_registry(const struct search *search,
+                                 const struct setup_nginx_directive *pass)
+{
+    const char *target = pass->arguments[0];
+    const char *colon = strrchr(target, ':');
+    const uint16_t port = colon ? url_parse_port(colon + 1, strspn(colon + 1, "0123456789")) : 0;
+
+    for (const struct setup_nginx_directive *block = pass->parent; block; block = block->parent)
+        FOR_EACH_CHILD (directive, block)
+            if (assigns_registry(search, directive, target))
+                return true;
+    if (port != 0)
+        return search->backend->is_registry(search->backend->owner, "127.0.0.1", port);
+    return has_argument(pass->parent, "/v2/") || has_argument(pass->parent, "/v2");
+}
+
+static bool forwards_to_registry(const struct search *search,
+                                 const struct setup_nginx_directive *location)
+{
+    if (!is(location, "location") && !is(location, "if") && !is(location, "limit_except"))
+        return false;
+    FOR_EACH_CHILD (child, location)
+        if (forwards_to_registry(search, child))
+            return true;
+    const struct setup_nginx_directive *pass = find_child(location, "proxy_pass");
+    return pass && (leads_to_registry(search, pass->arguments[0]) ||
+                    (strchr(pass->arguments[0], '$') && may_lead_to_registry(search, pass)));
 }
 
 static bool is_server_of_registry(const struct search *search,
@@ -163,19 +224,20 @@ static const char *get_host(const struct setup_nginx_directive *listen)
 }
 
 /* Of a site with TLS and one without, clients use the first. */
-static int find_server(struct search *search)
+static void find_server(struct search *search)
 {
     FOR_EACH_CHILD (server, search->http) {
         if (!is(server, "server") || !is_server_of_registry(search, server))
             continue;
-        if (search->server && uses_tls(search->server) == uses_tls(server))
-            return err_set(search->err, ENOTSUP,
-                           "nginx has several sites for the registry, in %s and %s",
-                           search->server->file, server->file);
-        if (!search->server || uses_tls(server))
+        if (search->server && uses_tls(search->server) == uses_tls(server)) {
+            (void)err_set(search->err, ENOTSUP,
+                          "nginx has several sites for the registry, in %s and %s",
+                          search->server->file, server->file);
+            search->is_refused = true;
+        } else if (!search->server || uses_tls(server)) {
             search->server = server;
+        }
     }
-    return 0;
 }
 
 /* What the site does. */
@@ -199,16 +261,16 @@ static bool is_harmless(const struct setup_nginx_directive *directive)
 {
     if (is(directive, "if"))
         return is_harmless_condition(directive);
-    if (yaml_value_is_choice(RESTRICTING_NAMES, directive->name, true) ||
-        (is(directive, "proxy_set_header") &&
-         strcasecmp(directive->arguments[0], "Authorization") == 0 &&
-         !yaml_value_is_choice("$http_authorization", directive->arguments[1], true) &&
-         directive->arguments[1][0] != '\0'))
-        return false;
-    for (size_t i = 0; i < ARRAY_SIZE(harmless_prefixes); i++)
-        if (string_has_prefix(directive->name, harmless_prefixes[i]))
-            return true;
-    return yaml_value_is_choice(HARMLESS_NAMES, directive->name, true);
+    if (is(directive, "proxy_set_header") &&
+        strcasecmp(directive->arguments[0], "Authorization") == 0)
+        return directive->arguments[1][0] == '\0' ||
+               strcmp(directive->arguments[1], "$http_authorization") == 0;
+    return setup_nginx_names_is_harmless(directive->name);
+}
+
+static enum setup_loss_kind classify(const struct setup_nginx_directive *directive)
+{
+    return setup_nginx_names_is_feature(directive->name) ? SETUP_LOSS_FEATURE : SETUP_LOSS_RULE;
 }
 
 /* Returns the path of a location, or "" if that is a regular expression. */
@@ -235,8 +297,22 @@ static bool have_same_users(const struct setup_nginx_directive *a,
     return users_a && users_b ? strcmp(users_a, users_b) == 0 : users_a == users_b;
 }
 
-static int check_registry_location(struct search *search,
-                                   const struct setup_nginx_directive *location)
+/* A variable turns the login off for some addresses or methods, or selects their users. */
+static void check_login(const struct search *search, const struct setup_nginx_directive *location)
+{
+    const char *realm = find_inherited(location, "auth_basic"), *users = find_users(location);
+
+    if (realm && strchr(realm, '$'))
+        setup_losses_add(search->losses, SETUP_LOSS_RULE,
+                         "%s: auth_basic %s, so only some requests need a login", location->file,
+                         realm);
+    if (users && strchr(users, '$'))
+        setup_losses_add(search->losses, SETUP_LOSS_RULE, "%s: auth_basic_user_file %s",
+                         location->file, users);
+}
+
+static void check_registry_location(struct search *search,
+                                    const struct setup_nginx_directive *location)
 {
     const struct setup_nginx_directive *pass = find_child(location, "proxy_pass");
     const char *new_path = pass ? url_split(pass->arguments[0]).path_and_query : "";
@@ -244,17 +320,22 @@ static int check_registry_location(struct search *search,
 
     /* Older recipes have these for Docker 1.x. */
     if (yaml_value_is_choice("/_ping /v1/_ping", path, true))
-        return 0;
+        return;
     if (!yaml_value_is_choice("/ /v2 /v2/", path, true) ||
         (search->location && !have_same_users(search->location, location)))
-        return refuse(search, location);
-    if (new_path[0] != '\0' && strcmp(new_path, path) != 0)
-        return refuse(search, pass);
-    FOR_EACH_CHILD (directive, location)
+        refuse(search, location, SETUP_LOSS_RULE);
+    else
+        search->location = location;
+    if (pass &&
+        (strchr(pass->arguments[0], '$') || (new_path[0] != '\0' && strcmp(new_path, path) != 0)))
+        refuse(search, pass, SETUP_LOSS_FEATURE);
+    check_login(search, location);
+    FOR_EACH_CHILD (directive, location) {
+        if (is(directive, "location") && forwards_to_registry(search, directive))
+            check_registry_location(search, directive);
         if (!is_harmless(directive))
-            return refuse(search, directive);
-    search->location = location;
-    return 0;
+            refuse(search, directive, classify(directive));
+    }
 }
 
 static bool is_harmless_location(const struct setup_nginx_directive *location)
@@ -265,23 +346,68 @@ static bool is_harmless_location(const struct setup_nginx_directive *location)
            (path[0] != '\0' && !string_has_prefix(path, "/v2") && has_only_return(location));
 }
 
-static int check_server(struct search *search)
+/* A location that takes requests of the registry's API keeps them from the registry. */
+static enum setup_loss_kind classify_location(const struct setup_nginx_directive *location)
 {
-    int r = 0;
+    const char *path = get_path(location);
+    const bool may_deny = find_child(location, "deny") || find_child(location, "return") ||
+                          strstr(location->arguments[1], "v2");
 
-    FOR_EACH_CHILD (directive, search->http)
-        if (yaml_value_is_choice(RESTRICTING_NAMES, directive->name, true))
-            return refuse(search, directive);
+    return string_has_prefix(path, "/v2") || (path[0] == '\0' && may_deny) ? SETUP_LOSS_RULE
+                                                                           : SETUP_LOSS_FEATURE;
+}
+
+static void check_listen(const struct search *search, const struct setup_nginx_directive *listen)
+{
+    if (get_port(listen) != get_port(find_listen(listen->parent)) ||
+        has_argument(listen, "proxy_protocol"))
+        add_loss(search, listen, SETUP_LOSS_FEATURE);
+}
+
+static void check_server(struct search *search)
+{
     FOR_EACH_CHILD (directive, search->server) {
-        if (forwards_to_registry(search, directive))
-            r = check_registry_location(search, directive);
-        else if (is(directive, "location") ? !is_harmless_location(directive)
-                                           : !is_harmless(directive))
-            r = refuse(search, directive);
-        if (r < 0)
-            return r;
+        if (is(directive, "listen"))
+            check_listen(search, directive);
+        else if (forwards_to_registry(search, directive))
+            check_registry_location(search, directive);
+        else if (is(directive, "location") && !is_harmless_location(directive))
+            refuse(search, directive, classify_location(directive));
+        else if (!is(directive, "location") && !is_harmless(directive))
+            refuse(search, directive, classify(directive));
     }
-    return search->location ? 0 : refuse(search, search->server);
+    if (!search->location && !search->is_refused)
+        refuse(search, search->server, SETUP_LOSS_FEATURE);
+}
+
+/* The cluster has one port and one login, so a further site of the registry ends with its rules. */
+static void check_further_server(const struct search *search,
+                                 const struct setup_nginx_directive *server)
+{
+    struct search further = *search;
+
+    setup_losses_add(search->losses, SETUP_LOSS_FEATURE,
+                     "%s: a further site for the registry, on port %u", server->file,
+                     get_port(find_listen(server)));
+    further.server = server;
+    further.is_refused = true; /* Keeps the reason of the main site. */
+    if (uses_tls(server) != uses_tls(search->server))
+        further.location = NULL;
+    check_server(&further);
+}
+
+static void check_http(struct search *search)
+{
+    FOR_EACH_CHILD (directive, search->http) {
+        if (is(directive, "server")) {
+            if (directive != search->server && is_server_of_registry(search, directive))
+                check_further_server(search, directive);
+        } else if (setup_nginx_names_is_restricting(directive->name)) {
+            refuse(search, directive, SETUP_LOSS_RULE);
+        } else if (!is_harmless(directive)) {
+            add_loss(search, directive, classify(directive));
+        }
+    }
 }
 
 /* The other sites. */
@@ -381,16 +507,18 @@ static int describe_site(const struct search *search, struct setup_nginx_site *s
 }
 
 int setup_nginx_find_site(const struct setup_nginx_directive *root,
-                          const struct setup_nginx_backend *backend, struct arena *arena,
+                          const struct setup_nginx_backend *backend, struct setup_losses *losses,
                           struct setup_nginx_site *ret_site, struct err *err)
 {
-    struct search search = {root, find_child(root, "http"), backend, arena, err, .server = NULL};
-    int r = search.http ? find_server(&search) : 0;
+    struct search search = {root, find_child(root, "http"), backend, losses->arena,
+                            err,  .losses = losses};
 
-    if (r < 0 || !search.server)
-        return r;
-    r = check_server(&search);
-    if (r == 0)
-        r = describe_site(&search, ret_site);
+    if (search.http)
+        find_server(&search);
+    if (!search.server)
+        return 0;
+    check_server(&search);
+    check_http(&search);
+    const int r = search.is_refused ? -ENOTSUP : describe_site(&search, ret_site);
     return r < 0 ? r : 1;
 }

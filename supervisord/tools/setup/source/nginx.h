@@ -2,13 +2,14 @@
 /*
  * nginx - finds the site of nginx that forwards to a registry, and checks that it adds only TLS and a login.
  *
- * An unknown directive is refused, because it may restrict the access, which the cluster would not.
+ * An unknown directive counts as a lost rule, because it may restrict the access.
  */
 #ifndef SUPERVISORD_SETUP_SOURCE_NGINX_H
 #define SUPERVISORD_SETUP_SOURCE_NGINX_H
 
 #include <stdint.h>
 
+#include "supervisord/tools/setup/source/losses.h"
 #include "supervisord/tools/setup/source/nginx_syntax.h"
 
 struct setup_nginx_backend {
@@ -22,7 +23,7 @@ enum setup_nginx_removal {
     SETUP_NGINX_REMOVAL_BY_HAND,
 };
 
-/* The strings belong to the arena. */
+/* The strings belong to the arena of the losses. */
 struct setup_nginx_site {
     const char *file;
     const char *name;         /* The first server_name, or "". */
@@ -34,9 +35,12 @@ struct setup_nginx_site {
     enum setup_nginx_removal removal;
 };
 
-/* Returns 1, 0 if no site forwards to the registry, or a negative errno with the reason. */
+/*
+ * Returns 1, 0 if no site forwards to the registry, or a negative errno with the first reason why adopt
+ * cannot turn the site off. Either way, `losses` receives all that the cluster would not do.
+ */
 int setup_nginx_find_site(const struct setup_nginx_directive *root,
-                          const struct setup_nginx_backend *backend, struct arena *arena,
+                          const struct setup_nginx_backend *backend, struct setup_losses *losses,
                           struct setup_nginx_site *ret_site, struct err *err);
 
 #endif

@@ -9,20 +9,17 @@
 #include <systemd/sd-login.h>
 
 #include "base/cleanup.h"
-#include "base/digest.h"
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/source/containers.h"
 
 #define COMMAND_LINE_BYTES 8192
 #define ENVIRONMENT_BYTES  (256 * 1024)
 #define CONFIG_VARIABLE    "REGISTRY_CONFIGURATION_PATH="
-
-/* podman comes first, because `docker` may be another name for it. */
-static const char *const engines[] = {"podman", "docker"};
 
 static const char *const variable_prefixes[] = {
     "REGISTRY_",    "AWS_",         "SSL_CERT_FILE=", "HTTP_PROXY=", "http_proxy=",
@@ -152,31 +149,6 @@ static bool inspect_process(pid_t pid, struct setup_process *ret_process)
 
 /* Containers. */
 
-static void assign_container(struct setup_processes *processes, const char *engine, const char *id)
-{
-    const char *const command[] = {engine, "container", "inspect", id, NULL};
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    CLEANUP(setup_inspect_fini) struct setup_inspect container = {.document = NULL};
-    struct err ignored_err;
-
-    /* The container may have ended meanwhile. */
-    if (setup_command_capture(command, &text, &ignored_err) < 0 ||
-        setup_inspect_parse(text, &container, &ignored_err) < 0)
-        return;
-    for (size_t i = 0; i < processes->count; i++) {
-        struct setup_process *process = &processes->items[i];
-
-        if (process->engine || !share_namespace(process->pid, container.pid, "ns/mnt"))
-            continue;
-        process->engine = engine;
-        process->container = container;
-        process->is_in_unknown_container = false;
-        process->unit[0] = '\0';
-        container.document = NULL;
-        return;
-    }
-}
-
 static bool has_unassigned_process(const struct setup_processes *processes)
 {
     for (size_t i = 0; i < processes->count; i++)
@@ -185,22 +157,23 @@ static bool has_unassigned_process(const struct setup_processes *processes)
     return false;
 }
 
-/* An engine that is missing or does not run has no containers. */
-static void assign_containers(struct setup_processes *processes, const char *engine)
+static bool assign_container(void *owner, const char *engine, struct setup_inspect *container)
 {
-    const char *const command[] = {engine, "ps", "--quiet", "--no-trunc", NULL};
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    struct err ignored_err;
+    struct setup_processes *processes = owner;
 
-    if (!has_unassigned_process(processes) ||
-        setup_command_capture(command, &text, &ignored_err) < 0)
-        return;
-    for (char *rest = text; rest && has_unassigned_process(processes);) {
-        const char *id = strsep(&rest, "\n");
+    for (size_t i = 0; i < processes->count; i++) {
+        struct setup_process *process = &processes->items[i];
 
-        if (digest_is_valid(id))
-            assign_container(processes, engine, id);
+        if (process->engine || !share_namespace(process->pid, container->pid, "ns/mnt"))
+            continue;
+        process->engine = engine;
+        process->container = *container;
+        process->is_in_unknown_container = false;
+        process->unit[0] = '\0';
+        container->document = NULL;
+        break;
     }
+    return has_unassigned_process(processes);
 }
 
 /* The list. */
@@ -226,8 +199,8 @@ int setup_processes_find(struct setup_processes **ret_processes, struct err *err
                         SETUP_PROCESSES_MAX);
     }
     closedir(dir);
-    for (size_t i = 0; r == 0 && i < ARRAY_SIZE(engines); i++)
-        assign_containers(processes, engines[i]);
+    if (r == 0 && has_unassigned_process(processes))
+        setup_containers_for_each(assign_container, processes);
     return r;
 }
 

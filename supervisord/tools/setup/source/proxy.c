@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/net/port_owner.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/source/containers.h"
 #include "supervisord/tools/setup/source/nginx.h"
 
 #define NGINX_PATH "/usr/sbin/nginx"
@@ -35,14 +37,15 @@ static int plan_removal(struct setup_source *source, const struct setup_nginx_si
                         struct err *err)
 {
     if (site->removal == SETUP_NGINX_REMOVAL_BY_HAND) {
-        setup_stop_add_manual_step(
-            &source->stop, "remove the registry's site from %s, and reload nginx", site->file);
+        setup_stop_add_manual_step(&source->proxy_stop,
+                                   "remove the registry's site from %s, and reload nginx",
+                                   site->file);
         return 0;
     }
     const struct setup_stop_action *action =
         site->removal == SETUP_NGINX_REMOVAL_OF_FILE
-            ? setup_stop_add(&source->stop, SETUP_STOP_NGINX_SITE, site->file, err)
-            : setup_stop_add(&source->stop, SETUP_STOP_UNIT, NGINX_UNIT, err);
+            ? setup_stop_add(&source->proxy_stop, SETUP_STOP_NGINX_SITE, site->file, err)
+            : setup_stop_add(&source->proxy_stop, SETUP_STOP_UNIT, NGINX_UNIT, err);
     return action ? 0 : -ENAMETOOLONG;
 }
 
@@ -84,11 +87,47 @@ static int inspect_nginx(struct setup_source *source, const struct setup_machine
     if (r == 0)
         r = setup_nginx_syntax_parse(dump, source->arena, &root, err);
     if (r == 0)
-        r = setup_nginx_find_site(root, &backend, source->arena, &site, err);
+        r = setup_nginx_find_site(root, &backend, &source->losses, &site, err);
     if (r == 1)
         r = use_site(source, &site, err);
     source->may_have_login_in_proxy = r < 0 && (!dump || strstr(dump, "auth_"));
     return r;
+}
+
+/* A container may know the registry by any alias, so only the port identifies it. */
+static bool has_registry_port(const void *owner, const char *host, uint16_t port)
+{
+    const struct setup_source *source = owner;
+
+    (void)host;
+    return port == source->config.info.port;
+}
+
+static bool runs_nginx(const struct setup_inspect *container)
+{
+    char path[sizeof("/proc/2147483647/comm")], name[32];
+
+    snprintf(path, sizeof(path), "/proc/%d/comm", (int)container->pid);
+    return strstr(container->image, "nginx") ||
+           (file_read_start(path, name, sizeof(name)) > 0 && strcmp(name, "nginx\n") == 0);
+}
+
+/* Adopt cannot turn off a site in a container, but it can list what the site does. */
+static bool inspect_container(void *owner, const char *engine, struct setup_inspect *container)
+{
+    struct setup_source *source = owner;
+    const char *const command[] = {engine, "exec", container->name, "nginx", "-T", NULL};
+    const struct setup_nginx_backend backend = {source, has_registry_port};
+    CLEANUP(cleanup_free_string) char *dump = NULL;
+    const struct setup_nginx_directive *root = NULL;
+    struct setup_nginx_site site;
+    struct err ignored_err;
+
+    if (setup_inspect_is_neighbor(&source->process->container, container) &&
+        runs_nginx(container) && setup_command_capture(command, &dump, &ignored_err) == 0 &&
+        setup_nginx_syntax_parse(dump, source->arena, &root, &ignored_err) == 0)
+        (void)setup_nginx_find_site(root, &backend, &source->losses, &site, &ignored_err);
+    return true;
 }
 
 int setup_proxy_inspect(struct setup_source *source, const struct setup_machine *machine,
@@ -96,6 +135,8 @@ int setup_proxy_inspect(struct setup_source *source, const struct setup_machine 
 {
     const int r = inspect_nginx(source, machine, err);
 
+    if (source->has_unknown_proxy && source->neighbors[0] != '\0')
+        setup_containers_for_each(inspect_container, source);
     /* The owner of that port may be a proxy that adopt cannot read, so the operator must name the port. */
     if (source->process && !source->proxy_file && !source->certificate_path &&
         source->own_port != HTTPS_PORT && port_owner_exists("", HTTPS_PORT))

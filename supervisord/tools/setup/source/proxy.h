@@ -7,8 +7,8 @@
 #include "supervisord/tools/setup/source/source.h"
 
 /*
- * If nginx forwards to the registry, takes the clients' settings from that site, and adds its removal
- * to the stop. Fails if the cluster cannot replace the site.
+ * If nginx forwards to the registry, takes the clients' settings from that site, and plans its removal.
+ * Lists the losses, also of an nginx in a container. Fails if the cluster cannot replace the site.
  */
 int setup_proxy_inspect(struct setup_source *source, const struct setup_machine *machine,
                         struct err *err);

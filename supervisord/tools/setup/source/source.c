@@ -12,6 +12,7 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/tools/setup/source/containers.h"
 #include "supervisord/tools/setup/source/starter.h"
 #include "supervisord/tools/store/directory.h"
 
@@ -171,9 +172,22 @@ static void find_own_address(struct setup_source *source)
     if (process && process->engine && !process->container.uses_host_network)
         source->own_port =
             setup_inspect_find_published_port(&process->container, info->port, &source->own_host);
-    source->has_unknown_proxy =
-        source->own_port == 0 ||
-        (source->own_host[0] != '\0' && registry_endpoint_is_loopback(source->own_host));
+    source->has_unknown_proxy = setup_source_is_private(source);
+}
+
+bool setup_source_is_private(const struct setup_source *source)
+{
+    return source->own_port == 0 ||
+           (source->own_host[0] != '\0' && registry_endpoint_is_loopback(source->own_host));
+}
+
+static int locate_certificate(struct setup_source *source, struct err *err)
+{
+    const struct registry_config_info *info = &source->config.info;
+    const int r =
+        locate_optional_file(source, info->certificate_path, &source->certificate_path, err);
+
+    return r < 0 ? r : locate_optional_file(source, info->key_path, &source->key_path, err);
 }
 
 static int read_client_settings(struct setup_source *source, struct err *err)
@@ -187,13 +201,25 @@ static int read_client_settings(struct setup_source *source, struct err *err)
         /* The registry directs uploads there, so another port is that of a proxy. */
         source->has_unknown_proxy |= url.port != source->own_port;
     }
-    int r = locate_optional_file(source, info->htpasswd_path, &source->users_path, err);
+    const int r = locate_optional_file(source, info->htpasswd_path, &source->users_path, err);
     if (r < 0 || source->has_unknown_proxy)
         return r;
     source->port = source->own_port;
     source->client_host = source->own_host;
-    r = locate_optional_file(source, info->certificate_path, &source->certificate_path, err);
-    return r < 0 ? r : locate_optional_file(source, info->key_path, &source->key_path, err);
+    return locate_certificate(source, err);
+}
+
+int setup_source_keep_proxy(struct setup_source *source, struct err *err)
+{
+    if (source->has_users_in_proxy)
+        source->users_path = NULL;
+    source->has_users_in_proxy = source->may_have_login_in_proxy = false;
+    source->proxy_file = source->certificate_path = source->key_path = NULL;
+    source->site_names = NULL;
+    source->client_host = "";
+    source->proxy_stop = (struct setup_stop){.action_count = 0};
+    source->losses = (struct setup_losses){.arena = source->arena};
+    return locate_certificate(source, err);
 }
 
 /* The storage. */
@@ -302,6 +328,18 @@ static int use_own_directory(struct setup_source *source, const char *working_di
     return source->storage.directory ? 0 : fail_no_memory(err);
 }
 
+static bool add_neighbor(void *owner, const char *engine, struct setup_inspect *container)
+{
+    struct setup_source *source = owner;
+    char *names = source->neighbors;
+
+    if (strcmp(engine, source->process->engine) == 0 &&
+        setup_inspect_is_neighbor(&source->process->container, container))
+        strbuf_format_message(names, sizeof(source->neighbors), "%s%s%s", names,
+                              names[0] != '\0' ? ", " : "", container->name);
+    return true;
+}
+
 static int load_process(struct setup_source *source, struct err *err)
 {
     const struct setup_process *process = source->process;
@@ -329,6 +367,8 @@ static int load_process(struct setup_source *source, struct err *err)
         r = setup_starter_plan_stop(process, &source->stop, err);
     if (r < 0)
         return r;
+    if (process->engine)
+        setup_containers_for_each(add_neighbor, source);
     if (process->engine && source->config.storage.driver == REGISTRY_STORAGE_FILESYSTEM)
         return locate_volume(source, r == 1, err);
     return use_own_directory(source, process->directory, err);
@@ -363,7 +403,7 @@ static int load_path(struct setup_source *source, const char *name, struct err *
 
 int setup_source_find(const char *name, struct setup_source *source, struct err *err)
 {
-    source->arena = arena_new();
+    source->arena = source->losses.arena = arena_new();
     source->storage.directory = source->own_host = source->client_host = "";
     int r = source->arena ? setup_processes_find(&source->processes, err) : fail_no_memory(err);
     if (r < 0)

@@ -10,6 +10,7 @@
 #include "base/digest.h"
 #include "supervisord/tools/backup/location.h"
 #include "supervisord/tools/setup/source/config.h"
+#include "supervisord/tools/setup/source/losses.h"
 #include "supervisord/tools/setup/source/processes.h"
 #include "supervisord/tools/setup/source/stop.h"
 
@@ -28,7 +29,9 @@ struct setup_source {
     const struct setup_process *process; /* NULL if the registry does not run on this machine. */
     struct setup_source_config config;   /* Zero for a directory. */
     struct setup_source_storage storage;
-    struct setup_stop stop;
+    struct setup_stop stop, proxy_stop;
+    struct setup_losses losses; /* If the proxy is replaced. */
+    char neighbors[1024];       /* The containers in the registry's networks, as in "ui, proxy". */
     size_t other_container_count; /* For setup_source_is_running(). */
 
     /* Where the registry itself listens on this machine. The host is "" for all addresses. */
@@ -49,6 +52,12 @@ struct setup_source {
 /* `name` is the operator's argument, or NULL for this machine's only registry. */
 int setup_source_find(const char *name, struct setup_source *source, struct err *err);
 void setup_source_fini(struct setup_source *source);
+
+/* Makes the proxy the client: forgets its settings, its stop and its losses. */
+int setup_source_keep_proxy(struct setup_source *source, struct err *err);
+
+/* Whether only programs on the registry's machine can connect to it. */
+bool setup_source_is_private(const struct setup_source *source);
 
 /* Returns this machine's path of a file that the registry reads, or NULL if out of memory. */
 const char *setup_source_locate_file(const struct setup_source *source, const char *path);

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/distribution/yaml_value.h"
 #include "supervisord/tools/setup/command.h"
 
 #define PODMAN_BOOT_UNIT "podman-restart.service"
@@ -57,12 +58,38 @@ static bool starts_process(const char *commands, const struct setup_process *pro
              setup_starter_starts_container(commands, process->engine, short_id)));
 }
 
+static int show_units(const char *property_option, char **ret_text, struct err *err)
+{
+    const char *const command[] = {"systemctl",     "show",      "--all",
+                                   property_option, "*.service", NULL};
+
+    return setup_command_has_systemd() ? setup_command_capture(command, ret_text, err) : 0;
+}
+
+/* Returns the properties of the next unit. At the end, it returns NULL and an empty name. */
+static const char *read_unit(char **cursor, char ret_name[SETUP_PROCESSES_NAME_BYTES])
+{
+    while (*cursor) {
+        char *unit = *cursor, *end = strstr(unit, "\n\n");
+
+        if (end)
+            *end = '\0';
+        *cursor = end ? end + 1 : NULL;
+        const char *id = strstr(unit, "\nId=");
+        if (!id)
+            continue;
+        id += strlen("\nId=");
+        snprintf(ret_name, SETUP_PROCESSES_NAME_BYTES, "%.*s", (int)strcspn(id, "\n"), id);
+        return unit;
+    }
+    ret_name[0] = '\0';
+    return NULL;
+}
+
 /* Leaves `ret_unit` empty if no service starts the container. */
 static int find_unit(const struct setup_process *process, char ret_unit[SETUP_PROCESSES_NAME_BYTES],
                      struct err *err)
 {
-    const char *const command[] = {
-        "systemctl", "show", "--all", "--property=Id,ExecStartPre,ExecStart", "*.service", NULL};
     CLEANUP(cleanup_free_string) char *text = NULL;
 
     snprintf(ret_unit, SETUP_PROCESSES_NAME_BYTES, "%s", process->container.systemd_unit);
@@ -70,19 +97,80 @@ static int find_unit(const struct setup_process *process, char ret_unit[SETUP_PR
     if (ret_unit[0] != '\0' && ret_unit[0] != '-' &&
         setup_command_check_unit_state("is-active", ret_unit))
         return 0;
-    ret_unit[0] = '\0';
-    const int r = setup_command_has_systemd() ? setup_command_capture(command, &text, err) : 0;
-    for (char *unit = text, *end; unit; unit = end ? end + 1 : NULL) {
-        end = strstr(unit, "\n\n");
-        if (end)
-            *end = '\0';
-        const char *id = strstr(unit, "\nId=");
-        if (!id || !starts_process(unit, process))
-            continue;
-        id += strlen("\nId=");
-        snprintf(ret_unit, SETUP_PROCESSES_NAME_BYTES, "%.*s", (int)strcspn(id, "\n"), id);
-        break;
+    const int r = show_units("--property=Id,ExecStartPre,ExecStart", &text, err);
+    char *cursor = text;
+    for (const char *unit; (unit = read_unit(&cursor, ret_unit));)
+        if (starts_process(unit, process))
+            break;
+    return r;
+}
+
+/* Whether `path` is the directory itself, or a YAML file in it. */
+static bool names_directory(const char *path, const char *directory)
+{
+    if (directory[0] == '\0' || !string_has_prefix(path, directory))
+        return false;
+    const char *rest = path + strlen(directory);
+    return rest[strspn(rest, "/;")] == '\0' ||
+           (strrchr(rest, '/') == rest && (strstr(rest, ".yml") || strstr(rest, ".yaml")));
+}
+
+bool setup_starter_starts_project(const char *properties, const char *directory, const char *files,
+                                  struct setup_starter_project_unit *ret_unit)
+{
+    char word[WORD_BYTES], previous[WORD_BYTES] = "";
+    bool is_compose = false, has_directory = false, has_file = false, has_own_file = false;
+
+    ret_unit->start_count = 0;
+    for (const char *cursor = properties; read_word(&cursor, word);) {
+        const char *value = strrchr(word, '=') ? strrchr(word, '=') + 1 : word;
+        const bool is_file = is_compose && (yaml_value_is_choice("-f --file", previous, true) ||
+                                            string_has_prefix(word, "--file="));
+
+        has_directory |= names_directory(value, directory);
+        has_file |= is_file;
+        has_own_file |= is_file && (strchr(value, '$') || strstr(files, basename(value)));
+        ret_unit->start_count += is_compose && yaml_value_is_choice("up start", word, true);
+        is_compose |=
+            yaml_value_is_choice("compose docker-compose podman-compose", basename(value), true);
+        /* After the subcommand, -f has other meanings. */
+        is_compose &= !yaml_value_is_choice("; up start rm logs", word, true);
+        memcpy(previous, word, sizeof(previous));
     }
+    ret_unit->has_environment =
+        strstr(properties, "EnvironmentFiles=/") ||
+        (strstr(properties, "Environment=") && !strstr(properties, "Environment=\n"));
+    ret_unit->selects_files = has_file || strstr(properties, "COMPOSE_FILE") ||
+                              strstr(properties, "--env-file") ||
+                              strstr(properties, "EnvironmentFiles=/");
+    ret_unit->is_in_foreground = strstr(properties, "SubState=running") != NULL;
+    ret_unit->ends_with_any_container =
+        strstr(properties, "--abort-on-") || strstr(properties, "--exit-code-from");
+    return ret_unit->start_count > 0 && has_directory && has_file == has_own_file;
+}
+
+int setup_starter_find_project_unit(const struct setup_process *process,
+                                    struct setup_starter_project_unit *ret_unit, struct err *err)
+{
+    const struct setup_inspect *container = &process->container;
+    const char *directory =
+        setup_inspect_get_label(container, "com.docker.compose.project.working_dir");
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    const int r = show_units(
+        "--property=Id,ExecStartPre,ExecStart,WorkingDirectory,Environment,EnvironmentFiles,SubState,UnitFileState",
+        &text, err);
+    char *cursor = text;
+
+    for (const char *unit; (unit = read_unit(&cursor, ret_unit->name));) {
+        /* Such as a nightly job that updates the images. */
+        const bool is_idle =
+            strstr(unit, "SubState=dead") && !strstr(unit, "UnitFileState=enabled");
+
+        if (!is_idle &&
+            setup_starter_starts_project(unit, directory, container->compose_files, ret_unit))
+            return r;
+    }
+    *ret_unit = (struct setup_starter_project_unit){.start_count = 0};
     return r;
 }
 
@@ -141,8 +229,8 @@ static int plan_policy(const struct setup_process *process, struct setup_stop *s
     return setup_stop_add(stop, SETUP_STOP_UNIT_AT_BOOT, PODMAN_BOOT_UNIT, err) ? 0 : -ENAMETOOLONG;
 }
 
-static int plan_container_of_unit(const struct setup_process *process, const char *unit,
-                                  struct setup_stop *stop, struct err *err)
+int setup_starter_plan_stop_with_unit(const struct setup_process *process, const char *unit,
+                                      struct setup_stop *stop, struct err *err)
 {
     int r = plan_policy(process, stop, err);
 
@@ -152,6 +240,20 @@ static int plan_container_of_unit(const struct setup_process *process, const cha
         return -ENAMETOOLONG;
     r = add_container_action(process, SETUP_STOP_CONTAINER_OF_UNIT, stop, err);
     return r < 0 ? r : 1;
+}
+
+static int plan_edit_of_project(const struct setup_process *process, struct setup_stop *stop,
+                                struct err *err)
+{
+    struct setup_starter_project_unit unit;
+    const int r = setup_starter_find_project_unit(process, &unit, err);
+
+    setup_stop_add_manual_step(stop, "remove the container %s from %s, or Compose starts it again",
+                               process->container.name, process->container.compose_files);
+    if (unit.name[0] != '\0')
+        setup_stop_add_manual_step(stop, "disable %s, unless the project has other services",
+                                   unit.name);
+    return r;
 }
 
 static int plan_container(const struct setup_process *process, struct setup_stop *stop,
@@ -167,7 +269,7 @@ static int plan_container(const struct setup_process *process, struct setup_stop
     }
     int r = find_unit(process, unit, err);
     if (r < 0 || unit[0] != '\0')
-        return r < 0 ? r : plan_container_of_unit(process, unit, stop, err);
+        return r < 0 ? r : setup_starter_plan_stop_with_unit(process, unit, stop, err);
     if (container->is_removed_at_stop) {
         setup_stop_add_manual_step(
             stop, "stop the container %s, which that removes (--rm), and whatever starts it",
@@ -178,10 +280,8 @@ static int plan_container(const struct setup_process *process, struct setup_stop
     if (r != 0)
         return r;
     if (container->compose_files[0] != '\0')
-        setup_stop_add_manual_step(stop,
-                                   "remove the container %s from %s, or Compose starts it again",
-                                   container->name, container->compose_files);
-    return add_container_action(process, SETUP_STOP_CONTAINER, stop, err);
+        r = plan_edit_of_project(process, stop, err);
+    return r < 0 ? r : add_container_action(process, SETUP_STOP_CONTAINER, stop, err);
 }
 
 int setup_starter_plan_stop(const struct setup_process *process, struct setup_stop *stop,

@@ -51,6 +51,24 @@ void setup_stop_add_manual_step(struct setup_stop *stop, const char *format, ...
                           stop->manual_steps, step);
 }
 
+void setup_stop_append(struct setup_stop *stop, const struct setup_stop *other)
+{
+    assert(stop->action_count + other->action_count <= SETUP_STOP_ACTIONS_MAX);
+    for (size_t i = 0; i < other->action_count; i++)
+        stop->actions[stop->action_count++] = other->actions[i];
+    strbuf_format_message(stop->manual_steps, sizeof(stop->manual_steps), "%s%s",
+                          stop->manual_steps, other->manual_steps);
+}
+
+bool setup_stop_ends_process(const struct setup_stop *stop)
+{
+    for (size_t i = 0; i < stop->action_count; i++)
+        if (stop->actions[i].kind == SETUP_STOP_UNIT ||
+            stop->actions[i].kind == SETUP_STOP_CONTAINER)
+            return true;
+    return false;
+}
+
 /* Returns the drop-in of a unit, or the name of a site's file that nginx's wildcards skip. */
 static const char *format_path(const struct setup_stop_action *action, char path[PATH_MAX])
 {
@@ -256,17 +274,21 @@ static void print_word(const char *word, FILE *out)
     fputc('\'', out);
 }
 
+void setup_stop_print_command(const char *const *words, FILE *out)
+{
+    fputc(' ', out);
+    for (; *words; words++)
+        print_word(*words, out);
+    fputc('\n', out);
+}
+
 void setup_stop_print_undo_commands(const struct setup_stop *stop, FILE *out)
 {
     struct undo undo;
 
     for (size_t i = 0; i < stop->action_count; i++) {
         plan_undo(&stop->actions[i], &undo);
-        for (size_t k = 0; k < undo.count; k++) {
-            fputc(' ', out);
-            for (const char *const *word = undo.commands[k]; *word; word++)
-                print_word(*word, out);
-            fputc('\n', out);
-        }
+        for (size_t k = 0; k < undo.count; k++)
+            setup_stop_print_command(undo.commands[k], out);
     }
 }

@@ -44,11 +44,19 @@ struct setup_stop_action *setup_stop_add(struct setup_stop *stop, enum setup_sto
 __attribute__((format(printf, 2, 3))) void setup_stop_add_manual_step(struct setup_stop *stop,
                                                                       const char *format, ...);
 
+void setup_stop_append(struct setup_stop *stop, const struct setup_stop *other);
+
+/* Whether an action stops a unit or a container. */
+bool setup_stop_ends_process(const struct setup_stop *stop);
+
 void setup_stop_print_plan(const struct setup_stop *stop, FILE *out);
 int setup_stop_run(const struct setup_stop *stop, struct err *err);
 
 /* Continues after a failure, and returns the first one. */
 int setup_stop_undo(const struct setup_stop *stop, struct err *err);
 void setup_stop_print_undo_commands(const struct setup_stop *stop, FILE *out);
+
+/* Prints an indented line for a shell. `words` ends with NULL. */
+void setup_stop_print_command(const char *const *words, FILE *out);
 
 #endif

@@ -214,7 +214,7 @@ int setup_task_run(struct setup_task *task, enum setup_step step, struct err *er
     if (has_bucket < 0)
         return has_bucket;
     setup_move_choose_phase(machine, step, &task->choices);
-    int r = task->choices.adoption ? setup_adoption_check(machine, &task->choices, err) : 0;
+    int r = task->choices.adoption ? setup_adoption_complete(machine, &task->choices, err) : 0;
     if (r == 0)
         r = setup_plan_build(&plan, has_bucket == 1, err);
     if (r == 0)

@@ -88,6 +88,14 @@ static struct setup_options get_options(const struct cli_line *line)
         .adopt.uses_node_proxy = cli_line_has(line, "--node-proxy"),
         .adopt.skips_broken_images = cli_line_has(line, "--skip-broken"),
         .adopt.cuts_over = cli_line_has(line, "--cutover"),
+        .adopt.proxy_url = cli_line_get(line, "--keep-proxy"),
+        .adopt.proxy_addresses = cli_line_get(line, "--proxy-address"),
+        .adopt.proxy_login_path = cli_line_get(line, "--proxy-login"),
+        .adopt.proxy_code = cli_line_get(line, "--proxy-code"),
+        .adopt.allowed_networks = cli_line_get(line, "--allow-from"),
+        .adopt.allows_bypass = cli_line_has(line, "--allow-bypass"),
+        .adopt.changes_compose = cli_line_has(line, "--compose"),
+        .adopt.drops_rules = cli_line_has(line, "--drop-rules"),
     };
 }
 

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * verify - checks through the clients' URL that a kept proxy forwards to the cluster.
+ *
+ * If the proxy does not serve this machine, the operator sends the request from a client, and enters the
+ * code of reply.h. Each function does nothing unless a proxy stays.
+ */
+#ifndef SUPERVISORD_SETUP_ADOPT_VERIFY_H
+#define SUPERVISORD_SETUP_ADOPT_VERIFY_H
+
+#include "supervisord/tools/setup/adopt/record.h"
+#include "supervisord/tools/setup/options.h"
+
+/* To initialize it, set the first two members and zero the rest. */
+struct setup_adopt_verifier {
+    const struct setup_options *options;
+    const struct setup_adopt_record *record;
+    char login[1024]; /* "USER:PASSWORD" or "". */
+    bool needs_client, has_code_from_client;
+};
+
+/* Fails if the URL leads to no registry. Sets `has_login`. */
+int setup_adopt_verify_url(struct setup_adopt_kept_proxy *proxy, struct err *err);
+
+/* Obtains the login, and fails if no check will be possible. */
+int setup_adopt_verify_prepare(struct setup_adopt_verifier *verifier, struct err *err);
+
+/* Call while the old registry serves. A relay in the registry's place needs no change of the backend. */
+int setup_adopt_verify_await_backend(struct setup_adopt_verifier *verifier, struct err *err);
+
+/* Call before the cluster accepts pushes. */
+int setup_adopt_verify_cluster(struct setup_adopt_verifier *verifier, struct err *err);
+
+void setup_adopt_verify_fini(struct setup_adopt_verifier *verifier);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* project - inspects the Compose project of an old registry, and tests the planned change. */
+#ifndef SUPERVISORD_SETUP_COMPOSE_PROJECT_H
+#define SUPERVISORD_SETUP_COMPOSE_PROJECT_H
+
+#include "supervisord/tools/setup/compose/plan.h"
+#include "supervisord/tools/setup/source/source.h"
+
+bool setup_compose_project_exists(const struct setup_source *source);
+
+/* Replaces the source's stop with what the plan leaves to do. A failure changes neither. */
+int setup_compose_project_plan(struct setup_source *source, bool keeps_local_proxy,
+                               struct setup_compose_plan *ret_plan, struct err *err);
+
+#endif

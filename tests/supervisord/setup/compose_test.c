@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* How adopt changes a Compose project. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/cleanup.h"
+#include "base/macro.h"
+#include "supervisord/tools/setup/compose/override.h"
+#include "supervisord/tools/setup/source/starter.h"
+
+static struct setup_compose_plan decide(struct setup_compose_facts facts, const char *files)
+{
+    struct setup_compose_plan plan = {
+        .directory = "/a", .service = "registry", .container = "a-registry-1"};
+
+    snprintf(plan.files, sizeof(plan.files), "%s", files);
+    assert_int_equal(setup_compose_plan_decide(&facts, &plan), 0);
+    return plan;
+}
+
+static void test_the_change_goes_to_a_file_that_compose_loads(void **unused)
+{
+    static const struct {
+        const char *files, *path;
+        struct setup_compose_facts facts;
+    } cases[] = {
+        {"/a/compose.yaml", .path = "/a/compose.override.yaml"},
+        {"/a/compose.yml,/a/compose.override.yml", .path = "/a/compose.regha.yml"},
+        {"/a/x.yml", "/a/compose.regha.yml", {.has_file_list_in_env = true}},
+        {"/a/compose.yml,/a/prod.yml", .path = "/a/prod.yml"},
+        {"/a/compose.yml", "/a/compose.yml", {.unit_selects_files = true}},
+        {"/a/compose.yml", "/a/compose.yml", {.has_unused_override = true}},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        const struct setup_compose_plan plan = decide(cases[i].facts, cases[i].files);
+
+        assert_string_equal(plan.path, cases[i].path);
+    }
+}
+
+static void test_a_unit_stops_only_if_it_must(void **unused)
+{
+    struct setup_compose_facts facts = {.unit_start_count = 1, .unit_is_in_foreground = true};
+
+    (void)unused;
+    assert_int_equal(decide(facts, "/a/x.yml").driver, SETUP_COMPOSE_DRIVER_BLOCKED_UNIT);
+    facts.has_neighbors = true;
+    assert_int_equal(decide(facts, "/a/x.yml").driver, SETUP_COMPOSE_DRIVER_UNIT);
+    facts.has_other_services = true;
+    assert_int_equal(decide(facts, "/a/x.yml").driver, SETUP_COMPOSE_DRIVER_COMMAND);
+}
+
+static void test_only_a_unit_that_starts_the_project_counts(void **unused)
+{
+    static const struct {
+        const char *properties;
+        bool starts, selects_files;
+    } cases[] = {
+        {"argv[]=docker-compose rm -f ; argv[]=/bin/docker-compose up ;\nWorkingDirectory=/a\n",
+         true, false},
+        {"argv[]=docker compose -f /a/compose.yml up -d ;", true, true},
+        {"argv[]=sh -c cd /a && docker compose up ;", true, false},
+        {"argv[]=docker compose up ;\nWorkingDirectory=/a/b\n", false, false},
+        {"argv[]=docker compose -f other.yml up ;\nWorkingDirectory=/a\n", false, true},
+        {"argv[]=docker compose exec registry gc ;\nWorkingDirectory=/a\n", false, false},
+    };
+    struct setup_starter_project_unit unit;
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        assert_int_equal(
+            setup_starter_starts_project(cases[i].properties, "/a", "/a/compose.yml", &unit),
+            cases[i].starts);
+        assert_int_equal(unit.selects_files, cases[i].selects_files);
+    }
+}
+
+static int plan_change(const char *file, bool keeps_proxy, struct setup_compose_plan *ret_plan)
+{
+    const struct setup_inspect container = {.image = "registry:2"};
+    const struct yaml_tree_node *root = NULL;
+    struct arena *arena = arena_new();
+    struct err err;
+
+    *ret_plan = decide(
+        (struct setup_compose_facts){.has_other_services = true, .keeps_local_proxy = keeps_proxy},
+        "/a/x.yml");
+    assert_int_equal(yaml_tree_parse(file, strlen(file), arena, &root, &err), 0);
+    const struct setup_compose_override_input input = {yaml_tree_find(root, "services"), &container,
+                                                       "5000",
+                                                       (const char *[]){"/lib:/lib:ro", NULL}};
+    const int r = setup_compose_override_plan(&input, ret_plan, &err);
+    arena_free(arena);
+    return r;
+}
+
+static void test_the_relay_gets_every_name_and_an_edit_keeps_the_rest(void **unused)
+{
+    CLEANUP(cleanup_free_string)
+    char *file = strdup("services:\n"
+                        "  registry: # ours\n    networks: {back: {aliases: [hub]}}\n"
+                        "  ui:\n    links: ['registry:old']\n"
+                        "  ci:\n    environment: {URL: 'http://registry:5000'}\n"
+                        "  blog:\n    environment: {URL: 'https://registry.example.org'}\n");
+    struct setup_compose_plan plan;
+    struct err err;
+
+    (void)unused;
+    assert_int_equal(plan_change(file, false, &plan), 0);
+    assert_string_equal(plan.dependents, "ui,ci");
+    CLEANUP(cleanup_free_string)
+    char *change = setup_compose_override_format(&plan, "192.0.2.1:443");
+    assert_int_equal(setup_compose_override_merge(&file, change, &err), 0);
+    assert_non_null(strstr(file, "[\"registry\", \"a-registry-1\", \"hub\", \"old\"]"));
+    assert_true(strstr(file, "# ours") && strstr(file, "blog:") && strstr(file, "replicas: 0") &&
+                strstr(file, "192.0.2.1:443"));
+}
+
+static void test_a_change_that_would_break_a_service_or_a_rule_is_refused(void **unused)
+{
+    struct setup_compose_plan plan;
+
+    (void)unused;
+    assert_int_equal(plan_change("services: {registry: {}, ui: {network_mode: 'service:registry'}}",
+                                 true, &plan),
+                     -ENOTSUP);
+    assert_int_equal(plan_change("services: {registry: {labels: {rule: changed}}}", true, &plan),
+                     -ESTALE);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_change_goes_to_a_file_that_compose_loads),
+        cmocka_unit_test(test_a_unit_stops_only_if_it_must),
+        cmocka_unit_test(test_only_a_unit_that_starts_the_project_counts),
+        cmocka_unit_test(test_the_relay_gets_every_name_and_an_edit_keeps_the_rest),
+        cmocka_unit_test(test_a_change_that_would_break_a_service_or_a_rule_is_refused),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
