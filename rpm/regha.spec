@@ -73,6 +73,7 @@ if [ $1 -eq 0 ] && [ -d /run/systemd/system ]; then
     systemctl disable --now regha-drain.service
     systemctl disable --now regha-proxy.service
     systemctl disable --now reghad.service
+    %{_exec_prefix}/lib/regha/regha-net --remove-filter || :
 fi
 
 # Runs after the files of the previous version have been removed.

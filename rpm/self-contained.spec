@@ -47,6 +47,7 @@ else
             systemctl disable --now regha-drain.service
             systemctl disable --now regha-proxy.service
             systemctl disable --now reghad.service
+            /usr/lib/regha/regha-net --remove-filter || :
         fi
         if selinuxenabled 2>/dev/null; then semanage fcontext --delete '/usr/lib/regha/[^/]+' 2>/dev/null; fi
         /usr/lib/regha/bundled-programs removed

@@ -5,6 +5,7 @@
 
 #include "base/cli/line.h"
 #include "base/macro.h"
+#include "base/net/allowed_networks.h"
 
 #define TEXT_BYTES 2048
 
@@ -19,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (size == 0)
         return 0;
     memcpy(text, bytes + 1, MIN(size, sizeof(text)) - 1);
+    (void)allowed_networks_parse(text, &(struct allowed_networks){.count = 0}, &line.err);
     CLI_TABLE_FOR_EACH (command, CLI_PROGRAMS_OF_REGHACTL) {
         if (command - cli_table_entries == bytes[0])
             input = (struct cli_line_input){words, .command = command};

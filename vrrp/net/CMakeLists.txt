@@ -12,7 +12,8 @@ add_library(net STATIC address/requester.c addresses.c address/announce.c breake
   netlink/nft_elements.c netlink/nft_query.c address/observer.c address/route.c
   fencing/fencing_rules.c lb/counters.c lb/lb.c lb/membership.c lb/routes.c lb/rules.c lb/table.c
   lb/admission.c lb/connection.c lb/gate.c lb/transfers.c netlink/sockets.c clients/stale_clients.c
-  address/state.c vmac/saved_sysctls.c netlink/string_builder.c address/desired.c kernel_check.c)
+  address/state.c vmac/saved_sysctls.c netlink/string_builder.c address/desired.c kernel_check.c
+  filter/filter.c filter/rules.c)
 target_link_libraries(net PUBLIC kernel_message vrrp_net_pure base PRIVATE PkgConfig::NL PkgConfig::NFTABLES)
 
 regha_program(regha-net main.c)

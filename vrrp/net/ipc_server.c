@@ -12,6 +12,7 @@
 #include "vrrp/net/addresses.h"
 #include "vrrp/net/breaker/breaker.h"
 #include "vrrp/net/clients/syn_hold.h"
+#include "vrrp/net/filter/filter.h"
 #include "vrrp/net/lb/lb.h"
 #include "vrrp/net/netlink/netlink.h"
 #include "vrrp/net/netlink/nft_query.h"
@@ -27,9 +28,13 @@
  */
 #define MESSAGES_PER_UPDATE_MAX 1024
 
-static const struct wire_layout *const accepted_layouts[] = {
-    &net_message_address_desired_state, &net_message_breaker_desired_state,
-    &net_message_syn_hold_desired_state, &net_message_lb_desired_state, NULL};
+static const struct wire_layout *const accepted_layouts[] = {&net_message_address_desired_state,
+                                                             &net_message_breaker_desired_state,
+                                                             &net_message_syn_hold_desired_state,
+                                                             &net_message_lb_desired_state,
+                                                             &net_message_filter_update,
+                                                             &net_message_filter_desired_state,
+                                                             NULL};
 
 struct net_ipc_server {
     struct net_ipc_server_params params;
@@ -38,6 +43,7 @@ struct net_ipc_server {
     struct net_address_manager *addresses;
     struct net_breaker *breaker;
     struct net_syn_hold syn_hold;
+    struct net_filter filter;
     struct net_load_balancer *load_balancer;
     /* The client that last requested addresses; NULL if it has disconnected. */
     const struct channel_peer *address_requesting_client;
@@ -165,6 +171,37 @@ static void handle_syn_hold_desired_state(struct net_ipc_server *server, struct 
     (void)channel_send(peer, &net_message_syn_hold_status, &status, -1);
 }
 
+static bool extract_filters(const struct channel_desired_state *received,
+                            struct net_filter_list *list)
+{
+    for (size_t i = 1; i < received->count; i++) {
+        const struct net_filter_desired_state *filter = received->messages[i].value;
+
+        if (received->messages[i].layout != &net_message_filter_desired_state ||
+            list->count == NET_FILTER_REGISTRIES_MAX)
+            return false;
+        list->items[list->count++] = *filter;
+    }
+    return true;
+}
+
+static void handle_filter_update(struct net_ipc_server *server, struct channel_peer *peer,
+                                 const struct channel_desired_state *received, struct monotime now)
+{
+    const struct net_filter_update *update = received->messages[0].value;
+    struct net_filter_status status = {.serial = update->serial};
+    struct net_filter_list list = {.count = 0};
+
+    if (!may_act_as(peer, server->params.reghad_uid) || !extract_filters(received, &list)) {
+        log_rejected_desired_states(
+            server, peer, "only reghad may filter clients, with one message per registry", now);
+        return;
+    }
+    status.is_installed = net_filter_set(&server->filter, &list, now) == 0;
+    (void)channel_send(peer, &net_message_filter_status, &status,
+                       net_filter_get_owner_fd(&server->filter));
+}
+
 static void handle_lb_desired_states(struct net_ipc_server *server, struct channel_peer *peer,
                                      const struct net_lb_desired_states *lb_ports,
                                      struct monotime now)
@@ -207,6 +244,10 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
     if (received->count > 0 &&
         received->messages[0].layout == &net_message_syn_hold_desired_state) {
         handle_syn_hold_desired_state(server, peer, received, now);
+        return;
+    }
+    if (received->count > 0 && received->messages[0].layout == &net_message_filter_update) {
+        handle_filter_update(server, peer, received, now);
         return;
     }
     if (!may_act_as(peer, server->params.vrrp_uid)) {
@@ -345,6 +386,7 @@ int net_ipc_server_open(struct loop *loop, const struct net_ipc_server_params *p
     loop_timer_init(&server->report_timer, "tick", handle_report_timer, server);
     loop_timer_init(&server->stale_rules_timer, "leftovers", remove_stale_rules, server);
     net_syn_hold_init(&server->syn_hold, loop);
+    net_filter_init(&server->filter, loop);
     int r = net_addresses_new(loop, &broadcast_sink, now, &server->addresses, err);
     if (r == 0)
         r = net_breaker_open(loop, &breaker_params, &server->breaker, err);
@@ -391,6 +433,7 @@ void net_ipc_server_close(struct net_ipc_server *server)
     channel_server_close(server->channel);
     net_breaker_close(server->breaker);
     net_syn_hold_fini(&server->syn_hold);
+    net_filter_fini(&server->filter);
     net_lb_close(server->load_balancer);
     net_addresses_free(server->addresses);
     free(server);

@@ -29,7 +29,7 @@ struct net_ipc_server_params {
 int net_ipc_server_open(struct loop *loop, const struct net_ipc_server_params *params,
                         struct monotime now, struct net_ipc_server **ret_server, struct err *err);
 
-/* Removes the addresses and rules for an orderly shutdown. */
+/* Removes the addresses and rules for an orderly shutdown, except those of allowed_networks. */
 void net_ipc_server_stop(struct net_ipc_server *server, struct monotime now);
 void net_ipc_server_close(struct net_ipc_server *server); /* Accepts NULL. */
 

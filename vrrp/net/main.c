@@ -22,6 +22,7 @@
 #include "base/os/process.h"
 #include "base/os/systemd_notify.h"
 #include "base/os/version.h"
+#include "vrrp/net/filter/filter.h"
 #include "vrrp/net/ipc_server.h"
 #include "vrrp/net/kernel_check.h"
 
@@ -91,6 +92,7 @@ static int start_program(struct program *program, struct err *err)
     };
     int r = lookup_users(&params, err);
 
+    systemd_notify_close_stored_fds();
     process_raise_priority(NICE_VALUE);
     process_exit_on_signal(SIGUSR2);
     if (r == 0)
@@ -109,6 +111,16 @@ static int start_program(struct program *program, struct err *err)
     return r < 0 ? err_set(err, -r, "cannot set up signal handling: %s", strerror(-r)) : 0;
 }
 
+static int remove_filter(void)
+{
+    struct err err;
+
+    if (net_filter_remove_leftover(&err) == 0)
+        return EXIT_SUCCESS;
+    fprintf(stderr, "regha-net: %s\n", err.text);
+    return EXIT_FAILURE;
+}
+
 int main(int argc, char **argv)
 {
     struct program program = {0};
@@ -119,10 +131,13 @@ int main(int argc, char **argv)
         net_kernel_check_run(stdout);
         return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
     }
+    if (argc == 2 && strcmp(argv[1], "--remove-filter") == 0)
+        return remove_filter();
     int status = options_parse(
         argc, argv, "regha-net",
         "Adds and removes the VIPs for regha-vrrp, sends gratuitous ARP and manages the\n"
-        "nftables rules. With only --check-kernel, lists the missing kernel features.",
+        "nftables rules. With only --check-kernel, lists the missing kernel features.\n"
+        "With only --remove-filter, removes the rules that allowed_networks has left.",
         &level);
 
     if (status != 0)

@@ -188,6 +188,31 @@ static const struct wire_field lb_status_fields[] = {
     WIRE_END_OF_FIELDS,
 };
 
+static const struct wire_field filter_update_fields[] = {
+    WIRE_INT_FIELD(net_filter_update, serial),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
+static const struct wire_field filter_listener_fields[] = {
+    ADDRESS_FIELDS(net_filter_listener, address),
+    WIRE_INT_FIELD(net_filter_listener, port),
+    WIRE_END_OF_FIELDS,
+};
+
+static const struct wire_field filter_desired_state_fields[] = {
+    WIRE_TEXT_FIELD(net_filter_desired_state, name),
+    WIRE_ARRAY_FIELD(net_filter_desired_state, sources, source_count, wire_address_fields),
+    WIRE_ARRAY_FIELD(net_filter_desired_state, vips, vip_count, wire_address_fields),
+    WIRE_ARRAY_FIELD(net_filter_desired_state, listeners, listener_count, filter_listener_fields),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
+static const struct wire_field filter_status_fields[] = {
+    WIRE_INT_FIELD(net_filter_status, serial),
+    WIRE_BOOL_FIELD(net_filter_status, is_installed),
+    WIRE_END_OF_EXTENSIBLE_FIELDS,
+};
+
 const struct wire_layout net_message_address_desired_state = {
     NET_MESSAGE_ADDRESS_DESIRED_STATE,
     5,
@@ -247,6 +272,21 @@ const struct wire_layout net_message_lb_admission_status = {
     sizeof(struct net_lb_admission_status),
     lb_admission_status_fields,
     "lb_admission_status",
+};
+const struct wire_layout net_message_filter_update = {
+    NET_MESSAGE_FILTER_UPDATE, 1, sizeof(struct net_filter_update), filter_update_fields,
+    "filter_update",
+};
+const struct wire_layout net_message_filter_desired_state = {
+    NET_MESSAGE_FILTER_DESIRED_STATE,
+    1,
+    sizeof(struct net_filter_desired_state),
+    filter_desired_state_fields,
+    "filter_desired_state",
+};
+const struct wire_layout net_message_filter_status = {
+    NET_MESSAGE_FILTER_STATUS, 1, sizeof(struct net_filter_status), filter_status_fields,
+    "filter_status",
 };
 
 /*

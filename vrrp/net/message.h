@@ -362,6 +362,9 @@ enum net_message_type {
     NET_MESSAGE_LB_STATUS,
     NET_MESSAGE_LB_MEASUREMENTS,
     NET_MESSAGE_LB_ADMISSION_STATUS,
+    NET_MESSAGE_FILTER_UPDATE,
+    NET_MESSAGE_FILTER_DESIRED_STATE,
+    NET_MESSAGE_FILTER_STATUS,
     /* Also sent to regha-vrrp, so the value must differ from its message types. */
     NET_MESSAGE_LB_DESIRED_STATE = 64,
 };
@@ -376,6 +379,8 @@ extern const struct wire_layout net_message_syn_hold_desired_state;
 extern const struct wire_layout net_message_syn_hold_status;
 extern const struct wire_layout net_message_lb_desired_state, net_message_lb_status;
 extern const struct wire_layout net_message_lb_measurements, net_message_lb_admission_status;
+extern const struct wire_layout net_message_filter_update, net_message_filter_desired_state;
+extern const struct wire_layout net_message_filter_status;
 
 /*
  * Returns 00-00-5E-00-01-{VRID} for IPv4 or 00-00-5E-00-02-{VRID} for IPv6 (RFC 9568 section 7.3).

@@ -41,20 +41,38 @@ static socklen_t get_notify_socket_address(struct sockaddr_un *address)
  * Sends the same datagram as sd_notify(3), but without blocking, because a hung service manager
  * would otherwise stop the VRRP adverts. Returns 0, or -EAGAIN if the manager's queue is full.
  */
-static int send_notification(const char *state)
+static int send_notification_with_fd(const char *state, int passed_fd)
 {
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(passed_fd))] = {0};
+    struct iovec data = {(void *)(uintptr_t)state, strlen(state)};
     struct sockaddr_un address;
     const socklen_t length = get_notify_socket_address(&address);
+    struct msghdr message = {
+        .msg_name = &address, .msg_namelen = length, .msg_iov = &data, .msg_iovlen = 1};
 
     if (length == 0)
         return 0;
+    if (passed_fd >= 0) {
+        struct cmsghdr *header = (void *)control;
+
+        *header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof(passed_fd)),
+                                   .cmsg_level = SOL_SOCKET,
+                                   .cmsg_type = SCM_RIGHTS};
+        memcpy(CMSG_DATA(header), &passed_fd, sizeof(passed_fd));
+        message.msg_control = control;
+        message.msg_controllen = sizeof(control);
+    }
     CLEANUP(cleanup_close)
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && sendto(fd, state, strlen(state), MSG_DONTWAIT | MSG_NOSIGNAL,
-                          (const struct sockaddr *)&address, length) >= 0)
+    if (fd >= 0 && sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
         return 0;
     /* Any other error means that the service manager is gone, so a retry would not help. */
     return errno == EAGAIN ? -EAGAIN : 0;
+}
+
+static int send_notification(const char *state)
+{
+    return send_notification_with_fd(state, -1);
 }
 
 /*
@@ -140,4 +158,21 @@ void systemd_notify_reloading(struct systemd_notifier *systemd_notifier, struct 
 void systemd_notify_stopping(struct systemd_notifier *systemd_notifier)
 {
     send_notification_with_retry(systemd_notifier, "STOPPING=1");
+}
+
+int systemd_notify_store_fd(int fd)
+{
+    const int r = send_notification("FDSTOREREMOVE=1\nFDNAME=stored");
+
+    if (r < 0 || fd < 0)
+        return r;
+    return send_notification_with_fd("FDSTORE=1\nFDNAME=stored\nFDPOLL=0", fd);
+}
+
+void systemd_notify_close_stored_fds(void)
+{
+    const int count = sd_listen_fds(true);
+
+    for (int i = 0; i < count; i++)
+        close(SD_LISTEN_FDS_START + i);
 }

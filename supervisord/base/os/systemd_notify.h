@@ -27,4 +27,9 @@ systemd_notify_status(struct systemd_notifier *systemd_notifier, const char *for
 void systemd_notify_reloading(struct systemd_notifier *systemd_notifier, struct monotime now);
 void systemd_notify_stopping(struct systemd_notifier *systemd_notifier);
 
+/* Replaces the descriptor that systemd holds across restarts; -1 means none. Returns 0 or -EAGAIN. */
+int systemd_notify_store_fd(int fd);
+/* Closes the copies that a restarted process inherits. systemd keeps its own. */
+void systemd_notify_close_stored_fds(void);
+
 #endif

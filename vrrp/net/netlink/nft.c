@@ -241,7 +241,7 @@ int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime n
     return r;
 }
 
-bool net_nft_would_accept(const char *commands)
+static bool run_in_new_context(const char *commands, bool is_dry_run)
 {
     /* libnftables exits the process if it cannot open such a socket. */
     const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
@@ -252,11 +252,21 @@ bool net_nft_would_accept(const char *commands)
     struct nft_ctx *context = nft_ctx_new(NFT_CTX_DEFAULT);
     if (context == NULL)
         return false;
-    nft_ctx_set_dry_run(context, true);
+    nft_ctx_set_dry_run(context, is_dry_run);
     (void)nft_ctx_buffer_error(context);
     const bool is_accepted = nft_run_cmd_from_buffer(context, commands) == 0;
     nft_ctx_free(context);
     return is_accepted;
+}
+
+bool net_nft_would_accept(const char *commands)
+{
+    return run_in_new_context(commands, true);
+}
+
+bool net_nft_run_once(const char *commands)
+{
+    return run_in_new_context(commands, false);
 }
 
 struct nl_sock *net_nft_get_owner_socket(struct net_nft *nft)

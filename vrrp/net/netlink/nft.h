@@ -62,6 +62,9 @@ int net_nft_replace_table(struct net_nft *nft, char *commands, struct monotime n
 /* Has the kernel validate the commands and discard them, as `nft --check` does. */
 bool net_nft_would_accept(const char *commands);
 
+/* Runs commands without an event loop. Returns whether the kernel has accepted them. */
+bool net_nft_run_once(const char *commands);
+
 /* Commands that remove a table, whether or not it exists. */
 #define NET_NFT_REMOVAL_COMMANDS(family_and_table)                                                 \
     "add table " family_and_table "\ndelete table " family_and_table "\n"
