@@ -9,6 +9,7 @@
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/core/filter/link.h"
 #include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/state/freeze.h"
@@ -330,6 +331,8 @@ int command_shared_run(struct command_call *call)
         return reload_applied_files(call);
     if (strcmp(action, "outdated") == 0)
         return answer(call, has_outdated_files(replication->world, argument));
+    if (strcmp(action, "filter-pending") == 0)
+        return answer(call, filter_link_is_pending(replication->world));
     if (strcmp(action, "waiting") == 0)
         return answer(call, bundle_publish_is_waiting_for_nodes(replication->world));
     if (strcmp(action, "new") == 0)

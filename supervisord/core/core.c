@@ -18,6 +18,7 @@
 #include "supervisord/core/backup.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
+#include "supervisord/core/filter/link.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
@@ -521,6 +522,8 @@ static int open_subsystems(struct core *core, struct err *err)
     if (r == 0)
         r = issuer_link_new(core, err);
     if (r == 0)
+        r = filter_link_new(core, err);
+    if (r == 0)
         r = port_checks_new(core, err);
     return r < 0 ? r : open_ipc_channels(core, err);
 }
@@ -573,6 +576,7 @@ void core_close(struct core *core)
     for (int i = 0; i < WORLD_PROCESS_COUNT; i++)
         channel_client_close(core->ipc_clients[i]);
     issuer_link_free(core);
+    filter_link_free(core);
     gc_coordinator_free(core);
     core->world.request_counters = NULL;
     request_transport_free(core->requests);

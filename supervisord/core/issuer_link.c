@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/bundle/agreement.h"
+#include "supervisord/core/filter/link.h"
 #include "supervisord/issuer/message.h"
 
 /* After this time without an issuer, clients and the probe are refused instead of left waiting. */
@@ -254,6 +255,8 @@ static int send_service(struct issuer_link *link, const struct world_registry *r
     struct registry_config_info info;
     struct err ignored_err;
 
+    if (registry->filter.failure)
+        return 0;
     if (buffer && memmem(buffer->bytes, buffer->length_bytes, ISSUER_NAME, strlen(ISSUER_NAME)) &&
         registry_cache_parse_bundle(buffer->bytes, buffer->length_bytes, &info, &ignored_err) ==
             0 &&
@@ -288,6 +291,7 @@ static uint64_t hash_inputs(const struct world *world)
         hash = fnv64_add_value(hash, registry->settings.issuer_port);
         hash = fnv64_add_value(hash, registry->settings.has_node_proxy);
         hash = fnv64_add_value(hash, is_unconfirmed(registry));
+        hash = fnv64_add_value(hash, registry->filter.failure != NULL);
     }
     return fnv64_add_value(hash, world->registry_count);
 }
@@ -298,6 +302,8 @@ static void send_desired_state(struct issuer_link *link, struct monotime now)
     const uint64_t hash = hash_inputs(&core->world);
     int r = 0;
 
+    if (filter_link_is_pending(&core->world))
+        return;
     if (hash == link->sent_inputs_hash && (link->socket_count >= link->service_count ||
                                            monotime_since(link->sent_at, now) < RETRY_DELAY_NS))
         return;

@@ -10,6 +10,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/advert_sources.h"
 #include "supervisord/core/exec_probes.h"
+#include "supervisord/core/filter/link.h"
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/handover/outlier.h"
 #include "supervisord/core/handover/preempt.h"
@@ -158,7 +159,7 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .users_item = registry->bundle.users_item,
         };
 
-        if (space_watch_must_end_drain(registry))
+        if (space_watch_must_end_drain(registry) || registry->filter.failure)
             desired_state.params.drain_timeout_ns = 0;
         else if (core->world.is_override_forced && !registry->should_run)
             desired_state.params.drain_timeout_ns =
@@ -212,6 +213,15 @@ static void send_empty_desired_state(struct core *core)
     }
 }
 
+/* A start or restart could open a port that is not filtered yet. */
+static bool must_launcher_await_filter(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->should_run && world->registries[i]->filter.is_pending)
+            return true;
+    return false;
+}
+
 /*
  * Sends the changes of the desired state, and clears `needs_full_state_resend`. A process that has
  * just connected gets its complete desired state. At startup nothing is sent until the processes
@@ -224,6 +234,9 @@ static void send_desired_state_changes(struct core *core, struct monotime now)
     if (!core->may_send_desired_state || core->world.is_waiting_for_node_address)
         return;
     send_router_desired_states(core, core->needs_full_state_resend[WORLD_PROCESS_VRRP], now);
+    core->needs_full_state_resend[WORLD_PROCESS_VRRP] = false;
+    if (must_launcher_await_filter(&core->world))
+        return;
     send_registry_desired_states(core, core->needs_full_state_resend[WORLD_PROCESS_LAUNCHER], now);
     memset(core->needs_full_state_resend, 0, sizeof(core->needs_full_state_resend));
 }
@@ -477,11 +490,12 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
                  monotime_add(router->left_active_at, REGISTRY_STOP_DELAY_NS), now)),
         .is_config_pending =
             (!registry->is_config_read && !world_has_bad_registry_config(registry)) ||
-            space_watch_is_pending(&core->world, registry, now),
+            registry->filter.is_pending || space_watch_is_pending(&core->world, registry, now),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
         .is_peer_status_pending = now.ns < get_peer_status_deadline(&core->world, registry).ns,
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
+        .lacks_filter = registry->filter.failure != NULL,
         .must_stop_for_handover = router->handover.must_stop_registries,
         .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
         .previous_should_run = registry->should_run,
@@ -540,6 +554,9 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
         strbuf_format_message(
             text, size_bytes, "stopped by uid %u; undo with reghactl registry %s start",
             (unsigned)operator_registry_override(&core->world.overrides, name)->set_by_uid, name);
+        return;
+    case RUN_REASON_NO_FILTER:
+        strbuf_format_message(text, size_bytes, "allowed_networks is not in effect");
         return;
     case RUN_REASON_STOPPED_FOR_HANDOVER:
         strbuf_format_message(text, size_bytes, "virtual router %s is being handed over",
@@ -753,6 +770,7 @@ void reconcile_run(struct core *core, struct monotime now)
     core->needs_reconcile = false;
     core->may_send_desired_state = core->may_send_desired_state || is_startup_wait_over(core, now);
     core_schedule_evaluation(core, membership_evaluate(core, now));
+    filter_link_reconcile(core, now);
     lb_ports_update_drain_state(core, now);
     space_watch_evaluate(core, now);
     hang_watch_update(core, now);

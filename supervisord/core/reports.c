@@ -10,6 +10,7 @@
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/breaker/breakers.h"
 #include "supervisord/core/exec_probes.h"
+#include "supervisord/core/filter/link.h"
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/core/hooks.h"
@@ -47,6 +48,7 @@ const struct wire_layout *const reports_net_message_layouts[] = {
     &net_message_link_status,
     &net_message_breaker_status,
     &net_message_syn_hold_status,
+    &net_message_filter_status,
     &net_message_mac_addresses,
     &net_message_lb_status,
     &net_message_lb_measurements,
@@ -312,6 +314,8 @@ void reports_handle_net_message(void *owner, struct channel_message *message, st
         breakers_handle_kernel_status(core, message->value);
     else if (message->layout == &net_message_syn_hold_status)
         syn_hold_handle_status(core, message->value);
+    else if (message->layout == &net_message_filter_status)
+        filter_link_handle_status(core, message);
     else if (message->layout == &net_message_lb_status)
         lb_ports_handle_kernel_status(core, message->value, now);
     else if (message->layout == &net_message_lb_measurements)

@@ -473,6 +473,9 @@ static void evaluate_registries(const struct failover_inputs *inputs,
             !is_registry_running(registry))
             degrade_priority(verdict, FAILOVER_REASON_CONFIG_UNREADABLE,
                              DEGRADED_PRIORITY_REGISTRY_FAILED, i);
+        if (registry->lacks_filter)
+            degrade_priority(verdict, FAILOVER_REASON_NO_FILTER, DEGRADED_PRIORITY_REGISTRY_FAILED,
+                             i);
         if (registry->is_state_known && registry->state == REGISTRY_FAILED)
             evaluate_failed_registry(inputs, history, i, verdict, now);
     }
@@ -809,6 +812,7 @@ const char *failover_reason_text(enum failover_reason cause)
         [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = "regha-launcher is not running",
         [FAILOVER_REASON_CONFIG_UNREADABLE] = "the registry's configuration cannot be read",
         [FAILOVER_REASON_REGISTRY_STOPPED] = "an operator stopped the registry on this node",
+        [FAILOVER_REASON_NO_FILTER] = "allowed_networks is not in effect on this node",
         [FAILOVER_REASON_ISOLATED] = "no other node is reachable",
         [FAILOVER_REASON_WRONG_NETWORK] = "the VIP's network is not present on this host",
         [FAILOVER_REASON_DRAINED] = "drained",

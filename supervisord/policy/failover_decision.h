@@ -37,6 +37,7 @@ enum failover_reason {
     FAILOVER_REASON_DEPENDENCY_FAILED,
     FAILOVER_REASON_OUTDATED, /* This node was removed, or a newer node can serve; see outdated.h. */
     FAILOVER_REASON_CLIENTS_BLOCKED, /* Clients cannot connect to this node; see yield.h. */
+    FAILOVER_REASON_NO_FILTER,       /* This node cannot enforce allowed_networks. */
     FAILOVER_REASON_COUNT,
 };
 

@@ -82,6 +82,7 @@ struct failover_registry_status {
         is_spawning; /* A new process is being started, so `started_at` is that of the previous one. */
     enum hang_verdict hang_verdict;
     bool has_restart_turn; /* This node may restart a hung registry now; see hang.h. */
+    bool lacks_filter;     /* This node cannot enforce the registry's allowed_networks. */
 };
 
 /* The last reported state of another node that could become Active. */

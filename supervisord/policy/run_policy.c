@@ -39,6 +39,8 @@ struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs 
 {
     if (inputs->is_stopped_by_operator)
         return (struct registry_run_decision){false, RUN_REASON_STOPPED_BY_OPERATOR};
+    if (inputs->lacks_filter)
+        return (struct registry_run_decision){false, RUN_REASON_NO_FILTER};
     if (inputs->must_stop_for_handover)
         return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_HANDOVER};
     const enum registry_run_reason reason = find_deferral_reason(inputs);

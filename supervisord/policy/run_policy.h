@@ -52,6 +52,7 @@ struct run_policy_inputs {
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
+    bool lacks_filter; /* The registry has allowed_networks, which this node cannot enforce. */
     bool previous_should_run; /* The previous decision was that the registry should run. */
     /* regha-launcher was already instructed to run the registry, by this or a previous reghad. */
     bool was_already_started;
@@ -60,6 +61,7 @@ struct run_policy_inputs {
 /* Why the registry runs or does not. The first reason that applies wins. */
 enum registry_run_reason {
     RUN_REASON_STOPPED_BY_OPERATOR,
+    RUN_REASON_NO_FILTER,
     RUN_REASON_STOPPED_FOR_HANDOVER,
     /* reghad is still starting: a registry that is already running keeps running. */
     RUN_REASON_UNCHANGED_DURING_STARTUP,

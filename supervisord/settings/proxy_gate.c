@@ -18,6 +18,7 @@
 #define WANTED_PATH_BYTES sizeof(WANTED_DIR "/12345678")
 #define FORCED_PATH       "/run/regha/proxy/rules-forced"
 #define OVERDUE_PATH      "/run/regha/reghad/rules-overdue"
+#define UNIT_RUNTIME_DIR  "/run/regha-proxy"
 
 static int create_if_missing(const char *path)
 {
@@ -77,4 +78,17 @@ bool proxy_gate_update(uint32_t loaded_hash)
     else if (was_overdue)
         (void)unlink(OVERDUE_PATH);
     return is_overdue;
+}
+
+void proxy_gate_set_filtered(bool is_filtered)
+{
+    if (is_filtered)
+        (void)create_if_missing(PROXY_GATE_FILTERED_PATH);
+    else
+        (void)unlink(PROXY_GATE_FILTERED_PATH);
+}
+
+bool proxy_gate_is_proxy_started(void)
+{
+    return access(UNIT_RUNTIME_DIR, F_OK) == 0;
 }

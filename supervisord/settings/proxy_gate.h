@@ -24,4 +24,10 @@ int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err);
 /* For reghad. `loaded_hash` is 0 if it is unknown. Returns whether the wanted rules are overdue. */
 bool proxy_gate_update(uint32_t loaded_hash);
 
+/* With allowed_networks, nginx serves only while reghad confirms with this file that 443 is filtered. */
+#define PROXY_GATE_FILTERED_PATH "/run/regha/reghad/proxy-filtered"
+
+void proxy_gate_set_filtered(bool is_filtered);
+bool proxy_gate_is_proxy_started(void); /* Already true before nginx opens its port. */
+
 #endif

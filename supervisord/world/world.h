@@ -27,6 +27,7 @@
 #include "supervisord/settings/settings.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
+#include "supervisord/world/filter.h"
 #include "supervisord/world/garage_watch.h"
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
@@ -155,6 +156,7 @@ struct world_registry {
     bool has_launcher_status; /* regha-launcher has sent a status for this registry. */
     struct registry_status status;
     struct registry_drain_status drain_status;
+    struct world_filter filter;
     bool should_run;         /* reghad has decided that the registry should run on this node. */
     bool should_be_readonly; /* reghad has decided that the registry should reject pushes. */
     char run_decision_reason[128]; /* Why the registry runs or does not. */

@@ -8,6 +8,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab/kit"))
 import certificates
 import changing_tree
 import client_programs
+import denied_client
 import engines
 import garage
 import guide
@@ -23,6 +24,7 @@ __all__ = [
     "certificates",
     "changing_tree",
     "client_programs",
+    "denied_client",
     "engines",
     "garage",
     "guide",

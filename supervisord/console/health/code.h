@@ -213,6 +213,10 @@
          "reghactl show probes {name}, then repair the proxy, the DNS record or the firewall")     \
     CODE(PUBLIC_URL_UNCHECKED, "public-url-unchecked",                                             \
          "reghactl show probes {name}, then try that URL from a client")                           \
+    CODE(CLIENT_FILTER_MISSING, "client-filter-missing",                                           \
+         "journalctl -u regha-net, then fix the logged error or start that unit")                  \
+    CODE(CLIENT_FILTER_FLUSHABLE, "client-filter-flushable",                                       \
+         "uname -r; nft -v, then install Linux 5.12 and nftables 0.9.9 or later")                  \
     CODE(PROXY_DOWN, "proxy-down",                                                                 \
          "journalctl -u regha-proxy -u regha-issuer, then run systemctl restart regha-proxy")      \
     CODE(PROXY_RULES_REJECTED, "proxy-rules-rejected",                                             \

@@ -329,6 +329,25 @@ static void check_replaced_programs(struct health_report *report)
                                 names);
 }
 
+static void check_client_filters(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->registry_count; i++) {
+        const struct world_registry *registry = report->world->registries[i];
+        const char *name = registry->settings.params.name;
+
+        health_report_set_current_object(report, "registry", name);
+        if (registry->filter.failure)
+            health_report_add_issue(
+                report, HEALTH_DEGRADED, HEALTH_CODE_CLIENT_FILTER_MISSING,
+                "registry %s is stopped, because allowed_networks is not in effect: %s", name,
+                registry->filter.failure);
+        else if (registry->filter.is_flushable)
+            health_report_add_issue(
+                report, HEALTH_NOTICE, HEALTH_CODE_CLIENT_FILTER_FLUSHABLE,
+                "a reload of the firewall can briefly open registry %s to all networks", name);
+    }
+}
+
 static void check_regha_processes_health(struct health_report *report)
 {
     for (int kind = WORLD_PROCESS_VRRP; kind < WORLD_PROCESS_COUNT; kind++) {
@@ -529,6 +548,7 @@ static void run_all_health_checks(struct health_report *report)
     health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);
+    check_client_filters(report);
     health_proxy_report_issues(report);
     check_replaced_programs(report);
     health_replica_report_disk_issues(report);

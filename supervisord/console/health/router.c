@@ -249,6 +249,7 @@ static const char *const ineligibility_hints[FAILOVER_REASON_COUNT] = {
         "reghactl show registries on every node, then fix the error and run reghactl clear failures",
     [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] =
         "journalctl -u regha-launcher, then run systemctl restart regha-launcher",
+    [FAILOVER_REASON_NO_FILTER] = "journalctl -u regha-net, then fix the logged error",
     [FAILOVER_REASON_CONFIG_UNREADABLE] =
         "reghactl show registries, then restore the named file or correct its permissions",
     [FAILOVER_REASON_REGISTRY_STOPPED] =
@@ -294,6 +295,7 @@ static const enum health_fault ineligibility_faults[FAILOVER_REASON_COUNT] = {
     [FAILOVER_REASON_REGISTRY_FAILED] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
     [FAILOVER_REASON_FAILED_ON_ALL_NODES] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
     [FAILOVER_REASON_LAUNCHER_UNAVAILABLE] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
+    [FAILOVER_REASON_NO_FILTER] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
     [FAILOVER_REASON_CONFIG_UNREADABLE] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
     [FAILOVER_REASON_REGISTRY_STOPPED] = HEALTH_FAULT_ROUTER_LACKS_REGISTRY,
     [FAILOVER_REASON_DRAINED] = HEALTH_FAULT_ROUTER_WITHDRAWN,

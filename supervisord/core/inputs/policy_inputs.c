@@ -163,6 +163,7 @@ static void gather_registry_inputs(const struct core *core, const struct world_r
                 world_readiness_is_registry_unstartable(&core->world, registry, now),
             .is_config_unreadable =
                 registry->bundle.generation == 0 && world_has_bad_registry_config(registry),
+            .lacks_filter = registry->filter.failure != NULL,
             .state = registry->status.state,
             .started_at = {registry->status.started_ns},
             .start_timeout_ns = get_registry_start_timeout_ns(registry),

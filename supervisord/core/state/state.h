@@ -57,6 +57,7 @@ struct removal_mark {
 
 struct breakers;
 struct bundle_replication;
+struct filter_link;
 struct gc_coordinator;
 struct issuer_link;
 
@@ -88,6 +89,7 @@ struct core {
     struct vrrp_cluster_desired_state sent_heartbeat_config;
     struct breakers *breakers;
     struct bundle_replication *bundles;
+    struct filter_link *filter_link;
     struct gc_coordinator *gc_coordinator;
     struct issuer_link *issuer_link; /* NULL if the issuer's user does not exist. */
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */

@@ -336,6 +336,17 @@ class Promotions(TwoSites):
         self.assertIn("keeps its certificate", self.promote()["output"])
         self.assertEqual(CA.read_text(), own)
 
+    def test_allowed_networks_come_with_the_users(self):
+        secure()
+        edit(REGHA_CONF, "config =", "allowed_networks = ( ); config =")
+        self.become_second_site()
+        self.assertNotIn("allowed_networks", REGHA_CONF.read_text())
+        self.promote()
+        self.assertIn("allowed_networks = ( );", REGHA_CONF.read_text())
+        edit(REGHA_CONF, "allowed_networks = ( )", 'allowed_networks = ( "10.0.0.0/8" )')
+        self.promote("--confirm", "--all-settings")
+        self.assertIn("10.0.0.0/8", REGHA_CONF.read_text())
+
     def test_renamed_snapshot_needs_force(self):
         secure()
         self.become_second_site()

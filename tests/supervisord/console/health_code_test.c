@@ -450,6 +450,12 @@ static bool inject_registry_config_fault(int code)
 static bool inject_proxy_fault(int code)
 {
     switch (code) {
+    case HEALTH_CODE_CLIENT_FILTER_MISSING:
+        registry->filter.failure = "regha-net does not respond";
+        return true;
+    case HEALTH_CODE_CLIENT_FILTER_FLUSHABLE:
+        registry->filter.is_flushable = true;
+        return true;
     case HEALTH_CODE_PROXY_RULES_REJECTED:
         SET_TEXT(fixture.world.proxy.nginx_err.text, "unknown directive");
         return true;

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/backup/adoption.h"
+#include "supervisord/tools/admin/config/networks.h"
 #include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
@@ -133,6 +134,20 @@ static int copy_anonymous_access(const struct settings_registry *saved,
     return r;
 }
 
+/* The main site's users and anonymous pulls must not become available to more networks. */
+static int copy_allowed_networks(const struct allowed_networks *saved,
+                                 const struct admin_target *target, struct err *err)
+{
+    char value[ADMIN_NETWORKS_VALUE_BYTES];
+
+    if (!saved->is_set || target->registry->allowed_networks.is_set)
+        return 0;
+    admin_networks_format_value(saved, value);
+    fprintf(target->change->call->out, "This site takes the main site's allowed_networks: %s\n",
+            value);
+    return admin_target_set_conf(target, "allowed_networks", value, err);
+}
+
 int admin_identity_stage(const struct admin_identity *identity, struct admin_target *target,
                          struct err *err)
 {
@@ -147,5 +162,7 @@ int admin_identity_stage(const struct admin_identity *identity, struct admin_tar
     /* Without roles, every user would be an admin. */
     if (r >= 0 && source->info.has_roles)
         r = admin_roles_set(target, &default_realm, err);
+    if (r >= 0)
+        r = copy_allowed_networks(&source->registry->allowed_networks, target, err);
     return r < 0 ? r : copy_anonymous_access(source->registry, target, err);
 }

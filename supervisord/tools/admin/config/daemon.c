@@ -14,7 +14,8 @@
 #include "base/strbuf.h"
 #include "supervisord/settings/applied.h"
 
-#define HEARTBEAT_TIMEOUT_NS (5 * NS_PER_S) /* reghad may just have started. */
+#define FILTER_TIMEOUT_NS    (10 * NS_PER_S) /* By then, reghad has stopped the registry. */
+#define HEARTBEAT_TIMEOUT_NS (5 * NS_PER_S)  /* reghad may just have started. */
 #define OUTPUT_BYTES_MAX     (4 * 1024 * 1024)
 #define ARGUMENTS_MAX        8
 #define POLL_INTERVAL_MS     200
@@ -122,7 +123,7 @@ static int restart_unit(struct err *err)
     return r == 0 && run_program(restart, NULL, err) == 0 ? 0 : -EIO;
 }
 
-int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
+static int reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
 {
     const char *const is_failed[] = {"systemctl", "is-failed", "reghad.service", NULL};
     const char *const is_active[] = {"systemctl", "is-active", "reghad.service", NULL};
@@ -139,6 +140,19 @@ int admin_daemon_reload(const struct settings *settings, bool have_secrets_chang
         return admin_daemon_is_running(settings) ? -EIO : -ECONNREFUSED;
     return admin_daemon_command(settings, NULL, err,
                                 settings_applied_has_edits() ? "bundle admin reload" : "reload");
+}
+
+int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
+{
+    const int r = reload(settings, have_secrets_changed, err);
+    const struct monotime deadline = monotime_add(monotime_now(), FILTER_TIMEOUT_NS);
+
+    /* A change of allowed_networks must be in effect when the command returns. */
+    while (r == 0 && settings_has_allowed_networks(settings) &&
+           !monotime_is_deadline_reached(deadline, monotime_now()) &&
+           admin_daemon_is_true(settings, "bundle admin filter-pending"))
+        admin_daemon_pause();
+    return r;
 }
 
 void admin_daemon_pause(void)

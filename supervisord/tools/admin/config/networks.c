@@ -7,20 +7,28 @@
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/config/daemon.h"
 
-int admin_networks_edit(char **text, size_t registry_index, const struct allowed_networks *list,
-                        struct err *err)
+void admin_networks_format_value(const struct allowed_networks *list,
+                                 char ret_value[ADMIN_NETWORKS_VALUE_BYTES])
 {
-    char path[64], value[2 * ALLOWED_NETWORKS_TEXT_BYTES], network[ADDRESS_TEXT_BYTES];
-    struct strbuf buf = strbuf_from_buffer(value, sizeof(value));
+    struct strbuf buf = strbuf_from_buffer(ret_value, ADMIN_NETWORKS_VALUE_BYTES);
+    char network[ADDRESS_TEXT_BYTES];
 
-    snprintf(path, sizeof(path), "registries[%zu].allowed_networks", registry_index);
-    if (!list->is_set)
-        return settings_edit_remove(text, path, err);
     strbuf_add(&buf, "(");
     for (size_t i = 0; i < list->count; i++)
         strbuf_format(&buf, "%s \"%s\"", i > 0 ? "," : "",
                       address_format(&list->networks[i], network));
     strbuf_add(&buf, " )");
+}
+
+int admin_networks_edit(char **text, size_t registry_index, const struct allowed_networks *list,
+                        struct err *err)
+{
+    char path[64], value[ADMIN_NETWORKS_VALUE_BYTES];
+
+    snprintf(path, sizeof(path), "registries[%zu].allowed_networks", registry_index);
+    if (!list->is_set)
+        return settings_edit_remove(text, path, err);
+    admin_networks_format_value(list, value);
     return settings_edit_set(text, path, value, err);
 }
 
@@ -30,8 +38,8 @@ int admin_networks_check_nodes(const struct settings *settings, struct err *err)
 
     if (!admin_daemon_find_unsupporting_node(settings, "no-allowed-networks", node))
         return 0;
-    return err_set(err, EPERM,
-                   "node %s is down or cannot enforce allowed_networks, which needs regha 0.5.0 "
-                   "and Linux 5.13 on every node",
-                   node);
+    return err_set(
+        err, EPERM,
+        "node %s is down or runs an older release; allowed_networks needs regha 0.5.0 on every node",
+        node);
 }

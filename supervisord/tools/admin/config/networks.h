@@ -5,6 +5,12 @@
 
 #include "supervisord/settings/settings.h"
 
+#define ADMIN_NETWORKS_VALUE_BYTES (2 * ALLOWED_NETWORKS_TEXT_BYTES)
+
+/* Formats the list in the syntax of regha.conf. */
+void admin_networks_format_value(const struct allowed_networks *list,
+                                 char ret_value[ADMIN_NETWORKS_VALUE_BYTES]);
+
 /*
  * Writes `list` into the text of regha.conf, or removes the key if the list is not set. `text` and
  * the result are those of settings_edit_set().

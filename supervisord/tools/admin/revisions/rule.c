@@ -105,7 +105,7 @@ static const struct site_row {
      "name vrid addresses interface version priorities foreign legacy_password "
      "legacy_password_file group transport checksum virtual_mac share requires"},
     {"registries.", ADMIN_SITE_OWN,
-     "name config follows command user backend ready credentials trusted_proxies"},
+     "name config follows command user backend ready credentials trusted_proxies allowed_networks"},
     {"config.yml.http.", ADMIN_SITE_OWN, "addr net host debug.addr tls.letsencrypt"},
     {"/etc/regha/", ADMIN_SITE_OWN, "credentials/*"},
 

@@ -10,19 +10,23 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/monotime.h"
 #include "base/net/curl_options.h"
 #include "base/net/url.h"
 #include "base/os/privileges.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/settings/name_lookup.h"
+#include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
+#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 
-#define PROXY_USER      "regha-proxy"
-#define RULES_HEADER    "Regha-Rules: "
-#define CHECK_TIMEOUT_S 10L
+#define PROXY_USER        "regha-proxy"
+#define RULES_HEADER      "Regha-Rules: "
+#define CHECK_TIMEOUT_S   10L
+#define FILTER_TIMEOUT_NS (10 * NS_PER_S)
 #define REQUIREMENTS_TEXT                                                                          \
     "the proxy needs TLS, roles and a shared configuration: run reghactl setup --recommended"
 
@@ -117,6 +121,8 @@ static int update_server_block(const struct admin_call *call,
 
     strbuf_add(&text,
                needs_ipv6(config->state->settings) ? "listen [::]:443 ssl backlog=4096;\n" : "\n");
+    if (config->state->settings->registries[0].allowed_networks.is_set)
+        strbuf_add(&text, "if (!-f " PROXY_GATE_FILTERED_PATH ") { return 503; }\n");
     if (config->rules[0] != '\0')
         strbuf_format(&text,
                       "set $regha_rules %08" PRIx32 ";\n"
@@ -179,14 +185,28 @@ int admin_proxy_write_files(const struct admin_call *call, const struct admin_pr
     return r < 0 ? r : update_server_block(call, config, err);
 }
 
+/* After the timeout nginx starts, but refuses all requests, because setup may start reghad later. */
+static void wait_for_filter(void)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), FILTER_TIMEOUT_NS);
+
+    while (access(PROXY_GATE_FILTERED_PATH, F_OK) < 0 &&
+           !monotime_is_deadline_reached(deadline, monotime_now()))
+        admin_daemon_pause();
+}
+
 int admin_proxy_run(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
 
     if (call->is_dry_run)
         return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
-    const int r = admin_proxy_load_config(&config, err);
-    return r < 0 ? r : admin_proxy_write_files(call, &config, err);
+    int r = admin_proxy_load_config(&config, err);
+    if (r == 0)
+        r = admin_proxy_write_files(call, &config, err);
+    if (r == 0 && config.state->settings->registries[0].allowed_networks.is_set)
+        wait_for_filter();
+    return r;
 }
 
 static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)

@@ -346,6 +346,17 @@ static int clear_runtime_files(struct err *err)
     return setup_command_run(err, "find " PROCESS_RUNTIME_DIR " -xdev -mindepth 1 -delete");
 }
 
+static int remove_client_filter(struct err *err)
+{
+    char program[PATH_MAX];
+    const char *const command[] = {program, "--remove-filter", NULL};
+    const int r = process_find_program("", "regha-net", program, err);
+
+    if (r == 0 && process_run(command, STDERR_FILENO, STDERR_FILENO) != 0)
+        return err_set(err, EIO, "cannot remove the nftables rules of allowed_networks");
+    return r;
+}
+
 static int restore_system(struct err *err)
 {
     if (!setup_command_has_systemd())
@@ -372,6 +383,8 @@ int setup_reset_move(const struct setup_reset *reset, struct err *err)
         r = move_entries(reset, ADMIN_REGHA_DIR, err);
     if (r == 0)
         r = move_entries(reset, ADMIN_LOCAL_DIR, err);
+    if (r == 0)
+        r = remove_client_filter(err);
     if (r == 0)
         r = clear_runtime_files(err);
     if (r == 0)
