@@ -249,6 +249,10 @@ static int check_after_drain(const struct restart *restart, size_t node, enum op
                              struct err *err)
 {
     struct restart current = *restart; /* The original keeps the modes to restore. */
+
+    /* The later nodes cannot restart while this node is in maintenance. */
+    for (size_t i = 0; i < restart->settings->node_count; i++)
+        current.is_pending[i] = i == node;
     const int r = check_nodes(&current, err);
 
     return r < 0 || mode != OPERATOR_MODE_MAINTENANCE ? r : drain(restart, node, mode, err);
