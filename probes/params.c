@@ -47,6 +47,7 @@ static const struct {
     SCALAR_MEMBER(test_image_pull),
     SCALAR_MEMBER(tls_verify),
     SCALAR_MEMBER(pins_registry_key),
+    SCALAR_MEMBER(avoids_notifications),
     SCALAR_MEMBER(issuer_port),
     SCALAR_MEMBER(also_trust_system_cas),
     SCALAR_MEMBER(interval_ns),

@@ -145,6 +145,11 @@ struct probe_params {
     char registry_name[PROBE_NAME_BYTES];
     /* The server may be another host, so it gets a login only if it has the registry's TLS key. */
     bool pins_registry_key;
+    /*
+     * Read setup's empty image with If-None-Match. Distribution then still reads the tag from its
+     * storage, but responds with 304, and sends no pull notification.
+     */
+    bool avoids_notifications;
     /* Where regha-issuer listens, if the realm names a reverse proxy; otherwise 0. */
     uint16_t issuer_port;
     /* Trust `ca_file` in addition to the system's CAs instead of replacing them. */

@@ -22,6 +22,9 @@
 #define CURL_RECEIVE_BUFFER_BYTES 4096L
 #define BODY_BUFFER_BYTES         16384 /* Maximum size of a body that is searched or parsed. */
 
+/* Of the manifest that setup pushes as regha/any:latest. */
+#define EMPTY_IMAGE_DIGEST "sha256:84a376679459bcddd6069d7e9f4d2881e8bb824ac81c57a5f153e0fb3aa50a0e"
+
 struct probe_http_client {
     /* Must be first: the completion callback casts it to this struct. */
     struct probe_curl_transfer transfer;
@@ -259,6 +262,9 @@ static int build_headers(struct probe_http_client *http, const struct probe_para
 {
     char line[sizeof("Host: ") + PROBE_HOST_BYTES];
 
+    if (params->avoids_notifications &&
+        add_header(&http->headers, "If-None-Match: \"" EMPTY_IMAGE_DIGEST "\"") < 0)
+        return -ENOMEM;
     /* Harbor's health API shares this client with the read of the manifest. */
     if (probe_params_reads_harbor_image(params) &&
         add_header(&http->headers, "Accept: application/json") < 0)

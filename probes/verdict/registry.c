@@ -356,6 +356,7 @@ static bool evaluate_auth_failure(const struct probe_observation *observation,
 /*
  * Returns true if the response proves that the registry queried its storage:
  * - 200: the object was found.
+ * - 304: the registry looks a tag up before it compares the digest.
  * - 307 for a blob: the registry looks a blob up before it redirects.
  * - 404 with a registry error code. A response to HEAD has no body, so a registry header suffices.
  */
@@ -365,6 +366,8 @@ static bool storage_was_queried(const struct probe_observation *observation)
     const bool is_blob = probe_request_reads_blob(observation->params);
     char code[PROBE_REPLY_HEADER_VALUE_BYTES];
 
+    if (reply->status == 304)
+        return observation->params->avoids_notifications && reply->has_registry_api_header;
     if (reply->status == 200 || (reply->status == 307 && is_blob))
         return reply->has_registry_api_header || reply->has_content_digest;
     if (reply->status != 404 || is_blob)

@@ -456,11 +456,12 @@ static void extract_redirects(struct extractor *extractor)
     struct registry_config_info *info = &extractor->info;
     const size_t old_endpoint_count = info->endpoint_count;
 
-    const bool is_s3 =
-        strncmp(registry_section_get_storage_driver(&extractor->validator, &options), "s3", 2) == 0;
+    const char *driver = registry_section_get_storage_driver(&extractor->validator, &options);
+    const bool is_s3 = strncmp(driver, "s3", 2) == 0;
     info->has_explicit_redirect_setting = redirect;
     if (registry_option_get_bool(redirect, "disable", false))
         return;
+    info->may_redirect = middleware || strcmp(driver, "filesystem") != 0;
     for (const struct yaml_tree_item *item = middleware ? middleware->first_item : NULL; item;
          item = item->next) {
         const struct yaml_tree_node *middleware_options = yaml_tree_find(item->value, "options");
@@ -589,6 +590,8 @@ static void extract_registry_info(struct extractor *extractor)
     add_endpoints(extractor, REGISTRY_SETTING_HEALTH_URI, REGISTRY_ENDPOINT_HEALTH_CHECK);
     add_endpoints(extractor, REGISTRY_SETTING_HEALTH_ADDR, REGISTRY_ENDPOINT_HEALTH_CHECK);
     add_endpoints(extractor, REGISTRY_SETTING_NOTIFICATION_URL, REGISTRY_ENDPOINT_NOTIFICATION);
+    extractor->info.has_notifications =
+        find_setting_value(extractor, REGISTRY_SETTING_NOTIFICATION_URL);
 }
 
 /*

@@ -86,6 +86,8 @@ struct registry_config_info {
     int64_t copy_part_bytes; /* s3.multipartcopychunksize, or 0. */
     /* The storage endpoint, if clients are redirected there to download images. */
     struct registry_endpoint download_redirect_target;
+    bool may_redirect; /* Downloads can go to the storage, or to the host of a middleware. */
+    bool has_notifications;
     bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */
     /*
      * storage.s3.redirectendpoint is set. Distribution 3 redirects clients to that endpoint; 2.8

@@ -410,6 +410,24 @@ static void bypass_proxy(const struct registry_probe_context *context)
     }
 }
 
+/* Only a complete pull tests a redirect or the Redis cache, so a registry with either keeps it. */
+static void avoid_notifications(const struct registry_probe_context *context)
+{
+    const struct registry_config_info *info = context->info;
+    struct settings *settings = context->defaults->settings;
+    struct url url;
+
+    if (!info->has_notifications || info->may_redirect || info->has_redis_cache)
+        return;
+    for (size_t i = 0; i < settings->probe_count; i++) {
+        struct probe_params *probe = &settings->probes[i];
+
+        if (probe->type == PROBE_TYPE_REGISTRY && url_parse(probe->url, &url) == URL_OK &&
+            url.port == info->port)
+            probe->avoids_notifications = true;
+    }
+}
+
 /* Returns a minio probe with this check and URL. A NULL `url` matches any. */
 static const struct probe_params *find_minio_probe(const struct settings *settings,
                                                    enum probe_minio_check check, const char *url)
@@ -716,6 +734,7 @@ void settings_probes_add_readiness_probe(struct defaults_context *defaults,
 
     add_read_probe(&context, registry);
     link_readiness_probe(&context);
+    avoid_notifications(&context);
     if (registry->issuer_port != 0)
         add_issuer_probe(&context);
     if (registry->is_behind_proxy)
