@@ -14,6 +14,7 @@
 #include "supervisord/policy/backup/file_format.h"
 #include "supervisord/tools/store/bucket.h"
 #include "supervisord/tools/store/directory.h"
+#include "supervisord/tools/store/route.h"
 
 #define SKOPEO_ADVICE "copy saved images with skopeo, see \"Air gaps\" in regha-install(7)"
 
@@ -106,16 +107,33 @@ static int set_route_to_bucket(struct registry_storage *storage, struct err *err
     return r;
 }
 
+/* Release 0.3.0 ignored the proxy variables and forcepathstyle. Its route applies if only that one works. */
+static int choose_route(struct backup_location *location, struct err *err)
+{
+    struct s3_config *s3 = &location->storage.s3, direct = *s3;
+    const int r = set_route_to_bucket(&location->storage, err);
+
+    location->route = store_route_describe(s3, &direct);
+    if (r == 0 && location->route && store_route_needs_direct(s3, &direct)) {
+        fprintf(stderr, "Warning: %s is reachable only without %s\n", location->name,
+                location->route);
+        *s3 = direct;
+        location->route = NULL;
+    }
+    explicit_bzero(&direct, sizeof(direct));
+    return r;
+}
+
 int backup_location_from_path(const char *path, struct backup_location *ret_location,
                               struct err *err)
 {
     struct registry_storage storage = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
     int r = read_storage(path, &storage, err);
 
-    if (r == 0 && storage.driver == REGISTRY_STORAGE_S3)
-        r = set_route_to_bucket(&storage, err);
     if (r == 0)
         r = backup_location_from_storage(&storage, ret_location, err);
+    if (r == 0 && storage.driver == REGISTRY_STORAGE_S3)
+        r = choose_route(ret_location, err);
     if (r == 0 && backup_location_is_directory(ret_location))
         ret_location->is_bare_tree = is_bare_tree(storage.directory);
     return r;
@@ -132,9 +150,12 @@ int backup_location_open(const struct backup_location *location, struct store **
         .gid = location->gid,
     };
 
-    return backup_location_is_directory(location)
-               ? store_directory_open_tree(&params, ret_store, err)
-               : store_bucket_open(&location->storage.s3, ret_store, err);
+    if (backup_location_is_directory(location))
+        return store_directory_open_tree(&params, ret_store, err);
+    const int r = store_bucket_open(&location->storage.s3, ret_store, err);
+    if (r == 0)
+        (*ret_store)->route = location->route;
+    return r;
 }
 
 /* The advice covers both kinds of content, because an image archive's index can be at its very end. */

@@ -16,6 +16,7 @@
 struct backup_location {
     struct registry_storage storage;
     char name[PATH_MAX]; /* For messages. */
+    const char *route;   /* See struct store. */
     /* The directory has repositories/ itself, as a copy that another program made can. */
     bool is_bare_tree;
     /* See struct store_directory_params. */

@@ -49,6 +49,7 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r != 0)
         return r;
     memcpy(restore->used_snapshot, archive.snapshots[index].name, sizeof(restore->used_snapshot));
+    memcpy(restore->newest_snapshot, archive.snapshots[0].name, sizeof(restore->newest_snapshot));
     if (!restore->is_source_read_only)
         backup_pin_snapshot(job, restore->used_snapshot);
     r = backup_archive_load(&archive, index, &job->inventory);
@@ -58,7 +59,8 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r == 0 && restore->trust == BACKUP_SNAPSHOT_ALTERED && !restore->accepts_altered_list)
         return err_set(
             job->err, EPERM,
-            "snapshot %s was altered, or written without this cluster's key; --snapshot selects another one, and --force accepts it",
+            "snapshot %s was altered, or written without this cluster's key, " BACKUP_ARCHIVE_DOWNGRADE_TEXT
+            "; --snapshot selects another one, and --force accepts it",
             restore->used_snapshot);
     if (r == -EBADMSG &&
         backup_archive_check_not_pruned(&archive, restore->used_snapshot) == -ESTALE)

@@ -21,6 +21,7 @@ struct backup_restore {
     bool is_source_read_only; /* The snapshot is not pinned, so a prune can end the restore. */
     /* Results. */
     char used_snapshot[BACKUP_ARCHIVE_NAME_BYTES]; /* "" after an import. */
+    char newest_snapshot[BACKUP_ARCHIVE_NAME_BYTES];
     enum backup_snapshot_trust trust;
     bool is_merge_early; /* The other site has not been demoted. */
 };

@@ -396,7 +396,8 @@ bool store_http_is_not_found(const struct store_http_client *http)
     return http->response.status == 404 && s3_response_has_code(http->response.body, "NoSuchKey");
 }
 
-int store_http_set_error(const struct store_http_client *http, const char *key, const char *action)
+static int describe_failure(const struct store_http_client *http, const char *key,
+                            const char *action)
 {
     static const struct {
         int error;
@@ -425,4 +426,13 @@ void store_http_fini(struct store_http_client *http)
     curl_easy_cleanup(http->curl);
     curl_slist_free_all(http->headers);
     free(http->response.body);
+}
+
+int store_http_set_error(const struct store_http_client *http, const char *key, const char *action)
+{
+    const struct store *store = http->store;
+    const int r = describe_failure(http, key, action);
+
+    return store->route ? err_set(store->err, -r, "%s (with %s)", store->err->text, store->route)
+                        : r;
 }

@@ -218,6 +218,7 @@ struct store {
     void *owner;
 
     const char *bucket, *prefix; /* S3 only: bucket name and the prefix of all object keys. */
+    const char *route;           /* For errors: the settings that divert the requests, or NULL. */
     const struct store_kind_info *kind; /* Set by detect_properties(). */
     /*
      * The storage may omit a directory's content from listings if an object has the directory's

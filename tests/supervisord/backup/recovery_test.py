@@ -126,7 +126,19 @@ class Rebuilds(Recovery):
         self.assertNotIn("already has images", output)
         self.assertEqual(admin("restore")["snapshot"], good)
         self.assertEqual(pullable_tags(store), self.tags)
+        self.assertIn("has the newer snapshot", admin("restore")["output"])
         self.refuses("the rebuild is not finished", "backup", status=6)
+
+    def test_default_snapshot_applies_until_it_is_restored(self):
+        first = admin("backup")["snapshot"]
+        push(self.store, "v2")
+        later = admin("backup")["snapshot"]
+        shell(f"mv {self.list_path(later)} /run/later")
+        one_node.erase()
+        self.rebuild("--directory", self.new_directory().root)
+        shell(f"mv /run/later {self.list_path(later)}")
+        for words, snapshot in ((["--dry-run"], first), (["a/b:v1"], first), ([], first), ([], later)):
+            self.assertEqual(admin("restore", *words)["snapshot"], snapshot)
 
     def test_storage_with_images_needs_confirmation(self):
         admin("backup")
@@ -139,8 +151,11 @@ class Rebuilds(Recovery):
     def test_list_without_its_mac_counts_as_altered(self):
         admin("backup")
         self.redate(name := admin("backup")["snapshot"], name)
+        self.assertEqual([row["state"] for row in admin("backup", "list")["snapshots"]], ["damaged", "complete"])
+        self.assertIn("downgrade", self.refuses("damaged", "backup", "check")["output"])
+        self.refuses("downgrade", "restore", status=6)
         one_node.erase()
-        self.check_refusal("was altered")
+        self.check_refusal("was altered or renamed, or has no MAC, as after a downgrade")
 
     def test_altered_snapshot_needs_its_full_name(self):
         self.rewrite_list(name := admin("backup")["snapshot"], lambda text: text.replace(" v1 ", " v2 "))

@@ -21,7 +21,7 @@ static const char *get_state(const struct backup_archive_snapshot *snapshot, boo
 {
     if (snapshot->is_unreadable)
         return "unreadable";
-    if (lacks_blob || snapshot->trust == BACKUP_SNAPSHOT_ALTERED)
+    if (lacks_blob || snapshot->is_damaged || snapshot->trust == BACKUP_SNAPSHOT_ALTERED)
         return "damaged";
     return snapshot->is_incomplete ? "incomplete" : "complete";
 }
@@ -89,11 +89,19 @@ static int list_snapshots(struct admin_backup_task *task)
         json_object_object_add(task->call->json, "snapshots", list);
     admin_backup_task_print(task, "%-16s  %7s  %10s  %-10s  %s", "SNAPSHOT", "TAGS", "SIZE",
                             "STATE", "AUTHENTICATED");
+    bool may_have_earlier_mac = true;
     for (size_t i = 0; i < archive.count; i++) {
         r = backup_archive_load(&archive, i, &task->job.inventory);
         if (r < 0 && !archive.snapshots[i].is_unreadable)
             return r;
-        print_snapshot(task, &archive.snapshots[i], &record, list);
+        struct backup_archive_snapshot snapshot = archive.snapshots[i];
+        if (r == 0 && may_have_earlier_mac && snapshot.trust != BACKUP_SNAPSHOT_AUTHENTIC) {
+            r = backup_archive_distrust_if_suspect(&archive, i);
+            if (r < 0)
+                return r;
+            may_have_earlier_mac = snapshot.is_damaged = backup_archive_is_suspect(&archive, i);
+        }
+        print_snapshot(task, &snapshot, &record, list);
     }
     print_last_check(task, (time_t)record.pass.completed_s);
     return 0;

@@ -166,7 +166,7 @@ static int copy_changes(struct admin_backup_task *task)
     if (job->outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
         return err_set(
             task->err, EIO,
-            "the listed images are damaged; repair or delete them first (see reghactl verify --deep)");
+            "the listed images are damaged; repair or delete them first (see reghactl verify --deep, and gc --delete-tag)");
     mover->tag_count = backup_inventory_count_tags(&job->inventory.names, BACKUP_NAME_COMPLETE);
     r = backup_mirror_write_names(job);
     if (r == 0)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/admin/backup/task.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -69,7 +70,8 @@ static const char *select_snapshot(const struct admin_backup_task *task)
         return task->restored_snapshot;
     if (task->snapshot || task->from || task->merges || settings->rebuild_location[0] == '\0')
         return task->snapshot;
-    return settings->rebuild_snapshot;
+    return admin_rebuild_pin_is_released(settings->rebuild_snapshot) ? NULL
+                                                                     : settings->rebuild_snapshot;
 }
 
 static int restore_images(struct admin_backup_task *task)
@@ -100,6 +102,10 @@ static int restore_images(struct admin_backup_task *task)
     if (r < 0)
         return r;
     print_summary(task, restore.used_snapshot);
+    if (!task->snapshot && strcmp(restore.used_snapshot, restore.newest_snapshot) != 0)
+        admin_backup_task_print(task,
+                                "The backup has the newer snapshot %s; --snapshot selects it.",
+                                restore.newest_snapshot);
     if (restore.is_merge_early)
         admin_backup_task_print(
             task,
@@ -117,7 +123,9 @@ static int restore_images(struct admin_backup_task *task)
     if (job->outcome_counts[BACKUP_OUTCOME_MOVED] > 0 && !job->is_dry_run)
         return err_set(task->err, EPERM,
                        "the kept tags point to other images; --confirm moves them");
-    return 0;
+    return job->is_dry_run || task->image
+               ? 0
+               : admin_rebuild_pin_release(restore.used_snapshot, task->err);
 }
 
 static int locate_source(struct admin_backup_task *task)

@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
+#include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
@@ -107,6 +108,9 @@ static int edit_and_install(const struct setup_options *options,
         r = setup_destination_confirm(options, &edited, err);
     if (r == 0)
         r = confirm_and_install(options, &edited, call, err);
+    if (r == 0 && !options->dry_run)
+        r = admin_rebuild_pin_begin(source->saved.snapshot.name, options->restore_snapshot != NULL,
+                                    err);
     admin_change_free(change);
     return r;
 }
