@@ -6,6 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisord/tools/gc/channel.h"
+#include "supervisord/tools/gc/lease.h"
+
 /* A tag within gc.grace stays, because no later run would delete the image that it leaves behind. */
 static int expire_matching_tags(struct gc_run *gc_run, struct gc_repository *repository,
                                 const char *pattern)
@@ -55,6 +58,68 @@ int gc_cleanup_begin_deletion(struct gc_run *gc_run)
             link->blob->is_released = true;
     }
     return gc_cleanup_check_deletion(gc_run, false);
+}
+
+static int note_if_empty(void *owner, const char *bytes, size_t length)
+{
+    bool *is_empty = owner;
+
+    (void)bytes;
+    *is_empty = length == 0;
+    return 0;
+}
+
+/* Returns as gc_lease_run_deletions() does. The history goes too, because it would keep the tag listed. */
+static int delete_tag_files(struct gc_run *gc_run, struct gc_tag *tag)
+{
+    struct store *store = gc_run->store;
+    const char *key = tag->current_link.key;
+    const struct store_parsed_key parsed = store_key_parse(key);
+    char directory[STORE_KEY_BYTES];
+    int r = store_enqueue(store, STORE_DELETE, NULL, "%s", key);
+
+    for (const struct gc_tag_history_entry *each = tag->history; each && r == 0; each = each->next)
+        r = store_enqueue(store, STORE_DELETE, NULL, "%s", each->link->key);
+    if (r == 0)
+        r = gc_lease_run_deletions(gc_run);
+    if (r != GC_LEASE_DELETIONS_DONE)
+        return r;
+    tag->current_link.fingerprint = 0;
+    for (const struct gc_tag_history_entry *each = tag->history; each; each = each->next)
+        each->link->fingerprint = 0;
+    gc_plan_record_tag_removed(tag);
+    snprintf(directory, sizeof(directory), "%.*s/", (int)(parsed.tag_offset + parsed.tag_length),
+             key);
+    if (store->driver->prune)
+        store->driver->prune(store, directory, false);
+    return r;
+}
+
+/* The link is read again, because a push may have repaired it since the scan. */
+static int delete_if_empty(struct gc_run *gc_run, struct gc_tag *tag)
+{
+    bool is_empty = false;
+    int r = store_read_file(gc_run->store, tag->current_link.key, note_if_empty, &is_empty);
+
+    if (r < 0 || !is_empty)
+        return r;
+    r = gc_run->job->dry_run ? GC_LEASE_DELETIONS_DONE : delete_tag_files(gc_run, tag);
+    if (r != GC_LEASE_DELETIONS_DONE)
+        return r < 0 ? r : 0;
+    gc_run->report->removed_tag_count++;
+    return gc_channel_send_removal(gc_run, tag->current_link.key, NULL,
+                                   "deleted on request; its link was empty");
+}
+
+int gc_cleanup_delete_empty_tags(struct gc_run *gc_run)
+{
+    int r = 0;
+
+    for (struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        if (tag->is_expired && !tag->target && tag->current_link.fingerprint != 0 &&
+            !tag->is_written_during_gc)
+            r = delete_if_empty(gc_run, tag);
+    return r;
 }
 
 int gc_cleanup_check_deletion(const struct gc_run *gc_run, bool is_over)

@@ -20,4 +20,7 @@ int gc_cleanup_check_deletion(const struct gc_run *gc_run, bool is_over);
 /* Returns true if the repository is empty once its condemned tags and its garbage are gone. */
 bool gc_cleanup_is_removable(const struct gc_run *gc_run, const struct gc_repository *repository);
 
+/* Deletes the requested tags whose link is an empty file. They name no image, so they need no journal. */
+int gc_cleanup_delete_empty_tags(struct gc_run *gc_run);
+
 #endif

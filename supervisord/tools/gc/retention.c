@@ -203,6 +203,18 @@ static int apply_rules(struct gc_retention *retention)
     return 0;
 }
 
+/* A tag with an empty link has no entry in the record, so its name comes from the key. */
+static int refuse_pinned(const struct gc_link_file *link, struct err *err)
+{
+    const struct store_parsed_key parsed = store_key_parse(link->key);
+
+    if (link->kind != STORE_KEY_TAG_CURRENT_LINK)
+        return err_set(err, EPERM, "gc.keep_file lists %s@%s", link->repository->name,
+                       link->blob->digest);
+    return err_set(err, EPERM, "gc.keep_file lists %s:%.*s", link->repository->name,
+                   (int)parsed.tag_length, link->key + parsed.tag_offset);
+}
+
 static int check_nothing_pinned_is_deleted(const struct gc_mark_state *mark)
 {
     for (const struct gc_repository *repository = mark->graph.repositories; repository;
@@ -213,9 +225,7 @@ static int check_nothing_pinned_is_deleted(const struct gc_mark_state *mark)
                 link->kind == STORE_KEY_TAG_CURRENT_LINK ? (const struct gc_tag *)link : NULL;
 
             if (link->is_pinned && (tag ? tag->is_expired : repository->is_being_deleted))
-                return err_set(mark->store->err, EPERM, "gc.keep_file lists %s%c%s",
-                               repository->name, tag ? ':' : '@',
-                               tag ? tag->entry->tag : link->blob->digest);
+                return refuse_pinned(link, mark->store->err);
         }
     }
     return 0;

@@ -117,6 +117,8 @@ static int collect_garbage(struct gc_run *gc_run)
         r = gc_cleanup_begin_deletion(gc_run);
     if (r == 0)
         r = gc_retention_expire_tags(&retention);
+    if (r == 0 && job->repository_to_delete[0] != '\0')
+        r = gc_cleanup_delete_empty_tags(gc_run);
     if (r == 0)
         r = gc_uploads_remove_abandoned(gc_run);
     if (r < 0)
