@@ -150,6 +150,10 @@ static void add_client_ports(struct requirements *list, const struct settings *s
     if (!uses_proxy && config->adoption.port != config->port)
         add_port(list, REQUIREMENT_SERVICE_CUTOVER, config->adoption.port, ON_EVERY_NODE,
                  "the registry after the cutover");
+    if (config->adoption.port == 0 || config->adoption.port == config->port)
+        return;
+    for (size_t i = 0; i < list->count; i++)
+        list->items[i].is_for_cutover |= list->items[i].port == config->adoption.port;
 }
 
 static void add_balanced_port(struct requirements *list, const struct settings_lb_port *port)

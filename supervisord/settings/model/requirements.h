@@ -66,6 +66,7 @@ struct requirement {
     enum requirement_service service;
     uint16_t port, last_port;
     bool is_behind_proxy; /* Only for nodes, because clients would bypass the proxy's rules. */
+    bool is_for_cutover;  /* The old registry or its proxy may still have the port. */
     struct address vip;   /* The destination; its family is 0 if that is any address. */
 };
 

@@ -184,5 +184,5 @@ def test_firewall_follows_the_cluster(cluster):
         with changed(n2, f"ufw {rule}; sed -i '/ 80.tcp/d' /etc/regha/local/ufw-rules", f"ufw delete {rule}"):
             assert "allow 80/tcp" not in rules(n2), rule
     assert "leaves these out" in shell(n2, "ufw deny 80/tcp; reghactl setup --prepare --yes --open-firewall", 1)
-    assert "allow 80/tcp" in shell(n2, "reghactl setup --yes --open-firewall >/dev/null 2>&1; ufw show added")
+    assert "allow 80/tcp" not in shell(n2, "reghactl setup --yes --open-firewall >/dev/null 2>&1; ufw show added")
     shell(n2, "cd /etc/regha/local; rm ufw-rules; reghactl setup --yes --open-firewall; grep 9652 ufw-rules")

@@ -72,9 +72,21 @@ static void test_rules_for_a_node(void **state)
     assert_result(true, RICH "source NOT address=\"10.0.0.12\" accept", "");
 }
 
+static void test_rich_rules_of_a_later_zone_do_not_count(void **unused)
+{
+    const struct setup_zone zone = {.settings =
+                                        "  protocols: gre\n\trule protocol value=\"vrrp\" drop\n"
+                                        "work\n\trule protocol value=\"gre\" drop\n"};
+
+    (void)unused;
+    assert_true(setup_filter_has_rich_rule(&zone, "vrrp"));
+    assert_false(setup_filter_has_rich_rule(&zone, "gre"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_rich_rules_of_a_later_zone_do_not_count),
         cmocka_unit_test(test_ufw_rules_for_clients),
         cmocka_unit_test(test_zones_for_clients),
         cmocka_unit_test(test_rules_for_a_node),

@@ -20,6 +20,7 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/reset/contents.h"
 #include "supervisord/tools/setup/reset/reset.h"
+#include "supervisord/tools/setup/system/firewall_record.h"
 
 static bool is_member(const struct settings *settings)
 {
@@ -140,6 +141,7 @@ static int confirm(const struct setup_reset *reset, const struct setup_options *
 {
     puts(options->dry_run ? "Reset would:" : "Reset will:");
     setup_reset_print_plan(reset, stdout);
+    setup_firewall_record_print_removal(stdout);
     if (reset->garage_directory[0] != '\0' && !setup_adopt_cutover_can_undo())
         fputs(
             "Warning: a new setup does not serve the images in that data, which may be their only copy.\n",
@@ -199,6 +201,8 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
     if (r < 0 || options->dry_run)
         return r;
     r = setup_reset_stop(&reset, err);
+    if (r == 0)
+        setup_firewall_record_remove();
     if (r == 0 && is_beside_old_registry && setup_adopt_cutover_undo(err) < 0)
         fprintf(stderr, "Warning: %s.\n", err->text);
     if (r == 0)

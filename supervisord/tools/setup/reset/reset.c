@@ -209,7 +209,7 @@ static bool has_firewall_record(void)
            access(SETUP_FIREWALL_RECORD_FIREWALLD, F_OK) == 0;
 }
 
-/* regha.conf is left for the end. The firewall keeps its rules, so their record stays too. */
+/* regha.conf is left for the end. A corrected draft keeps its firewall rules, and their record. */
 static bool should_stay(const char *path)
 {
     return strcmp(path, ADMIN_REGHA_CONF) == 0 || strcmp(path, SETUP_FIREWALL_RECORD_UFW) == 0 ||

@@ -228,3 +228,14 @@ struct setup_filter_result setup_filter_evaluate_zone(const struct setup_zone *z
     }
     return result;
 }
+
+bool setup_filter_has_rich_rule(const struct setup_zone *zone, const char *text)
+{
+    for (const char *line = zone->settings; *line == ' ' || *line == '\t'; line = skip_line(line)) {
+        line += strspn(line, " \t");
+        if (string_has_prefix(line, "rule ") &&
+            memmem(line, strcspn(line, "\n"), text, strlen(text)))
+            return true;
+    }
+    return false;
+}

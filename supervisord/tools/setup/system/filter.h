@@ -34,4 +34,7 @@ struct setup_filter_result setup_filter_evaluate_ufw(const char *rules,
 struct setup_filter_result setup_filter_evaluate_zone(const struct setup_zone *zone,
                                                       const struct setup_filter_query *query);
 
+/* Whether one of the zone's rich rules contains `text`. */
+bool setup_filter_has_rich_rule(const struct setup_zone *zone, const char *text);
+
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/system/firewall.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/net/port_owner.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/system/firewalld.h"
@@ -123,7 +125,8 @@ find_port_rule(const struct rule_set *set, const struct requirement *item, const
 }
 
 /* A zone with sources is firewalld's other way to admit only some clients. */
-static bool is_open_in_source_zone(const struct rule_set *set, const struct requirement *item)
+static bool is_open_in_source_zone(const struct rule_set *set, const struct requirement *item,
+                                   enum setup_firewall_scope scope)
 {
     struct setup_zone zone;
     const struct rule_set other = {.settings = set->settings, .zone = &zone};
@@ -136,7 +139,7 @@ static bool is_open_in_source_zone(const struct rule_set *set, const struct requ
             continue;
         const struct setup_filter_result result = evaluate(&other, item, "tcp", NULL);
         if (result.is_open || result.is_partly_open ||
-            setup_zone_has_value(&zone, "target", "ACCEPT"))
+            (scope == SETUP_FIREWALL_UNSEEN && setup_zone_has_value(&zone, "target", "ACCEPT")))
             return true;
     }
     return false;
@@ -153,8 +156,8 @@ static bool is_registry_restricted(const struct rule_set *set, enum setup_firewa
     const struct setup_filter_result result = evaluate(set, item, "tcp", NULL);
     if (result.is_denied || result.is_open)
         return result.is_denied;
-    return result.is_partly_open || (scope == SETUP_FIREWALL_UNSEEN &&
-                                     (result.is_doubtful || is_open_in_source_zone(set, item)));
+    return result.is_partly_open || is_open_in_source_zone(set, item, scope) ||
+           (scope == SETUP_FIREWALL_UNSEEN && result.is_doubtful);
 }
 
 static void find_precedent(const struct rule_set *set, struct setup_firewall_rule *rule)
@@ -170,6 +173,54 @@ static void find_precedent(const struct rule_set *set, struct setup_firewall_rul
         memcpy(rule->precedent, precedent.command, sizeof(rule->precedent));
 }
 
+static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
+                          struct setup_filter_result result)
+{
+    rule->is_present |= result.is_open;
+    rule->is_withheld = result.is_denied;
+    add_rule(firewall, rule);
+}
+
+static void open_port_to_nodes(struct setup_firewall *firewall, const struct rule_set *set,
+                               const struct requirement *item)
+{
+    char host[ADDRESS_TEXT_BYTES], range[PORT_BYTES];
+
+    format_range(item, set->zone ? '-' : ':', range);
+    for (size_t i = 0; i < set->settings->node_count; i++) {
+        const struct address *address = &set->settings->nodes[i].address;
+        struct setup_firewall_rule rule = {.is_present = false};
+
+        if ((int)i == set->settings->self_index)
+            continue;
+        address_format_host(address, host);
+        if (!set->zone)
+            rule = find_ufw_rule(
+                set->listing, SETUP_FIREWALL_NODE_RULE " %s to any port %s proto tcp", host, range);
+        else if (strbuf_format_exact(
+                     rule.command, sizeof(rule.command),
+                     "%s --add-rich-rule='rule family=ipv%d " SETUP_FIREWALL_RICH_SOURCE
+                     "%s port port=%s protocol=tcp accept'",
+                     set->command, address->family == AF_INET6 ? 6 : 4, host, range) < 0)
+            continue;
+        add_node_rule(firewall, &rule, evaluate(set, item, "tcp", address));
+    }
+}
+
+/* A port that a container publishes bypasses the firewall, so a rule for it admits no further client. */
+static bool would_expose_old_registry(const struct requirement *item)
+{
+    struct port_owner owner;
+
+    if (!item->is_for_cutover || !port_owner_exists("", item->port))
+        return false;
+    port_owner_find("", item->port, &owner);
+    if (strcmp(owner.systemd_unit, requirements_get_unit_name(REQUIREMENT_UNIT_PROXY)) == 0)
+        return false;
+    return strcmp(owner.process_name, "docker-proxy") != 0 &&
+           strcmp(owner.process_name, "dockerd") != 0 && strcmp(owner.process_name, "conmon") != 0;
+}
+
 static void add_port_rule(struct setup_firewall *firewall, const struct rule_set *set,
                           const struct requirement *item, const char *protocol)
 {
@@ -178,25 +229,18 @@ static void add_port_rule(struct setup_firewall *firewall, const struct rule_set
 
     rule.is_for_anyone = true;
     rule.is_partly_open = result.is_partly_open;
-    if (firewall->scope != SETUP_FIREWALL_ALL) {
-        rule.is_present |= result.is_open;
-        rule.is_withheld = result.is_partly_open || result.is_denied;
-        if (!requirements_is_only_for_nodes(item))
-            rule.is_withheld |= is_registry_restricted(set, firewall->scope);
-    }
-    if (!result.is_doubtful && !is_open_in_source_zone(set, item))
+    rule.is_present |= result.is_open;
+    rule.is_withheld = result.is_partly_open || result.is_denied;
+    if (!requirements_is_only_for_nodes(item))
+        rule.is_withheld |=
+            is_registry_restricted(set, firewall->scope) || would_expose_old_registry(item);
+    if (!result.is_doubtful && !is_open_in_source_zone(set, item, SETUP_FIREWALL_UNSEEN))
         find_precedent(set, &rule);
     add_rule(firewall, &rule);
-}
-
-static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
-                          struct setup_filter_result result)
-{
-    if (firewall->scope != SETUP_FIREWALL_ALL) {
-        rule->is_present |= result.is_open;
-        rule->is_withheld = result.is_denied;
-    }
-    add_rule(firewall, rule);
+    /* The nodes test each other's ports, and give up one that does not answer. */
+    if (rule.is_withheld && !rule.is_present && firewall->scope == SETUP_FIREWALL_OFFERED &&
+        item->service != REQUIREMENT_SERVICE_CHALLENGE)
+        open_port_to_nodes(firewall, set, item);
 }
 
 /* Most versions of ufw cannot match the VRRP protocol, so the rules match its addresses. */
@@ -207,8 +251,7 @@ static void add_ufw_multicast_rule(struct setup_firewall *firewall, const char *
         find_ufw_rule(rules, SETUP_FIREWALL_MULTICAST_RULE " %s", group);
 
     /* ufw would replace a rule that differs only in its action. */
-    rule.is_withheld = firewall->scope != SETUP_FIREWALL_ALL &&
-                       has_rule(rules, rule.command + strlen("ufw allow "));
+    rule.is_withheld = has_rule(rules, rule.command + strlen("ufw allow "));
     add_rule(firewall, &rule);
 }
 
@@ -283,31 +326,13 @@ static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
             add_ufw_vip_rule(firewall, &item->vip);
 }
 
-static void add_rich_rules(struct setup_firewall *firewall, const struct rule_set *set,
-                           const struct requirement *item)
-{
-    for (size_t i = 0; i < set->settings->node_count; i++) {
-        const struct address *address = &set->settings->nodes[i].address;
-        const struct setup_filter_result result = evaluate(set, item, "tcp", address);
-        struct setup_firewall_rule rule = {.is_present = result.is_open};
-        char host[ADDRESS_TEXT_BYTES];
-
-        if ((int)i != set->settings->self_index &&
-            strbuf_format_exact(rule.command, sizeof(rule.command),
-                                "%s --add-rich-rule='rule family=ipv%d " SETUP_FIREWALL_RICH_SOURCE
-                                "%s port port=%u protocol=tcp accept'",
-                                set->command, address->family == AF_INET6 ? 6 : 4,
-                                address_format_host(address, host), item->port) == 0)
-            add_node_rule(firewall, &rule, result);
-    }
-}
-
 static void add_zone_commands(struct setup_firewall *firewall, const struct rule_set *set)
 {
     struct setup_firewall_rule vrrp = {.is_for_anyone = true};
 
     vrrp.is_present = setup_zone_has_value(set->zone, "protocols", "vrrp") ||
                       setup_zone_has_value(set->zone, "services", "vrrp");
+    vrrp.is_withheld = vrrp.is_partly_open = setup_filter_has_rich_rule(set->zone, "=\"vrrp\"");
     if (strbuf_format_exact(vrrp.command, sizeof(vrrp.command), "%s --add-protocol=vrrp",
                             set->command) == 0)
         add_rule(firewall, &vrrp);
@@ -315,7 +340,7 @@ static void add_zone_commands(struct setup_firewall *firewall, const struct rule
         if (item->kind != REQUIREMENT_PORT)
             continue;
         if (item->is_behind_proxy)
-            add_rich_rules(firewall, set, item);
+            open_port_to_nodes(firewall, set, item);
         else
             add_port_rule(firewall, set, item, "tcp");
         if (item->service == REQUIREMENT_SERVICE_CLUSTER)
@@ -459,4 +484,28 @@ int setup_firewall_add(struct setup_firewall *firewall, struct setup_firewall_ru
     rule->is_present = true;
     firewall->missing_count--;
     return 0;
+}
+
+int setup_firewall_delete(const char *command, struct err *err)
+{
+    const char *option = strstr(command, "--add-"),
+               *vip_rule = strstr(command, UFW_NOT_LOCAL " -d ");
+    char removal[2 * SETUP_FIREWALL_COMMAND_BYTES], vip[ADDRESS_TEXT_BYTES];
+    const char *const arguments[] = {"sh", "-c", removal, NULL};
+
+    if (string_has_prefix(command, "ufw "))
+        return setup_command_run(err, "ufw delete%s", command + strlen("ufw"));
+    if (option)
+        strbuf_format_message(removal, sizeof(removal), "%.*s--remove-%s", (int)(option - command),
+                              command, option + strlen("--add-"));
+    else if (vip_rule && sscanf(vip_rule, UFW_NOT_LOCAL " -d %15[0-9.]", vip) == 1)
+        /* The kernel lacks the rule while ufw is disabled. */
+        strbuf_format_message(
+            removal, sizeof(removal),
+            "iptables -w -D ufw-not-local -d %s -j RETURN; sed -i --follow-symlinks "
+            "'/^" UFW_NOT_LOCAL " -d %s -j RETURN$/d' " UFW_EARLY_RULES_PATH,
+            vip, vip);
+    else
+        return err_set(err, EINVAL, "\"%s\" is no rule of setup", command);
+    return setup_command_capture(arguments, NULL, err);
 }

@@ -19,8 +19,7 @@
 
 /* Which of the absent rules count as missing. The others are withheld. */
 enum setup_firewall_scope {
-    SETUP_FIREWALL_ALL,     /* Even those that undo a restriction of the operator. */
-    SETUP_FIREWALL_OFFERED, /* Not for a port that the operator has restricted. */
+    SETUP_FIREWALL_OFFERED, /* Not for a port that the operator has restricted, except for nodes. */
     SETUP_FIREWALL_UNSEEN,  /* Nor if a rule for all ports seems to select the clients. */
 };
 
@@ -60,5 +59,7 @@ void setup_firewall_warn(const struct setup_firewall *firewall, const char *pref
 /* Only for firewall_record.h. */
 int setup_firewall_add(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
                        struct err *err);
+/* `command` has added the rule. A rule that no longer exists is no error. */
+int setup_firewall_delete(const char *command, struct err *err);
 
 #endif

@@ -7,13 +7,14 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/macro.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/setup/command.h"
 
 #define REQUESTED    "requested"
 #define RECORD_BYTES 65536
 #define MARK_BYTES   2 /* Includes a space. */
 #define MARK_OWN     '+'
+#define MARK_EARLIER '~'
 #define MARK_FOREIGN '='
 
 struct record {
@@ -38,10 +39,9 @@ static void close_record(struct record *record)
     cleanup_close(&record->lock_fd);
 }
 
-static int open_record(struct record *record, const struct setup_firewall *firewall,
-                       struct err *err)
+static int open_record(struct record *record, const char *path, struct err *err)
 {
-    record->path = get_path(firewall);
+    record->path = path;
     (void)file_make_parent_dirs(record->path);
     record->lock_fd = open(ADMIN_LOCAL_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (record->lock_fd < 0 || flock(record->lock_fd, LOCK_EX) < 0)
@@ -137,7 +137,7 @@ static int begin_record(struct record *record, const struct setup_firewall *fire
         const struct setup_firewall_rule *rule = &firewall->rules[i];
 
         if (is_from_earlier_setup(firewall, rule))
-            r = set_mark(record, rule->command, MARK_OWN, err);
+            r = set_mark(record, rule->command, MARK_EARLIER, err);
         else if (!parse_source(rule->command, &source))
             r = set_mark(record, rule->command, MARK_FOREIGN, err);
     }
@@ -163,7 +163,7 @@ static bool may_add_unattended(struct record *record, const struct setup_firewal
 static int add_rules(struct setup_firewall *firewall, bool is_requested, struct err *err)
 {
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
-    int r = open_record(&record, firewall, err);
+    int r = open_record(&record, get_path(firewall), err);
 
     if (r == 0 && !has_record(firewall))
         r = begin_record(&record, firewall, err);
@@ -212,24 +212,11 @@ static bool is_for_former_node(const char *command, const struct settings *setti
     return true;
 }
 
-static int delete_rule(const char *command, struct err *err)
-{
-    const char *option = strstr(command, "--add-");
-    char removal[2 * SETUP_FIREWALL_COMMAND_BYTES];
-    const char *const arguments[] = {"sh", "-c", removal, NULL};
-
-    if (!option)
-        return setup_command_run(err, "ufw delete%s", command + strlen("ufw"));
-    strbuf_format_message(removal, sizeof(removal), "%.*s--remove-%s", (int)(option - command),
-                          command, option + strlen("--add-"));
-    return setup_command_capture(arguments, NULL, err);
-}
-
 int setup_firewall_record_prune(const struct setup_firewall *firewall,
                                 const struct settings *settings, struct err *err)
 {
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
-    int r = has_record(firewall) ? open_record(&record, firewall, err) : 0;
+    int r = has_record(firewall) ? open_record(&record, get_path(firewall), err) : 0;
 
     for (char *line = record.text, *end; r == 0 && (end = strchr(line, '\n'));) {
         *end = '\0';
@@ -238,13 +225,60 @@ int setup_firewall_record_prune(const struct setup_firewall *firewall,
             line = end + 1;
             continue;
         }
-        if (*line == MARK_OWN)
-            r = delete_rule(line + MARK_BYTES, err);
+        if (*line == MARK_OWN || *line == MARK_EARLIER)
+            r = setup_firewall_delete(line + MARK_BYTES, err);
         memmove(line, end + 1, strlen(end + 1) + 1);
         if (r == 0)
             r = save_record(&record, err);
     }
     return r;
+}
+
+static const char *const paths[] = {SETUP_FIREWALL_RECORD_UFW, SETUP_FIREWALL_RECORD_FIREWALLD};
+
+/* Returns the command of the next rule that regha has added, or NULL. */
+static const char *take_own_rule(char **rest)
+{
+    for (const char *line; (line = strsep(rest, "\n"));)
+        if (line[0] == MARK_OWN && line[1] == ' ' && strcmp(line + MARK_BYTES, REQUESTED) != 0)
+            return line + MARK_BYTES;
+    return NULL;
+}
+
+void setup_firewall_record_print_removal(FILE *out)
+{
+    const char *heading = "  delete the firewall rules that setup has added with these commands:\n";
+    char text[RECORD_BYTES];
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        char *rest = file_read_start(paths[i], text, sizeof(text)) > 0 ? text : NULL;
+
+        for (const char *command; (command = take_own_rule(&rest)); heading = "")
+            fprintf(out, "%s    %s\n", heading, command);
+    }
+}
+
+static void remove_rules(const char *path)
+{
+    CLEANUP(close_record) struct record record = {.lock_fd = -1};
+    char *rest = record.text;
+    struct err err;
+
+    if (open_record(&record, path, &err) < 0) {
+        fprintf(stderr, "Warning: the firewall keeps all rules: %s\n", err.text);
+        return;
+    }
+    for (const char *command; (command = take_own_rule(&rest));)
+        if (setup_firewall_delete(command, &err) < 0)
+            fprintf(stderr, "Warning: cannot undo `%s`: %s\n", command, err.text);
+    unlink(path);
+}
+
+void setup_firewall_record_remove(void)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
+        if (access(paths[i], F_OK) == 0)
+            remove_rules(paths[i]);
 }
 
 int setup_firewall_record_check(const struct setup_firewall *firewall, struct err *err)

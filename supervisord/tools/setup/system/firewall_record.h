@@ -7,7 +7,7 @@
  * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
  *
  * Rules in the form of 0.4.0 also begin a record. Such a record lacks the line "+ requested", and only follows
- * the node list.
+ * the node list. The operator may have typed those rules, so they have the mark "~", and outlast a reset.
  */
 #ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
 #define SUPERVISORD_SETUP_SYSTEM_FIREWALL_RECORD_H
@@ -29,6 +29,10 @@ int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *er
 /* Deletes regha's rules for addresses that no node has. */
 int setup_firewall_record_prune(const struct setup_firewall *firewall,
                                 const struct settings *settings, struct err *err);
+
+/* Deletes the rules that regha has added, and the record. Warns about each rule that stays. */
+void setup_firewall_record_remove(void);
+void setup_firewall_record_print_removal(FILE *out);
 
 /* Fails with the first missing rule. */
 int setup_firewall_record_check(const struct setup_firewall *firewall, struct err *err);
