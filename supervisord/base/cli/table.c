@@ -471,7 +471,7 @@ const struct cli_command cli_table_entries[] = {
      .arguments = {{"NAME", .type = CLI_TEXT}, {"ADDRESS", .type = CLI_TEXT}},
      .options = CLI_OPTIONS(
         {"--force",
-         .help = "add a second node although the images are in the first node's directory"})},
+         .help = "do not warn that the images are in the first node's directory"})},
     {"node replace", CLI_ADMIN, &cli_state_any,
      .summary = "print the join command for a node's new machine",
      .example = "node replace n3",

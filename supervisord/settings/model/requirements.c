@@ -103,7 +103,7 @@ static struct requirements_vrrp derive_vrrp(const struct settings *settings, uin
     return vrrp;
 }
 
-static bool listens_only_on_loopback(const struct registry_config_info *config)
+bool requirements_is_loopback_only(const struct registry_config_info *config)
 {
     return config->host[0] != '\0' && strcmp(config->host, "0.0.0.0") != 0 &&
            strcmp(config->host, "::") != 0 && registry_endpoint_is_loopback(config->host);
@@ -118,7 +118,7 @@ static void add_client_ports(struct requirements *list, const struct settings *s
     const bool is_behind_proxy = config->has_node_proxy && registry->has_proxy_rules;
     char purpose[96];
 
-    if (router && !listens_only_on_loopback(config)) {
+    if (router && !requirements_is_loopback_only(config)) {
         const struct address *vip = vrrp_params_client_facing_address(&router->params);
         const struct requirement port = {.kind = REQUIREMENT_PORT,
                                          .service = REQUIREMENT_SERVICE_REGISTRY,

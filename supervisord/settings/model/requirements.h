@@ -105,4 +105,7 @@ bool requirements_is_only_for_nodes(const struct requirement *port);
 const char *requirements_get_unit_name(enum requirement_unit unit);
 const char *requirements_get_mount_purpose(enum requirement_mount mount);
 
+/* Whether the registry listens on no address that another machine can reach. */
+bool requirements_is_loopback_only(const struct registry_config_info *config);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/setup/adopt/adopt.h"
+#include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/move.h"
@@ -127,13 +128,31 @@ static int inspect_and_run(struct setup_task *task, enum setup_step step, struct
     return r < 0 ? r : setup_task_run(task, step, err);
 }
 
+static int adopt_instead(const struct setup_task *task, struct err *err)
+{
+    struct setup_options options = *task->options;
+
+    options.request = SETUP_REQUEST_ADOPT;
+    options.adopt.source = SETUP_CONFIG_REGISTRY_PATH;
+    options.given.selects_recommended = false;
+    CLEANUP(setup_task_fini)
+    struct setup_task adoption = {
+        .options = &options, .call = task->call, .choices = options.given};
+    puts("From here on, the command to repeat is `reghactl adopt`.");
+    const int r = setup_adopt_begin(&adoption, err);
+    explicit_bzero(&options, sizeof(options));
+    return r;
+}
+
 static int create(struct setup_task *task, struct err *err)
 {
-    const int adopts = setup_takeover_offer(task->options, err);
+    const int answer = setup_takeover_offer(task->options, err);
 
-    if (adopts < 0)
-        return adopts;
-    return adopts ? take_over(task, err) : inspect_and_run(task, SETUP_STEP_CREATE, err);
+    if (answer == SETUP_TAKEOVER_WITH_ADOPT)
+        return adopt_instead(task, err);
+    if (answer == SETUP_TAKEOVER_IN_PLACE)
+        return take_over(task, err);
+    return answer < 0 ? answer : inspect_and_run(task, SETUP_STEP_CREATE, err);
 }
 
 static int recreate_draft(struct setup_task *task, struct err *err)

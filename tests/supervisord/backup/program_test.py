@@ -1320,7 +1320,8 @@ class RemoteTarget(BehindProxy):
         self.assertEqual({target.split("/")[2] for target in targets}, {f"{self.archive.name}.s3.invalid"})
 
     def test_private_bucket_is_reached_as_in_0_3_0(self):
-        shell("rm -f /etc/hosts /etc/resolv.conf; printf '127.0.0.1 localhost nas.test\\n192.0.2.11 far.test' >/etc/hosts")
+        shell("rm -f /etc/hosts /etc/resolv.conf")
+        shell("printf '127.0.0.1 localhost nas.test\\n192.0.2.11 far.test' >/etc/hosts")
         text, words = self.location.read_text(), ("backup", "list", "--from", self.location)
         self.location.write_text(text.replace("127.0.0.1", "nas.test"))
         output = admin(*words, environment={"http_proxy": "http://127.0.0.1:1"})["output"]

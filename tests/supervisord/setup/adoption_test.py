@@ -159,6 +159,8 @@ def an_unsafe_takeover_is_refused(node):
         node.shell(f"echo '{line}' >/run/test/properties")
         node.refuses(f"{SETUP} --adopt", "has its own environment or configuration file")
     node.shell("rm /run/test/properties")
+    node.write(CONFIG, OPEN_CONFIG.replace(":5000", "127.0.0.1:5000"))
+    node.refuses(f"{SETUP} --adopt", "nothing would answer at the VIP; run `reghactl adopt`")
     node.write(CONFIG, f"{OPEN_CONFIG}auth:\n  htpasswd:\n    realm: old\n    path: /etc/docker/registry\n")
     node.refuses(f"{SETUP.replace(' --recommended', '')} --adopt", "would become open to all")
     node.shell("mv /run/test/old.pid /run/test/other.pid")
@@ -166,10 +168,37 @@ def an_unsafe_takeover_is_refused(node):
     assert not node.exists(KEPT)
 
 
+def a_registry_on_loopback_is_reported(node):
+    node.ctl(f"{SETUP.replace('--recommended', '--shared-config')} {NEW}")
+    config = node.read(CONFIG)
+    for host in ("0.0.0.0", "127.0.0.1"):
+        node.write(CONFIG, re.sub("addr: .*", f"addr: {host}:5000", config))
+        node.shell("rm -r /etc/regha/shared; mkdir -p /run/regha")
+        node.shell("regha-admin init")
+        node.ctl("setup --check-node")
+        node.shell("grep -rq 'not at the VIP' /run/regha", fails=host == "0.0.0.0")
+
+
+def an_empty_tag_is_named_and_can_be_deleted(node):
+    node.start_old()
+    node.push("empty")
+    tag = f"{OLD}/docker/registry/v2/repositories/app/_manifests/tags/empty"
+    node.shell(f": >{tag}/current/link; touch /run/test/starts-regha")
+    output = node.ctl(f"{SETUP} --adopt {NEW} --dry-run")
+    assert "app:empty" in output and "the move would fail" in output, output
+    before = node.old_files() - set(node.shell(f"find {tag} -type f -exec sha256sum {{}} +").splitlines())
+    assert "gc --delete-tag" in node.ctl(f"{SETUP} --adopt {NEW}", fails=True)
+    node.ctl("gc --delete-tag app:empty --grace 1s")
+    assert not node.exists(tag)
+    check_moved(node, node.ctl(f"{SETUP} --adopt {NEW}"), before)
+
+
 def a_terminal_gets_the_offer(node):
     node.start_old(OPEN_CONFIG)
     line = f"setup --address {ADDRESS} --nodes {NODE}"
-    output = node.converse(line, ("Import them", ""), ("Share the configuration", "n"))
+    answers = ("Import them", ""), ("Name that", ""), ("Users file", ""), ("Let anyone", "y")
+    assert "Adopt will:" in node.converse(f"{line} {NEW}", *answers)
+    output = node.converse(f"{line} --adopt", ("Share the configuration", "n"))
     assert "adopt this machine's registry" in output and "Use TLS" not in output and "login?" not in output, output
     answers = ("Import them", "n"), ("port 443", ""), ("Name that", ""), ("Daily backup", "")
     output = node.converse(f"{line} {NEW} --recommended", *answers)
@@ -259,7 +288,7 @@ def one_machine_moves_its_images_before_it_grows(node):
     # The test's /var/lib can be any file system, but a missing directory is on the root's.
     node.write(CONFIG, node.read(CONFIG).replace("/var/lib/images", "/regha-images"))
     output = node.shell(f"script -qec 'reghactl node add n2 {SECOND}' /dev/null </dev/null || echo status $?")
-    assert "first run `reghactl store move`" in output and "status 6" in output and "Warning" not in output, output
+    assert "first run `reghactl store move`" in output and "Warning" in output and "not running" in output, output
     node.refuses(f"node add n2 {SECOND} </dev/null", "Warning: the images are on this node's own disk")
     node.refuses(f"node add n2 {SECOND} --force", "not running")
 
@@ -325,6 +354,7 @@ def the_images_move_to_a_bucket_and_from_one(node):
 CASES = (
     images_are_never_dropped_silently,
     an_unsafe_takeover_is_refused,
+    a_registry_on_loopback_is_reported,
     a_terminal_gets_the_offer,
     a_reset_undoes_the_takeover,
     config_yml_is_replaced_after_the_files_that_it_names,
@@ -334,6 +364,7 @@ CASES = (
     one_machine_moves_its_images_before_it_grows,
 )
 LONG_CASES = (
+    an_empty_tag_is_named_and_can_be_deleted,
     one_machine_keeps_its_directory,
     the_images_move_to_a_bucket_and_from_one,
     a_killed_adoption_is_finished_by_repeating_it,

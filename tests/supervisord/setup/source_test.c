@@ -68,7 +68,7 @@ static void test_settings_that_clients_notice_are_carried_over(void **unused)
     static const char *const environment[] = {
         "REGISTRY_HTTP_HEADERS_Access-Control-Allow-Origin=['https://ui.example.org']",
         "REGISTRY_NOTIFICATIONS_ENDPOINTS=- name: \"a \\\"b\\\"\"\n  url: http://ci.example.org\n  threshold: 5\n",
-        "REGISTRY_LOG_LEVEL=debug", NULL};
+        "REGISTRY_LOG_LEVEL=debug", "REGISTRY_LOG_ACCESSLOG_DISABLED=false", NULL};
     CLEANUP(setup_source_config_fini) struct setup_source_config config = {.arena = NULL};
     CLEANUP(cleanup_free_string)
     char *text = strdup("storage:\n  delete:\n    enabled: true\nhttp:\n  addr: :5003\n");
@@ -83,7 +83,8 @@ static void test_settings_that_clients_notice_are_carried_over(void **unused)
         "    X-Content-Type-Options: [\"nosniff\"]\n"
         "    access-control-allow-origin: [\"https://ui.example.org\"]\n"
         "notifications:\n"
-        "  endpoints: [{\"name\": \"a \\\"b\\\"\", \"url\": \"http://ci.example.org\", \"threshold\": 5}]\n");
+        "  endpoints: [{\"name\": \"a \\\"b\\\"\", \"url\": \"http://ci.example.org\", \"threshold\": 5}]\n"
+        "log:\n  accesslog:\n    disabled: false\n");
 }
 
 static void test_other_settings_are_refused_with_the_reason(void **unused)

@@ -10,6 +10,9 @@ from adoption_test import CLOSED_CONFIG, CONF, HTPASSWD, LOGIN, OLD, OPEN_CONFIG
 from names_test import run_cases
 from program_test import ADDRESS, NODE, images, wait_for
 
+# isort: split
+import registry
+
 NAME, TREE = "registry.example.org", f"{OLD}/docker/registry/v2"
 NEW_CONFIG = "/etc/regha/registry/config.yml"
 ACME = "https://acme.example.org/directory"
@@ -104,6 +107,72 @@ def a_token_server_stays_unless_it_has_the_registrys_name(node):
     node.refuses(node.line(f"--public-name {NAME}"), "the token server has the registry's name")
     node.config.write_text(OPEN_CONFIG + TOKEN_AUTH % "login.example.org")
     assert "the same token server" in node.ctl(node.line(f"--public-name {NAME} --dry-run"))
+
+
+def a_firewall_keeps_its_restrictions(node):
+    def rules():
+        return node.shell("ufw show added; cat /etc/ufw/before.rules")
+
+    node.start_old()
+    line = node.line(f"--open-firewall --nodes {NODE},192.0.2.12")
+    node.shell("ufw allow from 198.51.100.0/24; ufw allow to 224.0.0.18; ufw --force enable")
+    plan = node.ctl(f"{line} --dry-run 2>/dev/null")
+    assert "ufw allow from 192.0.2.12 to any port 5000" in plan and "allow 5000/tcp" not in plan, plan
+    node.stop_old()
+    node.shell("ufw allow from 203.0.113.1 to any port 5000")
+    before = rules()
+    node.ctl(f"setup --yes --open-firewall --vip {ADDRESS} --nodes {NODE},192.0.2.12 --directory /var/lib/images")
+    assert "from 192.0.2.12 to any port 5000" in rules() and "allow 5000/tcp" not in rules()
+    assert f"-d {ADDRESS} -j RETURN" in rules()
+    replacement = "deny from 192.0.2.12 to any port 9652"
+    node.shell(f"ufw {replacement}")
+    assert "delete the firewall rules" in node.ctl("reset --yes --force")
+    assert replacement in rules() and rules().replace(f"ufw {replacement}\n", "") == before
+    node.shell("ufw disable")
+
+
+def the_plan_names_what_would_stop_working(node):
+    live = f"/etc/letsencrypt/live/{NAME}"
+    node.shell(f"mkdir -p {live} /etc/letsencrypt/renewal; install -o docker-registry own.crt own.key {live}")
+    node.write(f"/etc/letsencrypt/renewal/{NAME}.conf", "[renewalparams]\nauthenticator = nginx\n")
+    node.shell("sysctl -q net.ipv4.ip_unprivileged_port_start=80")
+    hooks = [{"name": host, "url": f"http://{host}/"} for host in ("hook.invalid", f"{NODE}:1", f"{NODE}:80")]
+    config = CLOSED_CONFIG.replace("/etc/ssl", live).replace("  tls:", "  debug: {addr: ':80'}\n  tls:")
+    node.start_old(f"{config}notifications:\n  endpoints: {json.dumps(hooks)}\n")
+    output = node.ctl(node.line("--dry-run"))
+    for text in ("invalid:80 does not resolve", ":1 accepts no connection", "Prometheus port (:80)", "80 is in use"):
+        assert text in output, output
+    assert output.count("the notification endpoint") == 2, output
+    node.write(HTPASSWD, (USERS + APR1_USER).replace("\n", "\r"))
+    node.refuses(node.line(), "bare carriage return")
+
+
+def probes_cause_no_notifications(node):
+    def count_events():
+        variables = json.loads(node.shell("curl -s 127.0.0.1:5009/debug/vars"))
+        return variables["registry"]["notifications"]["endpoints"][0]["Metrics"]["Events"]
+
+    def wait_for_probe(text):
+        wait_for(text, lambda: text in node.ctl("show probes"), 60, every=0.3)
+
+    hook = "notifications:\n  endpoints: [{name: ci, url: 'http://127.0.0.1:1/'}]\n"
+    node.shell("touch /run/test/starts-regha")
+    node.ctl(f"setup --yes --recommended --vip {ADDRESS} --nodes {NODE} --directory /var/lib/images")
+    path = "/etc/docker/registry/config.yml"
+    node.write(path, node.read(path).replace("\nhttp:\n", f"\n{hook}http:\n  debug: {{addr: '127.0.0.1:5009'}}\n"))
+    node.ctl("apply")
+    wait_for_probe("HTTP 304")
+    count = count_events()
+    for mode, status in (("0", "HTTP 500"), ("755", "HTTP 304")):
+        node.shell(f"chmod {mode} /var/lib/images/docker/registry/v2/repositories")
+        wait_for_probe(status)
+    assert count_events() == count
+
+
+def probes_cause_no_notifications_in_version_3(node):
+    node.shell(f"mount --bind {registry.program(3)} {registry.PROGRAMS[2]}")
+    probes_cause_no_notifications(node)
+    node.shell(f"umount --lazy {registry.PROGRAMS[2]}")
 
 
 def only_images_that_are_known_to_be_broken_are_skipped(node):
@@ -230,6 +299,10 @@ CASES = (
     a_token_server_stays_unless_it_has_the_registrys_name,
     only_images_that_are_known_to_be_broken_are_skipped,
     links_that_hide_images_are_refused,
+    a_firewall_keeps_its_restrictions,
+    the_plan_names_what_would_stop_working,
+    probes_cause_no_notifications,
+    probes_cause_no_notifications_in_version_3,
     the_cutover_has_every_change_and_is_not_repeated,
     a_rule_is_lost_only_by_choice,
     a_proxy_that_still_has_the_port_stops_nothing,

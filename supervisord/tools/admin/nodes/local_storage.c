@@ -45,7 +45,7 @@ int admin_local_storage_check_growth(const struct settings *settings, struct err
         return 0;
     return err_set(
         err, EPERM,
-        "the images are on this node's own disk, so first run `reghactl store move`, such as "
-        "with --create-store; if the new node mounts %s too, use --force",
+        "the images are on this node's own disk, so the new node can join only if it mounts %s too; "
+        "otherwise remove that node, and first run `reghactl store move`",
         info.root_directory);
 }

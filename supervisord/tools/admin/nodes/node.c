@@ -312,18 +312,6 @@ static int invite(const struct node_change *change, struct err *err)
     return admin_invite_nodes(change->call, change->name, err);
 }
 
-/* A script gets only a warning, because this node may export the directory to the new one. */
-static int check_local_storage(const struct node_change *change, struct err *err)
-{
-    const int r =
-        change->call->is_forced ? 0 : admin_local_storage_check_growth(change->settings, err);
-
-    if (r == 0 || isatty(STDIN_FILENO))
-        return r;
-    fprintf(stderr, "Warning: %s\n", err->text);
-    return 0;
-}
-
 static int add_node(struct node_change *change, const char *const *arguments, struct err *err)
 {
     const char *name = arguments[0], *address = arguments[1];
@@ -337,8 +325,10 @@ static int add_node(struct node_change *change, const char *const *arguments, st
     if (r > 0 && settings_find_node(change->settings, name) != SETTINGS_NO_NODE)
         return err_set(err, EEXIST, "node %s has another address; use `reghactl node replace`",
                        name);
-    if (r > 0 && check_local_storage(change, err) < 0)
-        return -EPERM;
+    /* Only a warning, because this node may export the directory to the new one. */
+    if (r > 0 && !change->call->is_forced &&
+        admin_local_storage_check_growth(change->settings, err) < 0)
+        fprintf(stderr, "Warning: %s\n", err->text);
     if (r == 0 && change->confirmation_result == 0)
         fprintf(change->call->out, "%s is already in the node list\n", name);
     if (r > 0)

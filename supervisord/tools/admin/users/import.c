@@ -118,6 +118,17 @@ static int add_user(struct admin_import_users *users, const struct admin_import_
     return 0;
 }
 
+/* Only one that another user follows counts. */
+static bool has_bare_carriage_return(const char *text)
+{
+    for (const char *p = text; (p = strchr(p, '\r'));) {
+        p += strcspn(p, ":\n");
+        if (*p == ':')
+            return true;
+    }
+    return false;
+}
+
 int admin_import_parse_users(const char *bytes, size_t length, enum admin_import_server server,
                              struct admin_import_users *ret_users, struct err *err)
 {
@@ -133,6 +144,11 @@ int admin_import_parse_users(const char *bytes, size_t length, enum admin_import
     CLEANUP(cleanup_free_string) char *text = strndup(bytes, length);
     if (!text)
         return err_set(err, ENOMEM, "out of memory");
+    /* Importing the later lines would admit users whom the old server has refused. */
+    if (has_bare_carriage_return(text))
+        return err_set(err, EINVAL,
+                       "a line ends with a bare carriage return, which hides the next users from "
+                       "nginx and the registry; convert the line ends to LF");
     for (const char *cursor = text; r == 0 && htpasswd_next(&cursor, &entry);) {
         const struct admin_import_user user = read_user(&entry, server);
 

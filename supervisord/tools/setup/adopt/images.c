@@ -184,6 +184,36 @@ int setup_adopt_images_check(const struct setup_adopt_images *images,
     return r < 0 ? r : confirm_skipping(&pass, err);
 }
 
+static int run_move_check(struct admin_backup_task *task)
+{
+    const int r = inspect(&task->job, &task->backup);
+
+    if (r < 0)
+        return r;
+    backup_copy_report_damage(&task->job);
+    if (task->job.outcome_counts[BACKUP_OUTCOME_DAMAGED] > 0)
+        return err_set(task->err, EIO,
+                       "the listed images are damaged; push them again, or delete them with "
+                       "`reghactl gc --delete-tag` once regha runs");
+    return 0;
+}
+
+void setup_adopt_images_warn_before_move(const struct backup_location *location)
+{
+    struct admin_call call = {.out = stdout};
+    struct err err;
+    CLEANUP(admin_backup_task_fini)
+    struct admin_backup_task task = {.call = &call, .err = &err, .lists_only_damage = true};
+
+    /* The move itself reports these failures. */
+    if (!location &&
+        (admin_backup_task_load(&task) < 0 || admin_backup_task_locate_store(&task) < 0))
+        return;
+    task.backup = location ? *location : task.store.location;
+    if (admin_backup_task_run(&task, NULL, run_move_check) < 0)
+        fprintf(stderr, "Warning: the move would fail: %s.\n", err.text);
+}
+
 /* The import. */
 
 static int lock_cluster_store(struct admin_backup_task *task)

@@ -30,6 +30,9 @@ struct setup_adopt_images_summary {
 int setup_adopt_images_check(const struct setup_adopt_images *images,
                              struct setup_adopt_images_summary *ret_summary, struct err *err);
 
+/* The same check for a storage that a later step will move. NULL selects the cluster's own. */
+void setup_adopt_images_warn_before_move(const struct backup_location *location);
+
 int setup_adopt_images_import(const struct setup_adopt_images *images, struct err *err);
 
 /* Reads both storages again. Fails unless the cluster has the same tags and every image. */

@@ -6,11 +6,14 @@
 #include <sys/stat.h>
 
 #include "base/cleanup.h"
+#include "base/net/node_proxy.h"
+#include "base/net/port_owner.h"
 #include "base/strbuf.h"
 #include "base/wall_clock.h"
 #include "supervisord/cluster/requirements_report.h"
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/state.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/requirements/gap.h"
@@ -83,6 +86,30 @@ static void update_firewall(struct node *node, struct peer_status_requirements *
     setup_gap_add(report, &gap);
 }
 
+/* A larger cluster probes its VIP instead. A program on the HTTPS port is taken for a proxy. */
+static void check_listen_addresses(const struct admin_state *state,
+                                   struct peer_status_requirements *report)
+{
+    const struct settings *settings = state->settings;
+    struct peer_status_gap gap = {
+        .remedy = "remove the host from http.addr, unless a proxy serves the clients"};
+    struct registry_config_info config;
+    struct err ignored_err;
+
+    for (size_t i = 0; i < settings->registry_count && settings->node_count < 2; i++) {
+        const struct registry_params *params = &settings->registries[i].params;
+
+        if (admin_stage_parse_registry(admin_generation_get_active(&state->generation), params,
+                                       &config, &ignored_err) < 0 ||
+            !requirements_is_loopback_only(&config) || port_owner_exists("", NODE_PROXY_PORT))
+            continue;
+        strbuf_format_message(gap.text, sizeof(gap.text),
+                              "registry %s listens only on %s, not at the VIP", params->name,
+                              config.listen_address);
+        setup_gap_add(report, &gap);
+    }
+}
+
 static void report_failure(const struct err *err)
 {
     struct peer_status_requirements report = {.gap_count = 0};
@@ -107,6 +134,7 @@ static int check_once(struct err *err)
     if (node.state->settings->self_index != SETTINGS_NO_NODE) {
         update_firewall(&node, &report);
         setup_gap_find_all(&node.needs.list, &report);
+        check_listen_addresses(node.state, &report);
     }
     r = requirements_report_save(&report);
     return r < 0 ? err_set(err, -r, "cannot write " REQUIREMENTS_REPORT_PATH ": %s", strerror(-r))

@@ -33,9 +33,9 @@ static const char *const file_keys[] = {
     "auth.token.rootcertbundle", "storage.filesystem.rootdirectory"};
 
 static const char *const kept_keys[] = {
-    "auth.token",        "http.prefix",   "http.headers",
-    "http.relativeurls", "notifications", "validation",
-    "compatibility",     "catalog",       "policy",
+    "auth.token",    "http.prefix",   "http.headers",  "http.relativeurls",
+    "notifications", "validation",    "compatibility", "catalog",
+    "policy",        "log.accesslog",
 };
 
 static const struct {
@@ -86,6 +86,8 @@ static bool convert_name(const char *variable, char ret_path[PATH_BYTES])
 
     char section[PATH_BYTES];
     snprintf(section, sizeof(section), "%.*s", (int)strcspn(ret_path, "."), ret_path);
+    if (string_has_prefix(ret_path, "log.accesslog"))
+        return true;
     return yaml_value_is_choice(VARIABLE_SECTIONS, section, true) &&
            strcmp(ret_path, "http.secret") != 0;
 }

@@ -9,7 +9,9 @@
 #include "base/os/process.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/adopt/images.h"
 #include "supervisord/tools/setup/adopt/report.h"
+#include "supervisord/tools/setup/adopt/warnings.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/flush.h"
@@ -53,7 +55,8 @@ static int check_issuer_reachable(const struct setup_plan *plan, struct err *err
         return 0;
     return err_set(err, EPERM,
                    "%s has no rule for TCP port %u, which clients need with roles; open that port "
-                   "on every node first (--open-firewall opens it on this node)",
+                   "on every node first (--open-firewall opens it on this node, unless your "
+                   "rules restrict access)",
                    plan->firewall.name, plan->registry.issuer_port);
 }
 
@@ -78,7 +81,9 @@ static void warn_about_new_node(const struct setup_plan *plan)
     if (plan->machine->join)
         warn_about_metadata_disk(plan);
     setup_check_warn_clock(plan->machine);
-    if (!plan->choices->adoption)
+    if (plan->choices->adoption)
+        setup_adopt_warnings_print(plan);
+    else
         setup_takeover_report_abandoned_images(plan);
 }
 
@@ -214,6 +219,8 @@ int setup_task_run(struct setup_task *task, enum setup_step step, struct err *er
     if (has_bucket < 0)
         return has_bucket;
     setup_move_choose_phase(machine, step, &task->choices);
+    if (step == SETUP_STEP_MOVE && task->choices.move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
+        setup_adopt_images_warn_before_move(NULL);
     int r = task->choices.adoption ? setup_adoption_complete(machine, &task->choices, err) : 0;
     if (r == 0)
         r = setup_plan_build(&plan, has_bucket == 1, err);

@@ -9,6 +9,7 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/adopt/images.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/takeover/files.h"
@@ -46,6 +47,11 @@ static int take_over(struct setup_machine *machine, const struct setup_old_regis
         return err_set(err, EPERM, "this node belongs to a cluster; import with `reghactl import`");
     if (old->values.directory[0] == '\0' && old->values.bucket[0] == '\0')
         return err_set(err, ENAMETOOLONG, "the name of the registry's storage is too long");
+    if (requirements_is_loopback_only(&old->info))
+        return err_set(err, ENOTSUP,
+                       "the registry listens only on %s, so nothing would answer at the VIP; "
+                       "run `reghactl adopt` instead",
+                       old->info.listen_address);
     /* Only a package's example, at which nobody can log in, is replaced. */
     machine->needs_new_registry_config &= old->info.auth_backend[0] != '\0';
     if (machine->needs_new_registry_config && options->assume_yes &&
@@ -57,7 +63,10 @@ static int take_over(struct setup_machine *machine, const struct setup_old_regis
     memcpy(machine->configured_values.directory, old->values.directory,
            sizeof(old->values.directory));
     choices->is_move_pending = names_other_storage(choices, &old->values);
-    return setup_old_registry_check_unit(old, err);
+    const int r = setup_old_registry_check_unit(old, err);
+    if (r == 0 && choices->is_move_pending)
+        setup_adopt_images_warn_before_move(&old->location);
+    return r;
 }
 
 int setup_takeover_prepare(struct setup_machine *machine, const struct setup_options *options,
@@ -83,9 +92,25 @@ static int refuse_replacement(const struct setup_old_registry *old, bool has_ima
                        "without them",
                        err->text);
     return err_set(err, EEXIST,
-                   "docker-registry serves images from %s; add --adopt to import them, or stop it "
-                   "to begin without them",
+                   "docker-registry serves images from %s; run `reghactl adopt` or add --adopt "
+                   "to import them, or stop it to begin without them",
                    old->location.name);
+}
+
+/* `reghactl adopt` needs a new storage, and has no option that changes the clients' access. */
+static enum setup_takeover_answer prompt_for_import(const struct setup_choices *given,
+                                                    bool is_same_location)
+{
+    const bool needs_takeover = is_same_location || given->enables[SETUP_FEATURE_LOGIN] ||
+                                (given->enables[SETUP_FEATURE_TLS] && !given->certificate_path) ||
+                                given->dns_name_count > 0 || given->uses_node_proxy;
+
+    if (!needs_takeover)
+        puts(
+            "`reghactl adopt` builds the cluster beside it, and replaces it after a confirmation.");
+    if (!setup_prompt_confirm("Import them, with its users and its certificate?", true))
+        return SETUP_TAKEOVER_NO_IMPORT;
+    return needs_takeover ? SETUP_TAKEOVER_IN_PLACE : SETUP_TAKEOVER_WITH_ADOPT;
 }
 
 int setup_takeover_offer(const struct setup_options *options, struct err *err)
@@ -104,7 +129,7 @@ int setup_takeover_offer(const struct setup_options *options, struct err *err)
         return 0;
     if (r == 0 && !options->assume_yes && setup_prompt_has_terminal()) {
         printf("This machine's docker-registry has images in %s.\n", old.location.name);
-        return setup_prompt_confirm("Import them, with its users and its certificate?", true);
+        return (int)prompt_for_import(choices, is_same_location);
     }
     /* The same bucket at another address can be the same storage, so the plan only warns. */
     if (is_same_location || !setup_old_registry_is_running(&old))

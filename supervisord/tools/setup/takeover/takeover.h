@@ -15,8 +15,14 @@
 
 #include "supervisord/tools/setup/plan.h"
 
+enum setup_takeover_answer {
+    SETUP_TAKEOVER_NO_IMPORT,
+    SETUP_TAKEOVER_IN_PLACE,
+    SETUP_TAKEOVER_WITH_ADOPT,
+};
+
 /*
- * Returns 1 if the operator chooses to adopt this machine's registry, and otherwise 0. Fails if setup
+ * Offers to import this machine's registry, and returns an enum setup_takeover_answer. Fails if setup
  * would take the images of a running registry out of service without a question.
  */
 int setup_takeover_offer(const struct setup_options *options, struct err *err);

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* warnings - what would stop working around an adopted registry, although its clients are served. */
+#ifndef SUPERVISORD_SETUP_ADOPT_WARNINGS_H
+#define SUPERVISORD_SETUP_ADOPT_WARNINGS_H
+
+#include "supervisord/tools/setup/plan.h"
+
+/* Connects to each notification endpoint, but sends nothing. */
+void setup_adopt_warnings_print(const struct setup_plan *plan);
+
+#endif
