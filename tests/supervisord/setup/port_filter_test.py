@@ -86,6 +86,8 @@ CASES = [
     ("iptables -A INPUT ! -s 10.0.0.1 -m mark --mark 1 -j DROP", "doubt 10.0.0.1", "--mark"),
     (IPV6 + "ip6tables -A INPUT ! -s fd00::/8 -j DROP", "doubt fd00::/8", "ip6tables INPUT"),
     (DOCKER, "open", ""),
+    (DOCKER.replace("5000", "8443"), "open", ""),
+    ("iptables -t nat -A PREROUTING -p tcp -j DNAT --to-destination 192.0.2.1:8443", "doubt", "DNAT"),
     (DOCKER + "iptables -P INPUT DROP", "open", ""),
     (DOCKER_USER + "--dport 5000", "only 10.0.0.0/8", "DOCKER-USER"),
     (DOCKER_USER + "-m conntrack --ctorigdstport 443 --ctdir ORIGINAL", "only 10.0.0.0/8", "DOCKER-USER"),

@@ -114,7 +114,7 @@ def a_firewall_keeps_its_restrictions(node):
         return node.shell("ufw show added; cat /etc/ufw/before.rules")
 
     node.start_old()
-    line = node.line(f"--open-firewall --nodes {NODE},192.0.2.12")
+    line = node.line(f"--open-firewall --allow-from 198.51.100.0/24 --nodes {NODE},192.0.2.12")
     node.shell("ufw allow from 198.51.100.0/24; ufw allow to 224.0.0.18; ufw --force enable")
     plan = node.ctl(f"{line} --dry-run 2>/dev/null")
     assert "ufw allow from 192.0.2.12 to any port 5000" in plan and "allow 5000/tcp" not in plan, plan

@@ -96,7 +96,9 @@ struct setup_span setup_span_take_word(struct setup_span *rest)
         else if (is_blank(byte) && depth == 0)
             break;
     }
-    return take(rest, length);
+    const struct setup_span word = take(rest, length);
+    *rest = trim(*rest);
+    return word;
 }
 
 bool setup_span_skip(struct setup_span *rest, const char *phrase)

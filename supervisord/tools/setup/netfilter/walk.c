@@ -60,10 +60,12 @@ static bool translate(struct position *position, struct setup_span target)
         host = setup_span_take_until(&target, ':');
     }
     container.port = url_parse_port(target.start, target.length);
-    if (container.port == 0 || container.port != walk->container_port ||
-        !setup_span_copy(host, text, sizeof(text)) || address_parse(text, &container.address) < 0)
+    if (container.port == 0 || !setup_span_copy(host, text, sizeof(text)) ||
+        address_parse(text, &container.address) < 0)
         return false;
     container.interface = walk->find_bridge(walk->context, &container.address);
+    if (!container.interface && container.port != walk->container_port)
+        return false;
     position->packet.container = container;
     return true;
 }

@@ -22,7 +22,7 @@ struct setup_walk {
     /* Finds the interface that leads to a container; NULL if unknown. */
     const char *(*find_bridge)(const void *context, const struct address *container);
     const void *context;
-    uint16_t container_port; /* DNAT to any other port has an unknown outcome. */
+    uint16_t container_port; /* DNAT to another port is followed only to a known bridge. */
 
     size_t budget_bytes;  /* Left to read. Once it is spent, every outcome is possible. */
     struct strbuf *rules; /* Receives an indented line for each deciding rule. */

@@ -134,7 +134,9 @@ static const char *find_bridge(const void *interfaces, const struct address *con
         for (size_t j = 0; j < address_size_bytes(&mask); j++)
             network.prefix_bits += (uint8_t)__builtin_popcount(mask.bytes[j]);
         if (address_network_contains(&network, container))
-            return i->ifa_name;
+            return address_is_same(&network, container) || address_is_loopback(container)
+                       ? NULL
+                       : i->ifa_name;
     }
     return NULL;
 }

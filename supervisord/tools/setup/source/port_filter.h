@@ -14,7 +14,7 @@
 struct setup_port_filter_query {
     const char *host;        /* The only address that has the port; "" or NULL for all. */
     uint16_t port;           /* On this machine. */
-    uint16_t container_port; /* The port that `port` publishes, or 0. */
+    uint16_t container_port; /* The port that `port` publishes; 0 if none or unknown. */
     const char *unit;        /* The listener's systemd unit; "" or NULL for none. */
 };
 
