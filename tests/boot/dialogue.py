@@ -18,6 +18,8 @@ CTRL_C = "\x03"
 PROMPT_ENDING, PROMPT_SILENCE_S = r"[:?\]>)] $", 10
 REPEATS_MAX = 5
 
+WithTranscript = collections.namedtuple("WithTranscript", "function")  # an answer that depends on the output so far
+
 
 class Dialogue:
     def __init__(self, terminal, answers, should_interrupt):
@@ -46,6 +48,8 @@ class Dialogue:
         self._prompt_counts[prompt] += 1
         if self._prompt_counts[prompt] > REPEATS_MAX:
             raise MachineError(f"the prompt {prompt!r} keeps returning")
+        if isinstance(answer, WithTranscript):
+            answer = answer.function(self.transcript)
         text = (answer() or "") if callable(answer) else answer
         self._type(text if text == CTRL_C else f"{text}\n")
 

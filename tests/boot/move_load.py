@@ -21,6 +21,8 @@ def check_pulls(client, digests):
 class Load:
     """Pushes new tags, and pulls the last acknowledged one, without retries."""
 
+    pause_s = 0.5
+
     def __init__(self, client, repository="load"):
         self.repository = repository
         self.client, self.pushed, self.refusal_times, self.failures = client, [], [], []
@@ -35,7 +37,7 @@ class Load:
 
     def _work(self):
         for number in itertools.count():
-            if self._is_stopped.wait(0.5):
+            if self._is_stopped.wait(self.pause_s):
                 return
             try:
                 self._push(f"v{number}")

@@ -31,6 +31,12 @@ default_ulimits = ["nofile=1024:1024", "nproc=4096:4096"]
 runtime = "/usr/local/bin/crun"
 cgroup_manager = "cgroupfs"
 """
+DAEMON_CONFIG = """{
+  "data-root": "/var/lib/containers/docker", "storage-driver": "overlay2",
+  "exec-opts": ["native.cgroupdriver=cgroupfs"], "default-runtime": "crun",
+  "runtimes": {"crun": {"path": "/usr/local/bin/crun", "runtimeArgs": ["--cgroup-manager=disabled"]}}
+}
+"""
 ENTRYPOINT = """#!/bin/sh
 case $1 in
 *.yml) exec registry serve "$@" ;;
@@ -86,6 +92,12 @@ def run_container(node, options, version=2):
     node.shell("systemctl enable podman-restart")
 
 
+def start_docker(node):
+    node.write("/etc/docker/daemon.json", DAEMON_CONFIG)
+    node.write("/usr/local/bin/crun", RUNTIME, 0o755)
+    node.shell("systemctl unmask docker containerd; systemctl enable docker; systemctl restart docker")
+
+
 def write_users(node, path, hash_option):
     node.write(path, "")
     for user, password in USERS.items():
@@ -113,9 +125,10 @@ class OldRegistry:
     port, has_tls, login = 5000, True, ("alice", USERS["alice"])
     storage, config_paths = None, ()
     packages = ()  # that only this source needs
+    front_name = None  # of the machine `front` to which NAME points, if that is not `node`
 
-    def __init__(self, node):
-        self.node = node
+    def __init__(self, node, front=None):
+        self.node, self.front = node, front or node
 
     def storage_checksums(self):
         return file_checksums(self.node, [self.storage])
@@ -139,17 +152,9 @@ class DockerContainer(OpenContainer):
 
     packages = ("docker.io",)
     storage = "/var/lib/containers/docker/volumes/registry-data/_data"
-    DAEMON_CONFIG = """{
-  "data-root": "/var/lib/containers/docker", "storage-driver": "vfs", "exec-opts": ["native.cgroupdriver=cgroupfs"],
-  "default-runtime": "crun",
-  "runtimes": {"crun": {"path": "/usr/local/bin/crun", "runtimeArgs": ["--cgroup-manager=disabled"]}}
-}
-"""
 
     def start(self):
-        self.node.write("/etc/docker/daemon.json", self.DAEMON_CONFIG)
-        self.node.write("/usr/local/bin/crun", RUNTIME, 0o755)
-        self.node.shell("systemctl enable docker; systemctl restart docker")
+        start_docker(self.node)
         image = import_image(self.node, 2, "docker import")
         options = f"-p {self.port}:5000 -v registry-data:/var/lib/registry"
         self.node.shell(f"docker run -d --name registry --restart always {options} {image}")

@@ -27,14 +27,15 @@ CLIENT_TIMEOUT_S = 20
 
 @dataclasses.dataclass(frozen=True)
 class NamedClient(RegistryClient):
-    """Resolves NAME for each connection. Without `tls` it uses plain HTTP."""
+    """Resolves the name for each connection. Without `tls` it uses plain HTTP."""
 
     resolve_name: Callable = None
 
     def connect(self, host):
         name, port = host.split(":")
-        address = self.resolve_name() if name == NAME else name
-        stream = in_namespace(self.namespace, socket.create_connection, (address, int(port)), self.timeout_s)
+        address = name if name[0].isdigit() else self.resolve_name()
+        target, source = (address, int(port)), (self.source, 0)
+        stream = in_namespace(self.namespace, socket.create_connection, target, self.timeout_s, source)
         if self.tls:
             connection = http.client.HTTPSConnection(host, context=self.tls)
             connection.sock = self.tls.wrap_socket(stream, server_hostname=name)
@@ -63,6 +64,7 @@ class SwitchBed(RecommendedCluster):
     """
 
     node_class = ContainerHost
+    chain_file = "good.pem"  # of certificates.py
 
     def __init__(self, source, is_separate=False, names=FIRST_NODES, regha=BUILD):
         super().__init__(regha, root=root_with(say, *source.packages, *PACKAGES))
@@ -80,12 +82,13 @@ class SwitchBed(RecommendedCluster):
             super().__exit__(kind, *details)
 
     def start(self):
-        self.boot(*dict.fromkeys((*self._names, self._old_name)))
+        front_name = self._source.front_name or self._old_name
+        self.boot(*dict.fromkeys((*self._names, self._old_name, front_name)))
         self.members = [self.nodes[name] for name in self._names]
-        self.old = self._source(self.nodes[self._old_name])
+        self.old = self._source(self.nodes[self._old_name], self.nodes[front_name])
         self._allow_ssh()
         self._make_certificate()
-        self.point_name_at(self.old.node.address)
+        self.point_name_at(self.old.front.address)
         self.old.start()
         self._configure_clients()
         self.wait_serving()
@@ -109,7 +112,7 @@ class SwitchBed(RecommendedCluster):
         certificates.make(directory)
         self.ca_pem = (directory / "root.crt").read_text()
         if self.old.has_tls:
-            self.old.node.write(CERTIFICATE, (directory / "good.pem").read_text())
+            self.old.node.write(CERTIFICATE, (directory / self.chain_file).read_text())
             self.old.node.write(KEY, (directory / "leaf.key").read_text(), 0o600)
 
     def _configure_clients(self):

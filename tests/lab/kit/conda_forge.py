@@ -13,11 +13,13 @@ VERSIONS = {
     "cosign": "3.0.4",
     "crane": "0.21.6",
     "docker-buildx": "0.34.1",
+    "docker-compose": "2.40.1",
     "kubernetes-helm": "4.2.0",
     "kubernetes-node": "1.34.3",
     "oras": "1.2.3",
     "seaweedfs": "4.18",
     "syft": "1.44.0",
+    "traefik": "3.6.12",
 }
 
 

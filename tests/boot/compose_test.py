@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`reghactl adopt` turns Compose projects into clusters, keeps their proxies, and gives nobody a new right."""
+
+import re
+
+import pytest
+
+from compose_bed import ComposeBed
+from compose_projects import ALL_USERS, PROJECTS, Alone, BehindApache, BehindNginx, Proxied, StartedByUnit
+from dialogue import WithTranscript, converse
+from old_registries import CERTIFICATE, KEY, USERS
+from recommended import DIRECTORY, NAME, VIP
+from rights import ALLOWED, DENIED
+
+pytestmark = pytest.mark.long
+ADOPT_TIMEOUT_S = 400
+KEEP_PROXY = f"--keep-proxy https://{NAME} --allow-bypass --proxy-login login --compose"
+
+
+def find_backend(text):
+    return re.findall(r"backend to http://([\d.]+:\d+)", text)[-1]
+
+
+def adopt(bed):
+    """The operator never consents to the loss of a rule: such a prompt has no answer, and fails the test."""
+
+    def cut_over(transcript):
+        bed.check_service("before the cutover")
+        if bed.old.backend:
+            bed.old.set_backend(find_backend(transcript))
+        return "y"
+
+    answers = {
+        "Name that clients use": NAME,
+        "Change the Compose project": "",
+        "Addresses of all nodes": " ".join(node.address for node in bed.members),
+        "Address that clients use": VIP,
+        "Directory for the images": "",
+        "Add them": "",
+        "Make these changes": "y",
+        "with your ssh": "y",
+        "^Cut over now": WithTranscript(cut_over),
+    }
+    if isinstance(bed.old, Proxied):
+        answers |= {
+            "Keep the proxy": "",
+            "URL that clients use": f"https://{NAME}",
+            "Address from which the proxy connects": "",
+            "bypass the proxy": "y",
+            "User for a check": "bob",
+            "Password of that user": USERS["bob"],
+        }
+    else:
+        answers |= {"Users file": "", "Let anyone": "y", "Networks that": ALLOWED, "Check the name": bed.point_name_at}
+    status, text = converse(bed.old.node, "reghactl adopt", answers, seconds=ADOPT_TIMEOUT_S)
+    assert status == 0 and "digests are equal" in text
+    return text
+
+
+def check_cluster(bed, moment):
+    bed.wait_healthy(120)
+    bed.check_service(moment)
+    assert not bed.old.is_running(), f"the old registry runs {moment}"
+
+
+def go_back(bed, text):
+    bed.on_all(lambda node: node.shell("reghactl reset --yes --force"))
+    bed.old.node.shell(re.search("start the old registry:\n\n(.*?)\n\n", text, re.S)[1])
+    if bed.old.backend:
+        bed.old.set_backend(type(bed.old).backend)
+    bed.point_name_at(bed.old.front.address)
+
+
+@pytest.mark.parametrize("project", PROJECTS)
+def test_one_command_replaces_the_registry(project):
+    with ComposeBed(project) as bed:
+        bed.start().check_service("before the adoption")
+        bed.check_real_requests()
+        surroundings, load = bed.old.surroundings(), bed.start_load()
+
+        with bed.watch_rights("during the adoption"):
+            text = adopt(bed)
+        check_cluster(bed, "after the adoption")
+        bed.check_real_requests()
+
+        bed.old.compose("up -d")
+        bed.old.node.shell("ufw reload")
+        check_cluster(bed, "after `docker compose up -d`")
+
+        with bed.watch_rights("during a reboot"):
+            bed.reboot_old()
+            check_cluster(bed, "after a reboot")
+        assert not bed.old.node.shell("systemctl --failed --no-legend list-units app.service")
+        load.wait_for_pushes()
+        figure = load.verify()
+        assert project.backend or not load.stale_reads  # The plan warns of them after a change of the backend.
+
+        with bed.watch_rights("on the way back"):
+            go_back(bed, text)
+        bed.check_service("after the way back")
+        assert bed.old.is_running() and bed.old.surroundings() == surroundings
+        return figure
+
+
+def adopt_by_script(bed, options):
+    node = bed.old.node
+    node.write("/root/login", f"bob:{USERS['bob']}\n", 0o600)
+    cluster = f"--nodes {node.address} --vip {VIP} --directory {DIRECTORY}/images --open-firewall"
+    status, text = node.try_shell(f"reghactl adopt --yes {cluster} {options}")
+    print(text)
+    return status, text
+
+
+def check_no_outage(load):
+    load.wait_for_pushes()
+    assert not load.failures and not load.refusal_times
+
+
+def test_forgotten_backend_leaves_the_old_registry_serving():
+    with ComposeBed(BehindApache, names=["n1"]) as bed:
+        load = bed.start().start_load()
+        status, text = adopt_by_script(bed, f"{KEEP_PROXY} --cutover")
+        assert status == 1 and "Accepting pushes" not in text
+        check_no_outage(load)
+        bed.check_service("after the refused cutover")
+
+        bed.old.set_backend(find_backend(text))
+        assert adopt_by_script(bed, f"{KEEP_PROXY} --cutover")[0] == 0
+        check_cluster(bed, "after the repeated cutover")
+        load.wait_for_pushes()
+        return load.verify()
+
+
+def test_wrong_backend_resumes_the_old_registry():
+    """With a relay, adopt can check the proxy only after the stop. The second cutover uses only that relay."""
+    with ComposeBed(BehindNginx, names=["n1"]) as bed:
+        surroundings, load = bed.start().old.surroundings(), bed.start_load()
+        assert adopt_by_script(bed, KEEP_PROXY)[0] == 0
+        bed.old.set_backend(f"{VIP}:5999")
+        status, text = adopt_by_script(bed, f"{KEEP_PROXY} --cutover")
+        assert status == 1 and "502" in text and bed.old.is_running()
+        bed.old.set_backend(BehindNginx.backend)
+        bed.check_service("after the failed cutover")
+        assert bed.old.surroundings() == surroundings
+
+        assert adopt_by_script(bed, f"{KEEP_PROXY} --cutover")[0] == 0
+        check_cluster(bed, "after the repeated cutover")
+        bed.old.compose("down")
+        bed.old.compose("up -d")
+        check_cluster(bed, "after `docker compose down` and `up -d`")
+        load.wait_for_pushes()
+        return load.verify()
+
+
+def test_forgotten_preparation_causes_no_outage():
+    """The operator wants to replace the proxy, but leaves it on the port."""
+    options = f"--port 443 --certificate {CERTIFICATE} --certificate-key {KEY} --users {ALL_USERS}"
+    options += f" --public-name {NAME} --drop-rules --compose"
+    with ComposeBed(BehindNginx, names=["n1"]) as bed:
+        load = bed.start().start_load()
+        assert adopt_by_script(bed, options)[0] == 0
+        status, text = adopt_by_script(bed, f"{options} --cutover")
+        assert status == 1 and "443" in text.splitlines()[-1] and "Stopping" not in text
+        bed.check_service("after the refused cutover")
+        bed.old.node.shell("reghactl reset --yes")
+        bed.check_service("after the reset")
+        check_no_outage(load)
+
+
+@pytest.mark.parametrize("project", [Alone, StartedByUnit])
+def test_script_cannot_lose_a_packet_filter_unnoticed(project):
+    with ComposeBed(project, names=["n1"]) as bed:
+        status, text = adopt_by_script(bed.start(), "--compose --cutover" + ("" if project.login else " --open"))
+        assert status != 0 and ALLOWED in text and "--allow-from" in text
+        bed.check_service("after the refusal")
+
+        bed.old.node.shell("iptables --flush DOCKER-USER; ufw disable")
+        with pytest.raises(AssertionError, match=f"alice from {DENIED} can"):
+            bed.check_service("without the filter")

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Finds out who can pull, push and delete on any port of some machines, without changing an image."""
+
+import collections
+import concurrent.futures
+import contextlib
+import itertools
+import socket
+import ssl
+import threading
+
+from nspawn_machine import run
+from old_registries import USERS
+from recommended import CLIENT_ADDRESS, NAME, VIP
+from registry_client import REQUEST_ERRORS, Command, digest
+from switch_bed import NamedClient
+from traffic import MANIFEST_TYPE, enter_namespace
+
+ALLOWED, DENIED, DENIED_IPV6 = SOURCES = (CLIENT_ADDRESS, "10.0.0.201", "fd00::201")
+LOGINS = {"anonymous": (), "impostor": ("alice", "wrong")} | {login[0]: login for login in USERS.items()}
+# A registry gives these errors only to a client that has the right.
+PROBES = {
+    "pull": ("GET", 404, b"MANIFEST_UNKNOWN"),
+    "push": ("PUT", 400, b"MANIFEST_INVALID"),
+    "delete": ("DELETE", 404, b"MANIFEST_UNKNOWN"),
+}
+ACTIONS = tuple(PROBES)
+CONNECT_TIMEOUT_S, REPLY_TIMEOUT_S, PAUSE_S = 1.5, 10, 3
+THREAD_COUNT = 100  # Most of them wait for a filtered port.
+UNVERIFIED_TLS = ssl._create_unverified_context()
+
+Right = collections.namedtuple("Right", "source user action")
+
+
+def grant(sources, users, actions):
+    return set(itertools.starmap(Right, itertools.product(sources, users, actions)))
+
+
+def listening_ports(node):
+    lines = run("ss", "--net", node.name, "--no-header", "--listening", "--tcp", "--numeric").splitlines()
+    return {int(line.split()[3].rpartition(":")[2]) for line in lines}
+
+
+def is_permitted(client, action):
+    method, status, code = PROBES[action]
+    path = f"manifests/{digest(b'no such manifest')}"
+    try:
+        with contextlib.closing(Command(client, "team/app0")) as command:
+            return code in command.request(method, path, status, media_type=MANIFEST_TYPE).body
+    except REQUEST_ERRORS:
+        return False
+
+
+def may_be_registry(client):
+    try:
+        with contextlib.closing(client.connect(client.host)) as connection:
+            connection.request("GET", "/v2/")
+            return connection.getresponse().status in (200, 401)
+    except REQUEST_ERRORS:
+        return False
+
+
+class Survey:
+    """A result maps each Right to the addresses and ports at which it was found."""
+
+    def __init__(self, lan, nodes):
+        self._namespace, self._nodes = lan.name, nodes
+
+    def _paths(self):
+        """A port that listens anywhere is tried everywhere, because a packet filter can forward it."""
+        ports = set().union(*map(listening_ports, self._nodes))
+        return [
+            *itertools.product((ALLOWED, DENIED), (VIP, *(node.address for node in self._nodes)), ports),
+            *itertools.product([DENIED_IPV6], (node.ipv6_address for node in self._nodes), ports),
+        ]
+
+    def _probe(self, path):
+        source, address, port = path
+        try:
+            socket.create_connection((address, port), CONNECT_TIMEOUT_S, (source, 0)).close()
+        except OSError:
+            return []
+        host = f"{NAME}:{port}"
+        plain = NamedClient(self._namespace, host, None, (), REPLY_TIMEOUT_S, source, resolve_name=lambda: address)
+        return [
+            right
+            for client in filter(may_be_registry, (plain, plain.using(tls=UNVERIFIED_TLS)))
+            for right in grant([source], LOGINS, ACTIONS)
+            if is_permitted(client.using(login=LOGINS[right.user]), right.action)
+        ]
+
+    def take(self):
+        paths, result = self._paths(), {}
+        with concurrent.futures.ThreadPoolExecutor(THREAD_COUNT, "survey", enter_namespace, [self._namespace]) as pool:
+            for (_, address, port), rights in zip(paths, pool.map(self._probe, paths), strict=True):
+                for right in rights:
+                    result.setdefault(right, set()).add(f"{address} port {port}")
+        return result
+
+    @contextlib.contextmanager
+    def repeat(self):
+        """Yields a result that collects all rights that are found during the block."""
+        result, has_ended = {}, threading.Event()
+
+        def collect():
+            while not has_ended.wait(PAUSE_S):
+                for right, places in self.take().items():
+                    result.setdefault(right, set()).update(places)
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            collection = pool.submit(collect)
+            try:
+                yield result
+            finally:
+                has_ended.set()
+        collection.result()
+
+
+def describe(result):
+    actions = collections.defaultdict(list)
+    for right, places in sorted(result.items()):
+        actions[right.source, right.user, ", ".join(sorted(places))].append(right.action)
+    return "".join(
+        f"\n  {user} from {source} can {', '.join(names)} at {places}"
+        for (source, user, places), names in actions.items()
+    )
