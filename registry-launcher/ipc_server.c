@@ -20,7 +20,7 @@ struct registry_ipc_server {
     struct registry_supervisor *supervisor;
     struct registry_hooks *hooks;
     struct registry_exec_probes *exec_probes;
-    struct registry_gc_runner gc_runner;
+    struct registry_gc_runner gc_runner, trim_runner;
     struct channel_server *server;
     struct peer clients[CLIENTS_MAX];
     struct loop_timer timer;
@@ -79,11 +79,13 @@ static size_t collect_messages_of_type(const struct channel_desired_state *recei
 static void handle_gc_request(struct registry_ipc_server *ipc_server,
                               struct channel_message *message, struct monotime now)
 {
+    struct registry_gc_runner *runner = message->layout == &registry_message_trim_cache_layout
+                                            ? &ipc_server->trim_runner
+                                            : &ipc_server->gc_runner;
     const struct registry_run_gc_request *request = message->value;
 
     if (message->fd >= 0)
-        registry_gc_runner_start(&ipc_server->gc_runner, request->name, channel_take_fd(message),
-                                 now);
+        registry_gc_runner_start(runner, request->name, channel_take_fd(message), now);
 }
 
 /* Handles the one-shot messages, which are not part of the desired state. */
@@ -94,7 +96,8 @@ static void handle_one_shot_request(struct registry_ipc_server *ipc_server,
     const struct registry_read_config_request *read_request = message->value;
     struct registry_instance *instance = NULL;
 
-    if (message->layout == &registry_message_run_gc_layout)
+    if (message->layout == &registry_message_run_gc_layout ||
+        message->layout == &registry_message_trim_cache_layout)
         handle_gc_request(ipc_server, message, now);
     if (message->layout == &registry_message_bundle_layout)
         instance = registry_supervisor_find_instance(ipc_server->supervisor, bundle->name);
@@ -179,6 +182,7 @@ int registry_ipc_server_open(struct loop *loop, const struct registry_ipc_server
         &registry_message_exec_probe_desired_state_layout,
         &registry_message_read_config_layout,
         &registry_message_run_gc_layout,
+        &registry_message_trim_cache_layout,
         NULL};
     struct registry_ipc_server *ipc_server = calloc(1, sizeof(*ipc_server));
 
@@ -186,6 +190,7 @@ int registry_ipc_server_open(struct loop *loop, const struct registry_ipc_server
         return err_set(err, ENOMEM, "out of memory for the connection to reghad");
     ipc_server->loop = loop;
     registry_gc_runner_init(&ipc_server->gc_runner, loop, params->supervisor);
+    registry_gc_runner_init(&ipc_server->trim_runner, loop, params->supervisor);
     ipc_server->supervisor = params->supervisor;
     ipc_server->hooks = params->hooks;
     ipc_server->exec_probes = params->exec_probes;
@@ -218,6 +223,7 @@ void registry_ipc_server_close(struct registry_ipc_server *ipc_server)
     loop_timer_cancel(ipc_server->loop, &ipc_server->timer);
     channel_server_close(ipc_server->server);
     registry_gc_runner_fini(&ipc_server->gc_runner);
+    registry_gc_runner_fini(&ipc_server->trim_runner);
     free(ipc_server);
 }
 

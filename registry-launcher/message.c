@@ -148,6 +148,10 @@ const struct wire_layout registry_message_run_gc_layout =
     MESSAGE_LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_RUN_GC, 1, run_gc_request_fields,
                    "registry collect goal");
 
+const struct wire_layout registry_message_trim_cache_layout =
+    MESSAGE_LAYOUT(registry_run_gc_request, REGISTRY_MESSAGE_TRIM_CACHE, 1, run_gc_request_fields,
+                   "cache trim request");
+
 static const struct wire_field hook_desired_state_fields[] = {
     WIRE_TEXT_FIELD(registry_hook_desired_state, name),
     WIRE_INT_FIELD(registry_hook_desired_state, vrid),

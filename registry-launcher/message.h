@@ -261,6 +261,7 @@ enum registry_message_type {
     REGISTRY_MESSAGE_READ_CONFIG,
     REGISTRY_MESSAGE_RUN_GC,
     REGISTRY_MESSAGE_DRAIN_STATUS,
+    REGISTRY_MESSAGE_TRIM_CACHE,
 };
 
 extern const struct wire_layout registry_message_desired_state_layout;
@@ -272,6 +273,8 @@ extern const struct wire_layout registry_message_hook_status_layout;
 extern const struct wire_layout registry_message_exec_probe_desired_state_layout;
 extern const struct wire_layout registry_message_exec_probe_status_layout;
 extern const struct wire_layout registry_message_read_config_layout, registry_message_run_gc_layout;
+/* Also a struct registry_run_gc_request. Its regha-gc runs beside that of the other message. */
+extern const struct wire_layout registry_message_trim_cache_layout;
 
 const char *registry_message_state_name(enum registry_state state); /* For example "running". */
 /* For example "port-taken". */

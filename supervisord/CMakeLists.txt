@@ -18,6 +18,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   tools/admin/revisions/rule tools/admin/revisions/values policy/renewal core/filter/plan
   tools/setup/netfilter/span
   tools/setup/adopt/reply tools/setup/compose/plan tools/setup/source/nginx_names
+  policy/cache/cache tools/gc/eviction/lru tools/admin/cache/challenge
   policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)
 

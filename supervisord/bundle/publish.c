@@ -7,6 +7,7 @@
 #include "base/bundle.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/diff.h"
+#include "supervisord/bundle/exemption.h"
 #include "supervisord/bundle/outcome.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/status.h"
@@ -126,6 +127,8 @@ int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bun
         (cause == BUNDLE_PUBLISH_CAUSE_RETRY || !bundle_trial_is_in_progress(&state->own_report)))
         return err_set(err, EALREADY, "the current generation %llu already has this content",
                        (unsigned long long)current.generation);
+    if (bundle_exemption_applies(agreement, bundle_data))
+        cause = BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK;
     state->proposed_trial = bundle_trial_begin(&state->own_report, &version, cause);
     agreement->registry->bundle.publish_attempt.has_skipped_trial =
         cause == BUNDLE_PUBLISH_CAUSE_MANUAL && current.generation > 0 &&

@@ -542,6 +542,7 @@ static struct bundle_step_inputs gather_consensus_inputs(const struct agreement 
         .auto_publish_delay_ns = replication->auto_publish_delay_ns,
         .restart_stagger_ns = get_restart_stagger_ns(agreement),
         .must_wait_for_earlier_node = must_wait_for_earlier_node(agreement),
+        .awaits_upstream = world_readiness_awaits_upstream(replication->world, registry),
         .trial_inputs = bundle_rollback_gather_registry_health(agreement, now),
     };
 }

@@ -9,6 +9,7 @@
 #include "base/bundle.h"
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "supervisord/bundle/exemption.h"
 #include "supervisord/bundle/outcome.h"
 #include "supervisord/bundle/overrides.h"
 #include "supervisord/bundle/publish.h"
@@ -350,11 +351,71 @@ static bool write_unfinished_outcome(const struct agreement *agreement, FILE *ou
     return true;
 }
 
+static bool has_new_files(const struct agreement *agreement)
+{
+    CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+    const struct bundle_consensus_node_report *report = &agreement->state.own_report;
+
+    return needs_publishing(agreement, wanted) || bundle_trial_is_in_progress(report) ||
+           report->current_version.generation > agreement->generation_before_change;
+}
+
+/* `has_any_new_files` is false if only regha.conf has changed, which concerns each private registry. */
+static bool must_wait_for(const struct agreement *agreement, bool has_any_new_files)
+{
+    if (!bundle_exemption_may_apply(agreement))
+        return has_new_files(agreement) || !has_any_new_files;
+    if (!has_new_files(agreement))
+        return false;
+    CLEANUP(unref_buffer) struct bundle_buffer *wanted = get_registry_bundle(agreement);
+    if (needs_publishing(agreement, wanted))
+        return !bundle_exemption_applies(agreement, wanted);
+    /* A bundle that was published without a trial has no version to roll back to. */
+    return agreement->state.own_report.config_trial.other_version.generation > 0;
+}
+
+/* A first bundle has no trial, but a new cache must serve wherever the first registry does. */
+static bool write_unready_new_cache(const struct agreement *agreement, FILE *out)
+{
+    const struct world *world = agreement->replication->world;
+    const struct bundle_consensus *first = &world->registries[0]->bundle_consensus->state.consensus;
+    const char *name = agreement->registry->settings.params.name;
+
+    if (!settings_cache_is_managed(&agreement->registry->settings.cache) ||
+        agreement->generation_before_change > 0 || is_final(agreement->replication))
+        return false;
+    if (agreement->registry->space.worst_level >= FREE_SPACE_FULL) {
+        bundle_outcome_write(out, BUNDLE_OUTCOME_FAILED, "the storage is too full for cache \"%s\"",
+                             name);
+        return true;
+    }
+    for (size_t node = 0; node < first->node_count; node++) {
+        if (!first->reports[node].is_reachable || !first->reports[node].is_registry_ready ||
+            agreement->state.consensus.reports[node].is_registry_ready)
+            continue;
+        bundle_outcome_write(out, BUNDLE_OUTCOME_PENDING,
+                             "cache \"%s\" is not ready on %s; see the log there", name,
+                             world->nodes[node]->settings.name);
+        return true;
+    }
+    return false;
+}
+
 void bundle_shared_write_outcome(const struct bundle_replication *replication, FILE *out)
 {
-    for (size_t i = 0; i < replication->world->registry_count; i++)
-        if (write_unfinished_outcome(replication->world->registries[i]->bundle_consensus, out))
+    const struct world *world = replication->world;
+    bool has_any_new_files = false;
+
+    for (size_t i = 0; i < world->registry_count; i++)
+        has_any_new_files |= has_new_files(world->registries[i]->bundle_consensus);
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct agreement *agreement = world->registries[i]->bundle_consensus;
+
+        if (must_wait_for(agreement, has_any_new_files) && write_unfinished_outcome(agreement, out))
             return;
+        if (write_unready_new_cache(agreement, out))
+            return;
+    }
     bundle_outcome_write_serving(out);
 }
 
@@ -365,6 +426,8 @@ bool bundle_shared_is_serving(const struct bundle_replication *replication)
         const struct bundle_consensus *consensus = &agreement->state.consensus;
         bool is_serving = false;
 
+        if (bundle_exemption_may_apply(agreement))
+            continue;
         for (size_t node = 0; node < consensus->node_count; node++)
             is_serving |=
                 consensus->reports[node].is_reachable && consensus->reports[node].is_registry_ready;

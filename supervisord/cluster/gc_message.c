@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "base/fnv.h"
+#include "supervisord/policy/cache/cache.h"
 
 enum {
     MESSAGE_TYPE_JOB = 64,
@@ -53,6 +54,8 @@ static const struct wire_field job_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_job, restore.run_s, INT64_MAX),
     WIRE_TEXT_FIELD(gc_job, report_pattern),
     WIRE_BOOL_FIELD(gc_job, is_traced),
+    WIRE_INT_FIELD(gc_job, cache_limit_bytes),
+    WIRE_BOUNDED_INT_FIELD(gc_job, cache_trim, CACHE_TRIM_HALF),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -215,7 +218,7 @@ uint64_t gc_message_hash_rule(const struct settings_gc *settings,
 
 bool gc_message_needs_lease(const struct gc_job *job)
 {
-    return !job->dry_run && job->task != GC_TASK_RECOVER;
+    return !job->dry_run && job->task != GC_TASK_RECOVER && !gc_message_is_eviction(job);
 }
 
 const char *gc_message_phase_name(enum gc_phase phase)

@@ -75,6 +75,8 @@ struct gc_job {
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
     bool should_remove_unreadable;
     struct gc_restore_target restore;
+    uint64_t cache_limit_bytes; /* 0 unless the registry is a managed cache. */
+    uint8_t cache_trim;         /* An enum cache_trim. */
 };
 
 enum gc_request_kind {
@@ -235,6 +237,13 @@ static inline bool gc_message_only_lists(const struct gc_job *job)
 static inline bool gc_message_is_inventory(const struct gc_job *job)
 {
     return job->task == GC_TASK_USAGE || job->task == GC_TASK_IMAGES;
+}
+
+/* Returns true if the job enforces the size limit of a cache. */
+static inline bool gc_message_is_eviction(const struct gc_job *job)
+{
+    return job->cache_limit_bytes > 0 && job->task == GC_TASK_COLLECT &&
+           job->repository_to_delete[0] == '\0';
 }
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */

@@ -123,6 +123,8 @@ enum tag {
     TLV_PROXY_FILES = 57,       /* The members of struct proxy_report_hashes (4 bytes each). */
     TLV_BACKUP_FAILURES = 61,   /* Like TLV_GC_POSTPONEMENTS. */
     TLV_CERTBOT_FAILURES = 73,  /* Like TLV_GC_TIMES. */
+    TLV_CACHE_SIZES = 84,       /* Like TLV_GC_TIMES, but in MiB. */
+    TLV_CACHE_TIMES = 85,       /* Like TLV_GC_TIMES. */
     TLV_ALLOWED_NETWORKS = 81,  /* No value. Present if the node can enforce that key. */
 };
 
@@ -468,6 +470,16 @@ static void encode_store_disk(struct tlv_writer *writer, const struct peer_statu
     append_tlv_if(writer, TLV_STORE_DISK, disk->used_bytes > 0 || disk->free_bytes > 0);
 }
 
+static void encode_upkeep(struct tlv_writer *writer, const struct peer_status *status)
+{
+    encode_times(writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
+    encode_times(writer, status, TLV_GC_TIMES, REGISTRY_OFFSET(gc_success_s));
+    encode_times(writer, status, TLV_FOLLOWED_TIMES, REGISTRY_OFFSET(followed_s));
+    encode_flags(writer, status, TLV_BACKUP_FAILURES, REGISTRY_OFFSET(cannot_back_up));
+    encode_flags(writer, status, TLV_FROZEN_REGISTRIES, REGISTRY_OFFSET(is_frozen));
+    encode_times(writer, status, TLV_CERTBOT_FAILURES, REGISTRY_OFFSET(certbot_failure_s));
+}
+
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
 {
     struct tlv_writer writer = {.bytes = bytes, .size_bytes = size_bytes};
@@ -503,12 +515,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     append_tlv_if(&writer, TLV_SUPPORTS_PROXY, status->supports_proxy);
     append_tlv_if(&writer, TLV_ALLOWED_NETWORKS, status->supports_allowed_networks);
     encode_advert_sources(&writer, status);
-    encode_times(&writer, status, TLV_BACKUP_TIMES, REGISTRY_OFFSET(backup_success_s));
-    encode_times(&writer, status, TLV_GC_TIMES, REGISTRY_OFFSET(gc_success_s));
-    encode_times(&writer, status, TLV_FOLLOWED_TIMES, REGISTRY_OFFSET(followed_s));
-    encode_flags(&writer, status, TLV_BACKUP_FAILURES, REGISTRY_OFFSET(cannot_back_up));
-    encode_flags(&writer, status, TLV_FROZEN_REGISTRIES, REGISTRY_OFFSET(is_frozen));
-    encode_times(&writer, status, TLV_CERTBOT_FAILURES, REGISTRY_OFFSET(certbot_failure_s));
+    encode_upkeep(&writer, status);
     tlv_put_number(&writer, status->wall_clock_s, 4);
     append_tlv_if(&writer, TLV_WALL_CLOCK, status->wall_clock_s != 0);
     tlv_put_number(&writer, status->gc_removal_name_hash, 4);
@@ -522,6 +529,8 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     for (size_t i = 0; i < status->client_port_count; i++)
         encode_client_port(&writer, &status->client_ports[i]);
     encode_proxy_files(&writer, &status->proxy);
+    encode_times(&writer, status, TLV_CACHE_SIZES, REGISTRY_OFFSET(cache_size_mib));
+    encode_times(&writer, status, TLV_CACHE_TIMES, REGISTRY_OFFSET(cache_measured_s));
     /* The texts come last, so that they never displace an item that a decision depends on. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(&writer, &status->health.issues[i]);
@@ -831,6 +840,10 @@ static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct pee
         parse_times(tlv, status, REGISTRY_OFFSET(followed_s));
     else if (tag == TLV_CERTBOT_FAILURES)
         parse_times(tlv, status, REGISTRY_OFFSET(certbot_failure_s));
+    else if (tag == TLV_CACHE_SIZES)
+        parse_times(tlv, status, REGISTRY_OFFSET(cache_size_mib));
+    else if (tag == TLV_CACHE_TIMES)
+        parse_times(tlv, status, REGISTRY_OFFSET(cache_measured_s));
     else if (tag == TLV_ALLOWED_NETWORKS)
         status->supports_allowed_networks = true;
 }

@@ -71,13 +71,13 @@ const char *command_call_format_elapsed(const struct command_call *call,
 struct world_registry *command_call_find_registry(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
-    struct world_registry *registry = name ? world_find_registry(world, name) : NULL;
+    struct world_registry *registry =
+        name ? world_find_registry(world, name) : world_find_default_registry(world);
     const char *nearest_name = NULL;
 
     if (registry)
         return registry;
-    if (!name && world->registry_count == 1)
-        return world->registries[0];
+
     if (!name) {
         fputs("specify the name of a registry; see reghactl show registries\n", call->out);
         return NULL;

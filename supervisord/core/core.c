@@ -20,6 +20,7 @@
 #include "supervisord/core/exec_probes.h"
 #include "supervisord/core/filter/link.h"
 #include "supervisord/core/gc/coordinator.h"
+#include "supervisord/core/gc/trimmer.h"
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/name_watch.h"
@@ -336,6 +337,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     storage_watch_rerun_due_probes(core, now);
     core_renewal_poll(core, now);
     gc_coordinator_run_periodic_checks(core, now);
+    gc_trimmer_run_periodic_checks(core, now);
     core_backup_poll(&core->world, now);
     other_vrrp_daemon_poll(core, now);
     boot_ruleset_poll(&core->world.boot_ruleset, now);
@@ -520,6 +522,8 @@ static int open_subsystems(struct core *core, struct err *err)
     if (r == 0)
         r = gc_coordinator_new(core, err);
     if (r == 0)
+        r = gc_trimmer_new(core, err);
+    if (r == 0)
         r = issuer_link_new(core, err);
     if (r == 0)
         r = filter_link_new(core, err);
@@ -578,6 +582,7 @@ void core_close(struct core *core)
     issuer_link_free(core);
     filter_link_free(core);
     gc_coordinator_free(core);
+    gc_trimmer_free(core);
     core->world.request_counters = NULL;
     request_transport_free(core->requests);
     loop_timer_cancel(core->loop, &core->evaluation_timer);

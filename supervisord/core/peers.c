@@ -127,6 +127,8 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         registry->name_hash = peer_status_hash_name(world->registries[i]->settings.params.name);
         memcpy(registry->digest, local_status->local_config_digest, sizeof(registry->digest) - 1);
         registry->state = local_status->state;
+        registry->cache_size_mib = world->registries[i]->cache.size_mib;
+        registry->cache_measured_s = world->registries[i]->cache.measured_s;
         registry->space_level = (uint8_t)world->registries[i]->space.level;
         registry->gc_success_s =
             (uint32_t)(world->registries[i]->gc.cluster_success_wall_ns / NS_PER_S);

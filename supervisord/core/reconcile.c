@@ -30,10 +30,12 @@
 #include "supervisord/core/peers.h"
 #include "supervisord/core/start_options.h"
 #include "supervisord/core/yield/decision.h"
+#include "supervisord/policy/cache/cache.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/storage_mount.h"
+#include "supervisord/world/sync_group.h"
 
 #define PEER_STATUS_WAIT_HEARTBEATS 5
 
@@ -422,6 +424,27 @@ apply_failover_decision_to_registries(struct core *core,
     }
 }
 
+/* The failover policy does not know an auxiliary cache, so it does not restart one either. */
+static void supervise_auxiliary_cache(struct core *core, struct world_registry *registry,
+                                      const struct collected_failover_inputs *failover_inputs,
+                                      struct monotime now)
+{
+    const struct probe_state *probe = world_readiness_find_probe(&core->world, registry);
+    const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING,
+                                        registry->settings.params.name, "", "restarted"};
+    const bool is_hung = probe && probe->health == PROBE_HEALTH_DOWN &&
+                         !world_readiness_is_registry_slow(&core->world, registry);
+    const bool is_failing = registry->should_run && !failover_inputs->inputs.is_paused &&
+                            (registry->status.state == REGISTRY_FAILED || is_hung);
+
+    if (cache_is_restart_due(&registry->cache.failing_since, is_failing, now)) {
+        journal_add(&core->world, now, &entry, "the cache has failed, or fails its health check");
+        registry->restart_serial++;
+    }
+    apply_readonly_mode(core, registry, failover_inputs,
+                        &(struct failover_decision){.is_readonly = false}, now);
+}
+
 /*
  * Returns until when the registry's start waits for the status of the peers, which may report an
  * unrecovered gc pause. Returns 0 if there is nothing to wait for.
@@ -496,7 +519,9 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .lacks_filter = registry->filter.failure != NULL,
-        .must_stop_for_handover = router->handover.must_stop_registries,
+        .must_stop_for_handover =
+            router->handover.must_stop_registries && !registry->settings.cache.is_auxiliary,
+        .must_stop_for_space = space_watch_must_stop_cache(registry),
         .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
         .previous_should_run = registry->should_run,
         .was_already_started = registry->has_launcher_status && registry->status.should_run,
@@ -561,6 +586,9 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
     case RUN_REASON_STOPPED_FOR_HANDOVER:
         strbuf_format_message(text, size_bytes, "virtual router %s is being handed over",
                               router_name);
+        return;
+    case RUN_REASON_STOPPED_FOR_SPACE:
+        strbuf_format_message(text, size_bytes, "the remaining space is kept for pushes");
         return;
     case RUN_REASON_UNCHANGED_DURING_STARTUP:
         strbuf_format_message(text, size_bytes,
@@ -681,14 +709,20 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
     record_failover_decision(core, router, &failover_inputs, &verdict, now);
     apply_failover_decision_to_registries(core, &failover_inputs, &verdict, now);
     core_schedule_evaluation(core, verdict.next_check_at);
-    for (size_t registry_index = 0; registry_index < failover_inputs.inputs.registry_count;
-         registry_index++) {
-        update_registry_should_run(core, failover_inputs.registries[registry_index], now);
-        start_options_track_cache_use(failover_inputs.registries[registry_index]);
-        if (!router->is_initial_state_known)
+    for (size_t i = 0; i < core->world.registry_count; i++) {
+        struct world_registry *registry = core->world.registries[i];
+
+        if (!world_sync_group_has_registry(router, registry))
             continue;
-        update_upload_purging(core, failover_inputs.registries[registry_index], now);
-        start_options_restart_if_outdated(core, failover_inputs.registries[registry_index], now);
+        if (registry->settings.cache.is_auxiliary)
+            supervise_auxiliary_cache(core, registry, &failover_inputs, now);
+        update_registry_should_run(core, registry, now);
+        start_options_track_cache_use(registry);
+        if (!router->is_initial_state_known ||
+            world_readiness_awaits_upstream(&core->world, registry))
+            continue;
+        update_upload_purging(core, registry, now);
+        start_options_restart_if_outdated(core, registry, now);
     }
 }
 

@@ -64,7 +64,7 @@ static bool keeps_connections(const struct world *world, const struct world_rout
                               size_t index)
 {
     for (size_t i = 0; i < world->registry_count; i++)
-        if (world_sync_group_has_registry(router, world->registries[i]) &&
+        if (world_sync_group_needs_registry(router, world->registries[i]) &&
             !lb_ports_keep_connections_on_handover(world, world->registries[i], (int)index))
             return false;
     return true;

@@ -691,6 +691,8 @@ static int parse_and_extract_config(const struct registry_config_source *source,
     if (!should_extract_info)
         return 0;
     extract_registry_info(extractors);
+    extractors->info.upstream =
+        registry_upstream_extract(yaml_tree_find(root, "proxy"), source->environment);
     if (root != file_only_root)
         extract_settings_without_environment(extractors, &extractors[1], file_only_root);
     if (versions != REGISTRY_ANY)

@@ -21,6 +21,7 @@
 #include "registry-launcher/params.h"
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/distribution/registry_storage.h"
+#include "supervisord/distribution/registry_upstream.h"
 
 /* In storage.maintenance.readonly while a move refuses pushes. The registry ignores the key. */
 #define REGISTRY_YAML_MOVE_KEY "reghamove"
@@ -70,6 +71,7 @@ struct registry_config_info {
     bool readonly;             /* storage.maintenance.readonly.enabled is true. */
     bool is_readonly_for_move; /* That section also has REGISTRY_YAML_MOVE_KEY. */
     struct registry_adoption adoption;
+    struct registry_upstream upstream;
     bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
     int64_t drain_timeout_ns;   /* http.draintimeout; 0 if not set. */
     /* http.draintimeout is the 30s that setup used to write, so nobody chose it. */

@@ -258,6 +258,8 @@ static const char *get_restart_delay_reason(const struct bundle_step_state *stat
 
     if (inputs->is_paused)
         return "the registry runs an outdated bundle and will restart after reghactl resume";
+    if (inputs->awaits_upstream)
+        return "the cache runs an outdated bundle and will restart when its upstream is reachable";
     if (inputs->must_wait_for_earlier_node)
         return "the registry runs an outdated bundle and waits until the previous node serves again";
     return monotime_since(state->restart_due_since, now) < delay_factor * inputs->restart_stagger_ns
@@ -326,7 +328,7 @@ static void update_publish_and_restart_timers(struct bundle_step_state *state,
                                           &state->active_version)) {
         state->pending_restart_version = state->active_version;
         state->restart_due_since = now;
-    } else if (inputs->must_wait_for_earlier_node) {
+    } else if (inputs->must_wait_for_earlier_node || inputs->awaits_upstream) {
         /* Otherwise the turns of all later nodes would pass, and they would restart together. */
         state->restart_due_since =
             monotime_add(state->restart_due_since, monotime_since(state->timers_updated_at, now));

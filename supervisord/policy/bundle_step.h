@@ -108,6 +108,7 @@ struct bundle_step_inputs {
     int64_t restart_stagger_ns;
     /* The registry serves here, but not yet again on a node that restarts before this one. */
     bool must_wait_for_earlier_node;
+    bool awaits_upstream; /* The registry is a cache that could not start now. */
     struct bundle_trial_inputs trial_inputs;
 };
 

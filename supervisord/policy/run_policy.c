@@ -43,6 +43,8 @@ struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs 
         return (struct registry_run_decision){false, RUN_REASON_NO_FILTER};
     if (inputs->must_stop_for_handover)
         return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_HANDOVER};
+    if (inputs->must_stop_for_space)
+        return (struct registry_run_decision){false, RUN_REASON_STOPPED_FOR_SPACE};
     const enum registry_run_reason reason = find_deferral_reason(inputs);
     if (reason == RUN_REASON_FOLLOWS_VRRP_STATE)
         return (struct registry_run_decision){should_run(inputs), reason};

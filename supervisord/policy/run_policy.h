@@ -53,6 +53,7 @@ struct run_policy_inputs {
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
     bool lacks_filter; /* The registry has allowed_networks, which this node cannot enforce. */
+    bool must_stop_for_space; /* The registry is a cache, and the storage is nearly full. */
     bool previous_should_run; /* The previous decision was that the registry should run. */
     /* regha-launcher was already instructed to run the registry, by this or a previous reghad. */
     bool was_already_started;
@@ -63,6 +64,7 @@ enum registry_run_reason {
     RUN_REASON_STOPPED_BY_OPERATOR,
     RUN_REASON_NO_FILTER,
     RUN_REASON_STOPPED_FOR_HANDOVER,
+    RUN_REASON_STOPPED_FOR_SPACE,
     /* reghad is still starting: a registry that is already running keeps running. */
     RUN_REASON_UNCHANGED_DURING_STARTUP,
     RUN_REASON_WAITING_FOR_CONFIG, /* No start until the registry's configuration has been read. */

@@ -279,3 +279,38 @@ void settings_write_firewall_ports(const struct settings *settings,
     requirements_derive(&input, &list);
     write_ports(&list, out);
 }
+
+bool settings_is_auxiliary_storage_probe(const struct settings *settings,
+                                         const struct probe_params *probe)
+{
+    bool is_used = false;
+
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        if (strcmp(probe->name, registry->directory_probe_name) != 0 &&
+            strcmp(probe->registry_config_path, registry->params.config_path) != 0)
+            continue;
+        if (!registry->cache.is_auxiliary)
+            return false;
+        is_used = true;
+    }
+    return is_used;
+}
+
+const struct settings_registry *settings_find_registry(const struct settings *settings,
+                                                       const char *name)
+{
+    for (size_t i = 0; settings && i < settings->registry_count; i++)
+        if (strcmp(settings->registries[i].params.name, name) == 0)
+            return &settings->registries[i];
+    return NULL;
+}
+
+const struct settings_registry *settings_find_managed_cache(const struct settings *settings)
+{
+    for (size_t i = 0; settings && i < settings->registry_count; i++)
+        if (settings_cache_is_managed(&settings->registries[i].cache))
+            return &settings->registries[i];
+    return NULL;
+}

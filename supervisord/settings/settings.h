@@ -55,4 +55,13 @@ void settings_write_firewall_ports(const struct settings *settings,
 /* Returns true if any registry restricts its clients. Accepts NULL. */
 bool settings_has_allowed_networks(const struct settings *settings);
 
+/* Whether only auxiliary caches use the storage that the probe checks. */
+bool settings_is_auxiliary_storage_probe(const struct settings *settings,
+                                         const struct probe_params *probe);
+
+/* These return NULL if there is no such registry, or if `settings` is NULL. */
+const struct settings_registry *settings_find_registry(const struct settings *settings,
+                                                       const char *name);
+const struct settings_registry *settings_find_managed_cache(const struct settings *settings);
+
 #endif

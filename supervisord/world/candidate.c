@@ -13,7 +13,7 @@ find_registry_status(const struct world *world, const struct world_router *group
 {
     const struct world_registry *registry = world->registries[i];
 
-    return world_sync_group_has_registry(group_leader, registry)
+    return world_sync_group_needs_registry(group_leader, registry)
                ? peer_status_registry(&node->status, registry->settings.params.name)
                : NULL;
 }
@@ -67,7 +67,7 @@ bool world_candidate_has_ready_registries(const struct world *world,
         const struct peer_status_registry *peer_registry =
             find_registry_status(world, group_leader, i, node);
 
-        if (world_sync_group_has_registry(group_leader, world->registries[i]) &&
+        if (world_sync_group_needs_registry(group_leader, world->registries[i]) &&
             (!peer_registry ||
              !(peer_registry->flags & (PEER_STATUS_REGISTRY_READY | PEER_STATUS_REGISTRY_STOPPED))))
             return false;

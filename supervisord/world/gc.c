@@ -130,3 +130,30 @@ const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_G
     }
     return text;
 }
+
+void world_gc_record_cache_size(struct world_cache *cache, const struct gc_report *report,
+                                int64_t wall_ns)
+{
+    const uint64_t mib = UINT64_C(1) << 20;
+
+    if (report->phase != GC_PHASE_DONE && report->stored.bytes == 0)
+        return;
+    cache->size_mib = (uint32_t)((report->stored.bytes - report->deleted.bytes + mib - 1) / mib);
+    cache->measured_s = (uint32_t)(wall_ns / NS_PER_S);
+}
+
+const char *world_gc_format_cache_size(const struct world_cache *cache, int limit_mib,
+                                       char text[WORLD_GC_CACHE_SIZE_BYTES])
+{
+    char size[WORLD_GC_SIZE_BYTES], limit[WORLD_GC_SIZE_BYTES];
+
+    world_gc_format_size((uint64_t)cache->size_mib << 20, size);
+    world_gc_format_size((uint64_t)limit_mib << 20, limit);
+    if (cache->measured_s == 0)
+        snprintf(text, WORLD_GC_CACHE_SIZE_BYTES, "not measured");
+    else if (limit_mib == 0)
+        snprintf(text, WORLD_GC_CACHE_SIZE_BYTES, "%s, no limit", size);
+    else
+        snprintf(text, WORLD_GC_CACHE_SIZE_BYTES, "%s of %s", size, limit);
+    return text;
+}

@@ -40,6 +40,15 @@ struct world_gc {
     size_t largest_repository_count;
 };
 
+/* The state of a pull-through cache. */
+struct world_cache {
+    uint32_t size_mib;          /* Rounded up. The heartbeats spread the latest measurement. */
+    uint32_t measured_s;        /* Unix time; 0 if the size is unknown. */
+    struct monotime checked_at; /* The end of this node's last scheduled run. */
+    char error[ERR_TEXT_BYTES]; /* Why that run failed, or "". */
+    struct monotime failing_since;
+};
+
 /*
  * A pause that a collector of an older release left behind, in which the registry is read-only. The
  * registry is identified by name, so that the pause survives a reload that removes and re-adds it.
@@ -64,5 +73,15 @@ const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES])
 
 /* Describes the collection's progress or result in one sentence. */
 const char *world_gc_format_summary(const struct world_gc *gc, char text[WORLD_GC_SUMMARY_BYTES]);
+
+/* Records the size that a finished job has measured, if any. */
+void world_gc_record_cache_size(struct world_cache *cache, const struct gc_report *report,
+                                int64_t wall_ns);
+
+#define WORLD_GC_CACHE_SIZE_BYTES (2 * WORLD_GC_SIZE_BYTES + 8)
+
+/* Formats like "1.5 GiB of 20.0 GiB". */
+const char *world_gc_format_cache_size(const struct world_cache *cache, int limit_mib,
+                                       char text[WORLD_GC_CACHE_SIZE_BYTES]);
 
 #endif

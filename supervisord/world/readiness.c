@@ -176,3 +176,31 @@ bool world_readiness_is_registry_unstartable(const struct world *world,
            !launcher->is_connected &&
            monotime_since(launcher->connection_changed_at, now) >= LAUNCHER_RESTART_GRACE_NS;
 }
+
+static const struct probe_state *find_failing_upstream_probe(const struct world *world,
+                                                             const struct world_registry *registry)
+{
+    const char *name = registry->settings.upstream_probe_name;
+    const struct probe_state *probe =
+        world->probes && name[0] != '\0' ? probe_set_find_state(world->probes, name) : NULL;
+
+    if (!probe || probe->health == PROBE_HEALTH_NOT_APPLICABLE)
+        return NULL;
+    return probe->outcome == PROBE_OUTCOME_FAILURE ? probe : NULL;
+}
+
+bool world_readiness_is_upstream_down(const struct world *world,
+                                      const struct world_registry *registry)
+{
+    return find_failing_upstream_probe(world, registry) != NULL;
+}
+
+bool world_readiness_awaits_upstream(const struct world *world,
+                                     const struct world_registry *registry)
+{
+    const struct probe_state *probe = find_failing_upstream_probe(world, registry);
+
+    /* A probe that has never succeeded may take another route than the registry. */
+    return probe && probe->last_success_started_at.ns != 0 &&
+           !registry->settings.cache.upstream.has_credential_helper;
+}

@@ -80,4 +80,12 @@ bool world_readiness_is_registry_overloaded(const struct world *world,
                                             const struct world_registry *registry,
                                             struct monotime now);
 
+/* Whether the last attempt to reach a cache's upstream has failed. */
+bool world_readiness_is_upstream_down(const struct world *world,
+                                      const struct world_registry *registry);
+
+/* Whether the registry is a cache that would not start again, because it has lost its upstream. */
+bool world_readiness_awaits_upstream(const struct world *world,
+                                     const struct world_registry *registry);
+
 #endif

@@ -31,6 +31,13 @@ bool world_sync_group_has_registry(const struct world_router *group_leader,
     return registry->tracked_router && registry->tracked_router->group_leader == group_leader;
 }
 
+bool world_sync_group_needs_registry(const struct world_router *group_leader,
+                                     const struct world_registry *registry)
+{
+    return world_sync_group_has_registry(group_leader, registry) &&
+           !registry->settings.cache.is_auxiliary;
+}
+
 bool world_sync_group_may_preempt(const struct world *world,
                                   const struct world_router *group_leader, int64_t *ret_delay_ns)
 {

@@ -47,4 +47,8 @@ bool world_sync_group_may_preempt(const struct world *world,
  */
 uint8_t world_sync_group_router_id(const struct world_router *router);
 
+/* Like world_sync_group_has_registry(), but false for an auxiliary cache. */
+bool world_sync_group_needs_registry(const struct world_router *group_leader,
+                                     const struct world_registry *registry);
+
 #endif

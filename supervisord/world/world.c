@@ -153,3 +153,17 @@ bool world_would_breaker_affect_peer(const struct breaker_view *view,
 {
     return view->is_supported && peer->has_kernel_status && peer->has_seen_connection;
 }
+
+struct world_registry *world_find_default_registry(const struct world *world)
+{
+    struct world_registry *found = NULL;
+
+    for (size_t i = 0; i < world->registry_count; i++) {
+        if (world->registry_count > 1 && world->registries[i]->settings.is_pull_through_cache)
+            continue;
+        if (found)
+            return NULL;
+        found = world->registries[i];
+    }
+    return found;
+}

@@ -175,6 +175,7 @@ struct world_registry {
     struct world_bundle bundle;
     struct world_space space;
     struct world_gc gc;
+    struct world_cache cache;
     struct backup_schedule backup;
     int64_t followed_wall_ns;  /* Time of the snapshot that a second site serves; 0 if unknown. */
     struct err backup_failure; /* On this node; empty if any node has succeeded since. */
@@ -376,5 +377,8 @@ void world_update_router_counters(struct world_router *router, const struct vrrp
 
 /* Whether the registry's configuration on this node is unreadable or invalid. */
 bool world_has_bad_registry_config(const struct world_registry *registry);
+
+/* Returns the only registry, or the only one that is no cache, or NULL. */
+struct world_registry *world_find_default_registry(const struct world *world);
 
 #endif

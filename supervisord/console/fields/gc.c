@@ -18,6 +18,10 @@ FIELD_DEFINE_NUMBER_GETTER(is_gc_postponed, world_registry,
                            object->gc.postponement_reason[0] != '\0')
 FIELD_DEFINE_NUMBER_GETTER(is_removal_unfinished, world_registry, object->gc.interrupted_at.ns != 0)
 
+FIELD_DEFINE_NUMBER_GETTER(get_cache_bytes, world_registry, (int64_t)object->cache.size_mib << 20)
+FIELD_DEFINE_NUMBER_GETTER(get_cache_limit_bytes, world_registry,
+                           (int64_t)object->settings.cache.size_mib << 20)
+
 static void write_gc_summary(const struct field_context *ctx, FILE *out)
 {
     const struct world_registry *registry = ctx->object;
@@ -137,6 +141,14 @@ static const struct field gc_fields[] = {
     {FIELD_GAUGE_METRIC("regha_repository_last_push_timestamp_seconds", "repository",
                         .write_samples = write_last_push_samples),
      .help = "When a manifest or tag was last pushed to the repository."},
+    {"cache_bytes", NULL, FIELD_FROM_GETTER(NUMBER, get_cache_bytes),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, cache.measured_s),
+     FIELD_GAUGE_METRIC("regha_cache_bytes"),
+     .help = "Size of a pull-through cache at its latest measurement, rounded up to MiB."},
+    {"cache_limit_bytes", NULL, FIELD_FROM_GETTER(NUMBER, get_cache_limit_bytes),
+     .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, settings.cache.size_mib),
+     FIELD_GAUGE_METRIC("regha_cache_limit_bytes"),
+     .help = "Size above which a pull-through cache removes images."},
     {"last_success", "LAST SUCCESS", GC_FIELD(WALL_TIME, last_success_wall_ns),
      FIELD_GAUGE_METRIC("regha_gc_last_success_timestamp_seconds"),
      .help = "When a garbage collection on this node last succeeded."},

@@ -229,6 +229,9 @@
          "move the local files away on every node, then run reghactl proxy {detail}")              \
     CODE(UPSTREAM_UNREACHABLE, "upstream-unreachable",                                             \
          "proxy.remoteurl in config.yml, then restore the connection to that registry")            \
+    CODE(CACHE_SIZE, "cache-size", "reghactl cache list; no action is needed")                     \
+    CODE(CACHE_UNTRIMMED, "cache-untrimmed", "reghactl gc {detail}, then remove the named cause")  \
+    CODE(CACHE_GIVES_WAY, "cache-gives-way", "free or add space, and lower cache_size_mib")        \
     /* Registry configuration */                                                                   \
     CODE(REGISTRY_FILES_UNREADABLE, "registry-files-unreadable",                                   \
          "reghactl show registries, then restore the named file or correct its permissions")       \

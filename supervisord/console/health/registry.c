@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/net/certificate.h"
+#include "supervisord/console/health/cache.h"
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/space.h"
 #include "supervisord/world/client_view.h"
@@ -100,8 +101,9 @@ static bool is_storage_unreadable_on_all_nodes(struct health_report *report,
             : probe->params.type == PROBE_TYPE_MINIO &&
                   probe->params.minio_check == PROBE_MINIO_CHECK_CLUSTER_READ;
 
-    return read_failed && !is_storage_only_slow(report->world, probe) &&
-           !is_storage_busy(report, probe) &&
+    return read_failed &&
+           !settings_is_auxiliary_storage_probe(report->world->settings, &probe->params) &&
+           !is_storage_only_slow(report->world, probe) && !is_storage_busy(report, probe) &&
            probe->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
            does_probe_fail_on_all_nodes(report, probe->params.name);
 }
@@ -118,10 +120,11 @@ static void check_upstream_health(struct health_report *report, const struct pro
 {
     health_report_set_current_object(report, "probe", probe->params.name);
     if (probe->health == PROBE_HEALTH_DOWN)
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_UPSTREAM_UNREACHABLE,
-                                "no connection to the upstream registry (%s: %s): only cached "
-                                "images can be pulled, and the cache cannot be restarted",
-                                probe->params.url, probe->text);
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_UPSTREAM_UNREACHABLE,
+            "no connection to the upstream registry (%s: %s): only cached "
+            "images can be pulled, and a cache without proxy.exec cannot be restarted",
+            probe->params.url, probe->text);
 }
 
 static void report_offline_storage_nodes(struct health_report *report,
@@ -353,6 +356,7 @@ static void check_garbage_collection(struct health_report *report,
 static const char *get_pull_through_cache_hint(const struct world_registry *registry)
 {
     return registry->settings.is_pull_through_cache &&
+                   !registry->settings.cache.upstream.has_credential_helper &&
                    registry->status.exit_cause == REGISTRY_EXIT_ON_ITS_OWN
                ? "; a pull-through cache can start only if its upstream (proxy.remoteurl) is "
                  "reachable"
@@ -762,6 +766,7 @@ void health_registry_report_issues(struct health_report *report)
         health_space_report_issues(report, report->world->registries[i]);
         check_storage_mount(report, report->world->registries[i]);
         check_registry_health(report, report->world->registries[i]);
+        health_cache_report_issues(report, report->world->registries[i]);
     }
 }
 

@@ -79,14 +79,25 @@ static struct health_symptom get_symptom(const struct health_report *report, enu
     return symptom;
 }
 
+/* A node still serves without an auxiliary cache. */
+static enum health_level limit_level(const struct health_report *report, enum health_level level)
+{
+    if (level != HEALTH_DOWN || !report->registry_name)
+        return level;
+    const struct world_registry *registry =
+        world_find_registry(report->world, report->registry_name);
+    return registry && registry->settings.cache.is_auxiliary ? HEALTH_DEGRADED : level;
+}
+
 void health_report_add_issue(const struct health_report *report, enum health_level level,
                              enum health_code code, const char *format, ...)
 {
-    struct health_issue issue = {.level = level, .code = code, .object_kind = report->object_kind};
+    struct health_issue issue = {
+        .level = limit_level(report, level), .code = code, .object_kind = report->object_kind};
     struct strbuf hint = strbuf_from_buffer(issue.hint, sizeof(issue.hint));
     va_list args;
 
-    if (level != report->level)
+    if (issue.level != report->level)
         return;
     issue.code_name = report->peer_code_name ? report->peer_code_name : health_code_name(code);
     issue.is_peer_problem = report->is_peer_problem;

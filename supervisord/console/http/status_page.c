@@ -41,7 +41,7 @@ static const char page_css[] =
     "main{max-width:76rem;margin:auto}\n"
     "header{margin-bottom:.8rem}\n"
     "h1{font-size:1.5rem;line-height:1.25;margin:0}\n"
-    "h1,header p,li,#service{overflow-wrap:anywhere}\n"
+    "h1,header p,li,dd,#service{overflow-wrap:anywhere}\n"
     "#service{background:none;border:0;padding:0;margin-bottom:.2rem}\n"
     "#service p{display:flex;flex-wrap:wrap;gap:0 1rem;font-weight:600}\n"
     "#service b{user-select:all}\n"
@@ -67,7 +67,7 @@ static const char page_css[] =
     ".calm{color:var(--calm)}\n"
     "td.good,td.fair,td.bad,td.calm{font-weight:600}\n"
     "p{margin:0}\n"
-    "dl{display:grid;grid-template-columns:repeat(3,auto);gap:0 .6rem;margin:0}\n"
+    "dl{display:grid;grid-template-columns:repeat(3,1fr);gap:0 .6rem;margin:0}\n"
     "dt{font-size:.72rem;color:var(--dim);font-weight:600}dd{margin:0}\n"
     "h2{font-size:.85rem;margin:.2rem 0 0;overflow-wrap:anywhere}\n"
     "footer,.dim{color:var(--dim);font-size:.85rem}\n"
@@ -181,7 +181,10 @@ static void write_services(const struct world *world, struct monotime now, FILE 
         html_write_escaped(address[0] != '\0' ? address : settings->params.name, out);
         fputs("</b>", out);
         write_service_state("Pulls", service.pulls, out);
-        write_service_state("Pushes", service.pushes, out);
+        if (settings->cache.is_auxiliary)
+            fputs(" <span class=\"calm\">Cache</span>", out);
+        else
+            write_service_state("Pushes", service.pushes, out);
         fputs("</p>\n", out);
     }
     fputs("</section>\n", out);
@@ -224,6 +227,16 @@ static void write_date(const char *title, int64_t time_ns, const char *fallback,
     fputs("</dd></div>\n", out);
 }
 
+static void write_cache(const struct world_registry *registry, FILE *out)
+{
+    char size[WORLD_GC_CACHE_SIZE_BYTES];
+
+    fputs("<div><dt>Upstream</dt><dd>", out);
+    html_write_escaped(registry->settings.cache.upstream.origin, out);
+    fprintf(out, "</dd></div>\n<div><dt>Size</dt><dd>%s</dd></div>\n",
+            world_gc_format_cache_size(&registry->cache, registry->settings.cache.size_mib, size));
+}
+
 static void write_upkeep(const struct world *world, const struct world_registry *registry,
                          int64_t wall_ns, FILE *out)
 {
@@ -238,10 +251,16 @@ static void write_upkeep(const struct world *world, const struct world_registry 
         fputs("</h2>\n", out);
     }
     fputs("<dl>\n", out);
-    write_date("Last gc", registry->gc.cluster_success_wall_ns,
-               settings->gc.interval_ns > 0 ? "none since startup" : "not scheduled", wall_ns, out);
-    write_date("Last backup", registry->backup.success_wall_ns,
-               settings->backup.location[0] != '\0' ? "none known" : "not set up", wall_ns, out);
+    if (settings->is_pull_through_cache) {
+        write_cache(registry, out);
+    } else {
+        write_date("Last gc", registry->gc.cluster_success_wall_ns,
+                   settings->gc.interval_ns > 0 ? "none since startup" : "not scheduled", wall_ns,
+                   out);
+        write_date("Last backup", registry->backup.success_wall_ns,
+                   settings->backup.location[0] != '\0' ? "none known" : "not set up", wall_ns,
+                   out);
+    }
     if (expiry_ns != 0 && expiry_ns <= wall_ns)
         fputs("<div><dt>Certificate expiry</dt><dd class=\"bad\">expired</dd></div>\n", out);
     else

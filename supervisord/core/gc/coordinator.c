@@ -206,6 +206,9 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         return;
     if (job->task == GC_TASK_RESUME)
         record_resume(coordinator, registry, now);
+    if (registry->settings.is_pull_through_cache &&
+        (gc_message_is_eviction(job) || job->task == GC_TASK_USAGE))
+        world_gc_record_cache_size(&registry->cache, report, world->wall_ns);
     const bool has_collected = job->task == GC_TASK_COLLECT && !job->dry_run;
     if (report->phase == GC_PHASE_DONE && (has_collected || job->task == GC_TASK_USAGE))
         record_usage(&registry->gc, &coordinator->run.result);
@@ -391,6 +394,7 @@ int gc_coordinator_start_collection(struct core *core, struct world_registry *re
     const struct settings *settings = core->world.settings;
     struct gc_request request = {.kind = GC_REQUEST_HOLD_LEASE};
 
+    job.cache_limit_bytes = (uint64_t)registry->settings.cache.size_mib << 20;
     gc_precondition_fill_request(&core->world, registry, &request);
     if (job.task != GC_TASK_COLLECT || job.dry_run)
         request.retention_hash = 0;
@@ -548,7 +552,8 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
     const struct gc_schedule_inputs inputs = {
-        .is_enabled = registry->settings.gc.interval_ns > 0,
+        .is_enabled = registry->settings.gc.interval_ns > 0 &&
+                      !settings_cache_is_managed(&registry->settings.cache),
         .is_scheduled_time = gc->next_run_wall_ns != 0 && world->wall_ns >= gc->next_run_wall_ns,
         .is_active = registry->tracked_router &&
                      registry->tracked_router->group_leader->status.state == VRRP_ACTIVE,

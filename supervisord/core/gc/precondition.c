@@ -115,7 +115,8 @@ static int check_storage_is_usable(const struct world *world, struct err *err)
                                           probe->read_access == PROBE_STORAGE_ACCESS_WORKS);
 
         if (probe_params_is_storage_probe(&probe->params) && probe->health == PROBE_HEALTH_DOWN &&
-            !may_storage_be_full)
+            !may_storage_be_full &&
+            !settings_is_auxiliary_storage_probe(world->settings, &probe->params))
             return err_set(err, EAGAIN, "storage probe %s is down: %s", probe->params.name,
                            probe->text);
     }
@@ -234,6 +235,8 @@ static int check_replicas_take_deletions(const struct world *world,
 int gc_precondition_check_replicas(const struct world *world, const struct world_registry *registry,
                                    struct monotime now, struct err *err)
 {
+    if (settings_cache_is_managed(&registry->settings.cache))
+        registry = world->registries[0];
     const struct settings_store *store = &registry->settings.store;
     const struct probe_state *garage = find_garage_probe(world, store);
 

@@ -25,10 +25,10 @@ static bool are_local_registries_stopped(const struct world *world,
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct world_registry *registry = world->registries[i];
 
-        if (world_sync_group_has_registry(router, registry) && !registry->should_run &&
+        if (world_sync_group_needs_registry(router, registry) && !registry->should_run &&
             registry->has_launcher_status && registry->status.pid != 0)
             return false;
-        if (world_sync_group_has_registry(router, registry) && registry->should_run &&
+        if (world_sync_group_needs_registry(router, registry) && registry->should_run &&
             registry->settings.mode == RUN_MODE_ACTIVE_STANDBY)
             return false;
     }
@@ -47,7 +47,7 @@ static bool are_local_registries_ready(const struct world *world, const struct w
         const bool is_ready = readiness_probe ? readiness_probe->health == PROBE_HEALTH_UP
                                               : registry->status.state == REGISTRY_RUNNING;
 
-        if (world_sync_group_has_registry(router, registry) &&
+        if (world_sync_group_needs_registry(router, registry) &&
             !operator_has_stopped_registry(&world->overrides, registry->settings.params.name) &&
             (registry->status.pid == 0 || !is_ready))
             return false;
@@ -110,7 +110,7 @@ static void start_handover(struct core *core, struct world_router *router, int n
     for (size_t i = 0; i < core->world.registry_count; i++) {
         const struct world_registry *registry = core->world.registries[i];
 
-        if (!world_sync_group_has_registry(router, registry))
+        if (!world_sync_group_needs_registry(router, registry))
             continue;
         prepare_timeout_ns = MAX(prepare_timeout_ns, registry->settings.start_timeout_ns +
                                                          REGISTRY_START_TIMEOUT_MARGIN_NS);

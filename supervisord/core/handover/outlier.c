@@ -51,7 +51,7 @@ void core_outlier_start_handover_if_due(struct core *core, const struct world_ro
     for (size_t i = 0; i < world->lb_port_count && router->status.state == VRRP_ACTIVE; i++) {
         struct world_lb_port *lb_port = &world->lb_ports[i];
 
-        if (lb_port->router->group_leader == router &&
+        if (lb_outliers_affect_router(lb_port, router) &&
             lb_outlier_is_ejected(lb_port->outliers.nodes[world->settings->self_index].verdict) &&
             may_hand_over(world, router, now))
             hand_over_to_healthy_node(core, lb_port, now);

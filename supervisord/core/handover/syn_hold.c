@@ -206,7 +206,7 @@ static bool do_all_registries_stop_gracefully(const struct core *core,
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct settings_registry *registry = &world->registries[i]->settings;
 
-        if (world_sync_group_has_registry(router, world->registries[i]) &&
+        if (world_sync_group_needs_registry(router, world->registries[i]) &&
             (registry->mode != RUN_MODE_ACTIVE_STANDBY || !registry->has_drain_timeout))
             return false;
     }

@@ -52,7 +52,7 @@ static size_t build_vip_probe_params(const struct world *world, const struct wor
             world_readiness_find_probe(world, world->registries[i]);
         const struct vrrp_params *registry_router = find_router_of_registry(world, registry);
 
-        if (world_sync_group_has_registry(router, world->registries[i]) && registry_router &&
+        if (world_sync_group_needs_registry(router, world->registries[i]) && registry_router &&
             readiness_probe && count < FAILOVER_REGISTRIES_MAX &&
             probe_retarget_to_address(&readiness_probe->params,
                                       vrrp_params_client_facing_address(registry_router),

@@ -151,7 +151,7 @@ static void gather_registry_inputs(const struct core *core, const struct world_r
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
 
-        if (!world_sync_group_has_registry(router, registry) ||
+        if (!world_sync_group_needs_registry(router, registry) ||
             inputs->registry_count == FAILOVER_REGISTRIES_MAX)
             continue;
         collected_failover_inputs->registries[inputs->registry_count] = registry;
@@ -363,6 +363,7 @@ static void gather_storage_probes(const struct core *core,
          */
         if (state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED &&
             probe_params_is_storage_probe(&state->params) &&
+            !settings_is_auxiliary_storage_probe(core->world.settings, &state->params) &&
             state->lost_write_count < FREE_SPACE_LOST_WRITES_LIMIT)
             gather_storage_probe(core, collected_failover_inputs, state, now);
     }

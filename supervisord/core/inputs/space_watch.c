@@ -6,6 +6,7 @@
 
 #include "base/strbuf.h"
 #include "base/string_list.h"
+#include "supervisord/policy/cache/cache.h"
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/world/journal.h"
 
@@ -163,12 +164,30 @@ void space_watch_find_disks(struct core *core, struct monotime now)
         (void)configure_probes(core, disk_count);
 }
 
+/* A managed cache is on the disks of the first registry. */
+static enum free_space_level get_cache_level(const struct world *world,
+                                             const struct world_registry *cache)
+{
+    const struct world_space *space = &world->registries[0]->space;
+    enum free_space_level level = FREE_SPACE_UNKNOWN;
+
+    for (size_t i = 0; i < space->disk_count; i++) {
+        const enum free_space_level disk_level =
+            cache_evaluate_disk(&space->disks[i].verdict, cache->space.level);
+
+        level = MAX(level, disk_level);
+    }
+    return level;
+}
+
 static enum free_space_level get_local_level(const struct world *world,
                                              const struct world_registry *registry)
 {
     const struct world_space *space = &registry->space;
     enum free_space_level level = FREE_SPACE_UNKNOWN;
 
+    if (settings_cache_is_managed(&registry->settings.cache))
+        return get_cache_level(world, registry);
     if (world->replica.reaction == REPLICA_REACTION_REFUSE_PUSHES &&
         registry->settings.store.kind == STORE_KIND_GARAGE)
         return FREE_SPACE_LOSING_WRITES;
@@ -266,10 +285,18 @@ bool space_watch_is_pending(const struct world *world, const struct world_regist
     return is_pending;
 }
 
+bool space_watch_must_stop_cache(const struct world_registry *registry)
+{
+    return settings_cache_is_managed(&registry->settings.cache) &&
+           registry->space.worst_level >= FREE_SPACE_FULL;
+}
+
 bool space_watch_must_end_drain(const struct world_registry *registry)
 {
     const struct registry_status *status = &registry->status;
 
+    if (space_watch_must_stop_cache(registry))
+        return true;
     return registry->space.decision.ends_uploads &&
            ((status->pid != 0 && !status->readonly) ||
             (status->draining_pid != 0 && status->draining_pid != registry->space.readonly_pid));

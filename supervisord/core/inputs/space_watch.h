@@ -24,4 +24,7 @@ bool space_watch_is_pending(const struct world *world, const struct world_regist
 /* Whether regha-launcher must kill a stopping or draining process of the registry at once. */
 bool space_watch_must_end_drain(const struct world_registry *registry);
 
+/* Whether the registry is a cache that must leave the remaining space to pushes. */
+bool space_watch_must_stop_cache(const struct world_registry *registry);
+
 #endif

@@ -159,11 +159,18 @@ static void suspend_port(struct core *core, struct world_lb_port *lb_port,
                 lb_outlier_suspension_text(cause));
 }
 
+bool lb_outliers_affect_router(const struct world_lb_port *lb_port,
+                               const struct world_router *router)
+{
+    return lb_port->router->group_leader == router->group_leader &&
+           !(lb_port->registry && lb_port->registry->settings.cache.is_auxiliary);
+}
+
 bool lb_outliers_is_outlier(const struct world *world, const struct world_router *router,
                             size_t node_index)
 {
     for (size_t i = 0; i < world->lb_port_count; i++)
-        if (world->lb_ports[i].router->group_leader == router->group_leader &&
+        if (lb_outliers_affect_router(&world->lb_ports[i], router) &&
             node_index < world->lb_ports[i].node_count &&
             world->lb_ports[i].outliers.nodes[node_index].verdict.cause != LB_OUTLIER_NONE)
             return true;
@@ -174,7 +181,7 @@ bool lb_outliers_may_preempt(const struct world *world, const struct world_route
                              size_t node_index)
 {
     for (size_t i = 0; i < world->lb_port_count; i++)
-        if (world->lb_ports[i].router->group_leader == router->group_leader &&
+        if (lb_outliers_affect_router(&world->lb_ports[i], router) &&
             node_index < world->lb_ports[i].node_count &&
             world->lb_ports[i].nodes[node_index].port_status.quality.handover_blocked_s > 0)
             return false;

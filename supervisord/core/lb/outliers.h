@@ -34,4 +34,8 @@ bool lb_outliers_is_outlier(const struct world *world, const struct world_router
 bool lb_outliers_may_preempt(const struct world *world, const struct world_router *router,
                              size_t node_index);
 
+/* Whether the port's outliers count for the choice of the router's Active node. */
+bool lb_outliers_affect_router(const struct world_lb_port *lb_port,
+                               const struct world_router *router);
+
 #endif

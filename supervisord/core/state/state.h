@@ -91,6 +91,7 @@ struct core {
     struct bundle_replication *bundles;
     struct filter_link *filter_link;
     struct gc_coordinator *gc_coordinator;
+    struct gc_trimmer *gc_trimmer;
     struct issuer_link *issuer_link; /* NULL if the issuer's user does not exist. */
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */
     struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];

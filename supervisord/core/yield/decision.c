@@ -28,7 +28,7 @@ static void collect_group_results(const struct world *world, const struct world_
                                   struct world_client_port_results *worst, struct monotime now)
 {
     for (size_t i = 0; i < world->registry_count; i++) {
-        if (!world_sync_group_has_registry(router, world->registries[i]))
+        if (!world_sync_group_needs_registry(router, world->registries[i]))
             continue;
         const struct world_client_ports ports =
             world_client_ports_list(world, world->registries[i]);
@@ -115,7 +115,7 @@ static bool has_store_on_nodes(const struct world *world, const struct world_rou
 {
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->settings.store.is_on_nodes &&
-            world_sync_group_has_registry(router, world->registries[i]))
+            world_sync_group_needs_registry(router, world->registries[i]))
             return true;
     return false;
 }

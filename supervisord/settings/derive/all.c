@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "supervisord/settings/derive/cache.h"
 
 #define FIRST_NODE_DEFAULT_PRIORITY 150
 #define DEFAULT_PRIORITY_STEP       10
@@ -124,6 +125,7 @@ void settings_all_fill_defaults(struct defaults_context *defaults)
     settings_router_mark_vrid_clashes(settings);
     for (size_t i = 0; i < settings->registry_count; i++)
         settings_registry_fill_defaults(defaults, i);
+    settings_cache_mark_auxiliary(settings);
     settings_probes_add_gateway_ping(defaults);
     for (size_t i = 0; i < settings->probe_count; i++)
         settings_probe_keys_fill_defaults(defaults, &settings->probes[i]);

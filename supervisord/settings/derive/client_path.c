@@ -131,6 +131,9 @@ void settings_client_path_derive(struct defaults_context *defaults,
         cluster_state_is(registry, CLI_STATE_SECOND_SITE) ||
         cluster_state_is(registry, CLI_STATE_ADOPTION))
         return;
+    if (settings_cache_is_managed(
+            &registry->cache)) /* The first registry's probes check the name. */
+        return;
     if (registry->is_behind_proxy || registry->public_name[0] != '\0')
         add_public_probes(defaults, registry, info);
 }

@@ -45,10 +45,11 @@ static const char *add_lb_port(struct settings *settings, const struct settings_
  * request. With filesystem storage, an explicit `share = true` declares that all nodes mount the
  * same directory.
  */
-static const char *find_load_balancing_problem(const struct registry_config_info *info,
+static const char *find_load_balancing_problem(const struct settings_registry *registry,
+                                               const struct registry_config_info *info,
                                                bool is_lb_explicit)
 {
-    if (info->is_pull_through_cache)
+    if (info->is_pull_through_cache && !settings_cache_is_managed(&registry->cache))
         return "it is a pull-through cache, and each instance expires cached blobs independently";
     if (strcmp(info->storage_driver, "inmemory") == 0)
         return "it stores images in memory";
@@ -102,6 +103,17 @@ static void disable_blob_descriptor_cache(struct defaults_context *defaults,
                           registry->params.config_path);
 }
 
+/* A cache's own probe reads no storage, but the first registry's does. */
+static const char *get_storage_check(const struct settings *settings,
+                                     const struct settings_registry *registry)
+{
+    const struct settings_registry *first = settings->registries;
+
+    return settings_cache_is_managed(&registry->cache) && first->mode == RUN_MODE_ACTIVE_ACTIVE
+               ? first->readiness_probe
+               : "";
+}
+
 void settings_lb_add_registry_port(struct defaults_context *defaults,
                                    struct settings_registry *registry,
                                    const struct registry_config_info *info)
@@ -114,8 +126,10 @@ void settings_lb_add_registry_port(struct defaults_context *defaults,
     if (registry->mode != RUN_MODE_ACTIVE_ACTIVE ||
         (is_lb_explicit && !registry->is_load_balanced) || defaults->settings->node_count < 2)
         return;
-    const char *reason = find_load_balancing_problem(info, is_lb_explicit);
-    reason = reason ? reason : add_registry_port(defaults->settings, registry, info->port, "");
+    const char *reason = find_load_balancing_problem(registry, info, is_lb_explicit);
+    reason = reason ? reason
+                    : add_registry_port(defaults->settings, registry, info->port,
+                                        get_storage_check(defaults->settings, registry));
     if (reason)
         report_config_warning(
             defaults, registry->params.config_path,

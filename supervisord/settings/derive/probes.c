@@ -507,7 +507,7 @@ static void add_store_health_probes(const struct registry_probe_context *context
         add_health_url_probe(context, kind);
 }
 
-/* Adds a probe that connects to the upstream registry of a pull-through cache. */
+/* Adds a probe that connects to the upstream of a pull-through cache, or to its HTTP proxy. */
 static void add_upstream_probe(const struct registry_probe_context *context,
                                char ret_name[PROBE_NAME_BYTES])
 {
@@ -522,8 +522,11 @@ static void add_upstream_probe(const struct registry_probe_context *context,
                                      .interval_ns = UPSTREAM_PROBE_INTERVAL_NS,
                                      .timeout_ns = UPSTREAM_PROBE_TIMEOUT_NS};
 
-        format_url(probe.url, "tcp", upstream->host,
-                   upstream->port != 0 ? upstream->port : upstream->default_port);
+        if (info->upstream.proxy_host[0] != '\0')
+            format_url(probe.url, "tcp", info->upstream.proxy_host, info->upstream.proxy_port);
+        else
+            format_url(probe.url, "tcp", upstream->host,
+                       upstream->port != 0 ? upstream->port : upstream->default_port);
         if (upstream->kind != REGISTRY_ENDPOINT_UPSTREAM_REGISTRY ||
             probe_request_validate_url(&probe) != NULL)
             continue;
@@ -615,9 +618,11 @@ static void configure_read_probe(const struct registry_probe_context *context,
         probe->status_ranges[0] =
             (struct probe_status_range){V2_API_HTTP_STATUS_MIN, V2_API_HTTP_STATUS_MAX};
         path = "/v2/";
-        warn_about_config(
-            context, "configures a pull-through cache, so the registry's probe only requests /v2/ "
-                     "and does not test the storage");
+        if (!settings_cache_is_managed(&context->registry->cache))
+            warn_about_config(
+                context,
+                "configures a pull-through cache, so the registry's probe only requests /v2/ "
+                "and does not test the storage");
     } else {
         probe->type = PROBE_TYPE_REGISTRY;
         snprintf(probe->storage_probe_name, sizeof(probe->storage_probe_name), "%s",
@@ -672,7 +677,7 @@ static void add_read_probe(const struct registry_probe_context *context,
     }
     memcpy(registry->readiness_probe, probe.name, sizeof(registry->readiness_probe));
     defaults_record_origin(defaults, registry, "ready", "the registry's read probe");
-    if (router)
+    if (router && !settings_cache_is_managed(&registry->cache))
         add_required_probe(defaults, router, probe.name);
 }
 
@@ -720,7 +725,8 @@ void settings_probes_add_for_backends(struct defaults_context *defaults,
 {
     struct registry_probe_context context = {defaults, registry, info, ""};
 
-    add_store_health_probes(&context);
+    if (!settings_cache_is_managed(&registry->cache))
+        add_store_health_probes(&context);
     add_upstream_probe(&context, registry->upstream_probe_name);
     add_redis_probes(&context);
 }

@@ -10,6 +10,7 @@
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_version.h"
+#include "supervisord/settings/derive/cache.h"
 #include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/syntax/value_origin.h"
 
@@ -437,6 +438,8 @@ static void apply_registry_info(struct defaults_context *defaults,
     check_login(defaults, registry, info);
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
+    registry->cache.upstream = info->upstream;
+    memcpy(registry->cache.tls_key_path, info->key_path, sizeof(registry->cache.tls_key_path));
     cluster_state_copy_marks(registry, info);
     registry->is_cache_disabled = info->has_inmemory_cache && !info->is_pull_through_cache &&
                                   (strcmp(info->storage_driver, "s3") == 0 ||
@@ -459,12 +462,16 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_endpoints_check_reachability(defaults, registry, info);
     settings_files_check_readable(defaults, registry, info);
     settings_listen_check_address(defaults, registry, info);
-    warn_local_storage(defaults, registry, info);
+    if (!settings_cache_is_managed(&registry->cache))
+        warn_local_storage(defaults, registry, info);
     warn_duplicate_config_path(defaults, registry);
     set_default_credentials(defaults, registry, info);
     settings_roles_derive(defaults, registry, info);
     warn_about_standby_cache(defaults, registry);
-    settings_store_fill_defaults(defaults, registry, info);
+    if (settings_cache_is_managed(&registry->cache))
+        settings_cache_derive_managed(defaults, registry, info);
+    else
+        settings_store_fill_defaults(defaults, registry, info);
     settings_probes_add_for_backends(defaults, registry, info);
     settings_probes_add_readiness_probe(defaults, registry, info,
                                         settings_storage_probes_generate(defaults, registry, info));
@@ -525,6 +532,7 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     set_default_user(defaults, registry);
     check_allowed_networks(defaults, &registry->allowed_networks);
     derive_schedules(defaults, registry);
+    settings_cache_fill_defaults(defaults, registry);
     derive_backup(defaults->settings->origins, &registry->backup);
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);

@@ -231,7 +231,8 @@ const char *settings_storage_probes_generate(struct defaults_context *defaults,
                                              const struct settings_registry *registry,
                                              const struct registry_config_info *info)
 {
-    if (defaults_has_configured_probe(defaults, PROBE_TYPE_S3))
+    if (defaults_has_configured_probe(defaults, PROBE_TYPE_S3) ||
+        settings_cache_is_managed(&registry->cache))
         return "";
     if (strncmp(info->storage_driver, "s3", 2) == 0)
         return add_bucket_probes(defaults, registry, info);

@@ -19,6 +19,7 @@
 #include "registry-launcher/params.h"
 #include "supervisord/policy/run_policy.h"
 #include "supervisord/settings/model/backup.h"
+#include "supervisord/settings/model/cache.h"
 #include "supervisord/settings/model/gc.h"
 #include "supervisord/settings/model/host_ops.h"
 #include "supervisord/settings/model/store.h"
@@ -233,6 +234,7 @@ struct settings_registry {
     struct settings_gc gc;
     struct settings_backup backup;
     struct settings_store store;
+    struct settings_cache cache;
     uint16_t local_files_bytes;
     /* Files that are specific to this node and are not replicated to other nodes. */
     char local_files[REGISTRY_STRING_LIST_BYTES];

@@ -40,7 +40,11 @@ static int check_storage_is_supported(const struct registry_storage *storage,
 {
     const bool needs_cache = job->task == GC_TASK_COLLECT || !job->dry_run;
 
-    if (storage->is_pull_through_cache && !gc_message_is_inventory(job))
+    if (gc_message_is_eviction(job) && !storage->is_pull_through_cache)
+        return err_set(err, ENOTSUP,
+                       "cache_size_mib is set, but the registry is no pull-through cache");
+    if (storage->is_pull_through_cache && !gc_message_is_inventory(job) &&
+        !gc_message_is_eviction(job))
         return err_set(err, ENOTSUP,
                        "the registry is a pull-through cache, which removes its blobs itself");
     if (storage->inaccessible_reason[0] != '\0')
@@ -141,7 +145,11 @@ static bool is_directory_unused(const struct registry_storage *config)
                  ? open(config->directory, O_PATH | O_DIRECTORY | O_CLOEXEC)
                  : -1;
 
-    return fd >= 0 && faccessat(fd, "docker/registry/v2", F_OK, 0) < 0 && errno == ENOENT;
+    /* A cache also creates the directory itself. */
+    if (fd < 0)
+        return config->driver == REGISTRY_STORAGE_FILESYSTEM && config->is_pull_through_cache &&
+               errno == ENOENT;
+    return faccessat(fd, "docker/registry/v2", F_OK, 0) < 0 && errno == ENOENT;
 }
 
 /* Returns true if the job fails unless the storage has certain content. */

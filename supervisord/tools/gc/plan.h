@@ -177,6 +177,8 @@ struct gc_blob {
     uint64_t size_bytes;
     int64_t written_ns; /* Latest write time of the blob's data and links. */
     int64_t data_written_ns, data_changed_ns;
+    int64_t
+        used_ns; /* In a cache, the latest use of any image with this blob; see eviction/lru.h. */
     /* The cause of GC_CHECKSUM_UNREADABLE; NULL if two reads returned different data. */
     struct store_read_failure *read_failure;
     uint64_t checksum_prefix; /* First bytes of the SHA-256 that was last computed from the data. */

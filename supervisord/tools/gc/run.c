@@ -6,6 +6,7 @@
 
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
+#include "supervisord/tools/gc/eviction/eviction.h"
 #include "supervisord/tools/gc/inventory/cache.h"
 #include "supervisord/tools/gc/inventory/scan.h"
 #include "supervisord/tools/gc/lease.h"
@@ -286,6 +287,8 @@ static int run_task(struct gc_run *gc_run)
         r = gc_redis_evict_blobs(gc_run, NULL, 0);
     if (r == 0)
         r = gc_run->store->driver->detect_properties(gc_run->store);
+    if (r == 0 && gc_message_is_eviction(job))
+        return gc_eviction_run(gc_run);
     /* Before the lock, because a stale replica also lists the claims of finished runs. */
     if (r == 0 && !job->dry_run && (job->task == GC_TASK_COLLECT || job->task == GC_TASK_VERIFY))
         r = gc_lease_check_replicas(gc_run);
@@ -347,7 +350,7 @@ int gc_run_execute(int socket, const struct gc_job *job, struct store *store,
         (void)gc_channel_send_request(&gc_run, GC_REQUEST_END_REMOVAL, 0, &(struct err){""});
     if (r == 0)
         r = save_removal_log(&gc_run);
-    if (r == 0 && job->task == GC_TASK_COLLECT && !job->dry_run)
+    if (r == 0 && job->task == GC_TASK_COLLECT && !job->dry_run && !gc_message_is_eviction(job))
         gc_inventory_cache_save(&gc_run.mark);
     gc_removal_log_close(&gc_run.removal_log);
     report->request_count = store->request_count;

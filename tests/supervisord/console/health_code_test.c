@@ -423,6 +423,16 @@ static bool inject_registry_fault(int code)
 static bool inject_registry_config_fault(int code)
 {
     switch (code) {
+    case HEALTH_CODE_CACHE_SIZE:
+    case HEALTH_CODE_CACHE_UNTRIMMED:
+    case HEALTH_CODE_CACHE_GIVES_WAY:
+        registry->settings.cache =
+            (struct settings_cache){.size_mib = 1024, .upstream.origin = "https://a.example"};
+        if (code == HEALTH_CODE_CACHE_UNTRIMMED)
+            SET_TEXT(registry->cache.error, "node n2 is unreachable");
+        if (code == HEALTH_CODE_CACHE_GIVES_WAY)
+            registry->space.worst_level = FREE_SPACE_FULL;
+        return true;
     case HEALTH_CODE_REGISTRY_FILES_UNREADABLE:
         SET_TEXT(registry->status.config_read_error, "permission denied");
         return true;

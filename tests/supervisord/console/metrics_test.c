@@ -187,6 +187,8 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
                           .largest_repositories = {{"a/b", 3, 900, 500, 1000 * NS_PER_S}},
                           .largest_repository_count = 1}))
 DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
+DEFINE_CHANGE(cache, (REGISTRY.cache.size_mib = REGISTRY.cache.measured_s = 1,
+                      REGISTRY.settings.cache.size_mib = 2))
 DEFINE_CHANGE(backup, REGISTRY.backup.success_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(certificate, (fixture.probes.states[3].certificate_expiry_s = 2000,
@@ -454,6 +456,9 @@ static const struct {
     {"regha_gc_unfinished", change_unfinished, "regha_gc_unfinished{registry=\"registry\"} 0",
      "regha_gc_unfinished{registry=\"registry\"} 1"},
     {"regha_gc_stored_bytes", change_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
+    {"regha_cache_bytes", change_cache, NULL, "regha_cache_bytes{registry=\"registry\"} 1048576"},
+    {"regha_cache_limit_bytes", change_cache, NULL,
+     "regha_cache_limit_bytes{registry=\"registry\"} 2097152"},
     {"regha_gc_garbage_bytes", change_gc, NULL,
      "regha_gc_garbage_bytes{registry=\"registry\"} 300"},
     {"regha_gc_longest_close_seconds", change_gc, NULL,

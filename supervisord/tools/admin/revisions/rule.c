@@ -52,6 +52,7 @@ static const struct row {
     {"registries.", ADMIN_RULE_RESTORE,
      "mode share ready start_timeout drain_timeout stall_timeout handover publish bundle_wait "
      "on_transition"},
+    {"registries.", ADMIN_RULE_KEEP, "cache_size_mib"},
     {"registries.restart.", ADMIN_RULE_RESTORE, "budget window first max"},
     {"registries.gc.", ADMIN_RULE_KEEP, "consistent_listing"},
     {"registries.gc.", ADMIN_RULE_RESTORE,
@@ -117,7 +118,7 @@ static const struct site_row {
     {"/etc/regha/", ADMIN_SITE_OWN, "storage-ca.crt"},
 
     /* Backup and deletion. */
-    {"registries.", ADMIN_SITE_OWN, "backup gc"},
+    {"registries.", ADMIN_SITE_OWN, "backup gc cache_size_mib"},
 };
 
 /* Returns the rest of `key`, or NULL if it does not start with `pattern`. HTTP headers have any case. */
