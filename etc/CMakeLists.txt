@@ -23,6 +23,8 @@ install(FILES sysctl.d/50-regha.conf DESTINATION /usr/lib/sysctl.d)
 install(FILES polkit/50-regha.rules DESTINATION /usr/share/polkit-1/rules.d)
 install(FILES polkit/regha.pkla DESTINATION lib/regha)
 install(PROGRAMS restart-programs DESTINATION lib/regha)
+install(PROGRAMS cache-login DESTINATION lib/regha)
+configure_file(cache-login ${CMAKE_BINARY_DIR}/bin/cache-login COPYONLY) # regha-admin looks for it beside itself.
 install(PROGRAMS systemd/regha-credentials systemd/regha-registry-slots DESTINATION /usr/lib/systemd/system-generators)
 install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

@@ -16,6 +16,7 @@ import kubelet
 import real_clients
 import recipe
 import registry
+import upstream
 import web_interface
 from machine import LabError
 
@@ -32,5 +33,6 @@ __all__ = [
     "real_clients",
     "recipe",
     "registry",
+    "upstream",
     "web_interface",
 ]

@@ -53,6 +53,7 @@ add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/import/program_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR}/tests/golden/import)
 set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/admin/ca admin)
+regha_test(supervisord/admin/cache admin)
 regha_test(supervisord/admin/certbot admin)
 regha_test(supervisord/admin/htpasswd admin)
 regha_test(supervisord/admin/import admin)

@@ -105,6 +105,16 @@ const struct cli_state_rules cli_state_for_move = {{
         "a second site needs no move: change its storage with `reghactl setup`, and repeat `reghactl backup follow`",
 }};
 
+/* A cache takes the registry's storage and certificate, which these operations replace. */
+const struct cli_state_rules cli_state_for_cache_add = {{
+    [CLI_STATE_ADOPTION] = ADOPTION_UNFINISHED,
+    [CLI_STATE_TAKEOVER] = "reghactl setup --adopt is not finished",
+    [CLI_STATE_MOVE] = "reghactl store move is not finished",
+    [CLI_STATE_REBUILD] = ALLOWED,
+    [CLI_STATE_DRILL] = ALLOWED,
+    [CLI_STATE_SECOND_SITE] = ALLOWED,
+}};
+
 /* After a rebuild, the former cluster may still use the store, with newer retention rules. */
 const struct cli_state_rules cli_state_for_scheduled_gc = {{
     [CLI_STATE_ADOPTION] = "reghactl adopt is not finished",

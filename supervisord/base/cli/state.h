@@ -28,7 +28,7 @@ struct cli_state_rules {
 extern const struct cli_state_rules cli_state_any, cli_state_for_backup, cli_state_for_backup_init,
     cli_state_for_backup_check, cli_state_for_backup_prune, cli_state_for_follow,
     cli_state_for_promote, cli_state_for_demote, cli_state_for_restore, cli_state_for_move,
-    cli_state_for_scheduled_gc;
+    cli_state_for_cache_add, cli_state_for_scheduled_gc;
 
 const char *cli_state_get_name(enum cli_state state);
 

@@ -21,6 +21,9 @@
 #include "supervisord/settings/node_programs.h"
 #include "supervisord/tools/admin/backup/backup.h"
 #include "supervisord/tools/admin/backup/restore.h"
+#include "supervisord/tools/admin/cache/add.h"
+#include "supervisord/tools/admin/cache/list.h"
+#include "supervisord/tools/admin/cache/remove.h"
 #include "supervisord/tools/admin/certbot/command.h"
 #include "supervisord/tools/admin/change/apply.h"
 #include "supervisord/tools/admin/change/cluster_state.h"
@@ -122,6 +125,9 @@ static const struct {
     {"key rotate", admin_key_run},
     {"registry upgrade", admin_registry_command_upgrade},
     {"registry downgrade", admin_registry_command_downgrade},
+    {"cache add", admin_cache_add_run},
+    {"cache list", admin_cache_list_run},
+    {"cache remove", admin_cache_remove_run},
     {"revision list", admin_revision_list},
     {"revision diff", admin_revision_diff},
     {"revision restore", admin_revision_restore},

@@ -35,6 +35,11 @@ int setup_move_check_options(const struct setup_machine *machine,
         return err_set(err, EINVAL, SETUP_MOVE_NO_REGISTRY_TEXT);
     if (cluster_state_check(&machine->settings->registries[0], &cli_state_for_move, err) < 0)
         return -EPERM;
+    if (settings_find_managed_cache(machine->settings))
+        return err_set(
+            err, EPERM,
+            "caches do not move; run `reghactl cache remove %s` first, and add it again afterwards",
+            settings_find_managed_cache(machine->settings)->params.name);
     if (settings_is_local_node_witness(machine->settings))
         return err_set(err, EPERM, "a witness has no storage; run this on another node");
     if (machine->settings->node_count > 1 && !admin_shared_is_enabled())

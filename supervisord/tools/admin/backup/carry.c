@@ -6,6 +6,7 @@
 #include <json.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/revisions/flatten.h"
@@ -52,11 +53,29 @@ static int compare(struct comparison *comparison, struct err *err)
     return r;
 }
 
+/* Each site has its own caches, whose files are named NAME-*. One has the upstream's login. */
+static bool is_file_of_cache(const struct admin_target *site, const char *path)
+{
+    char prefix[PATH_MAX];
+
+    for (size_t i = 0; i < site->settings->registry_count; i++) {
+        const struct admin_target cache = {.settings = site->settings,
+                                           .registry = &site->settings->registries[i]};
+
+        if (settings_cache_is_managed(&cache.registry->cache) &&
+            string_has_prefix(path, admin_target_format_path(&cache, "", prefix)))
+            return true;
+    }
+    return false;
+}
+
 static enum admin_site_rule find_rule(const struct comparison *comparison, const char *key)
 {
     const struct admin_target *target = comparison->target;
     const enum admin_site_rule rule = admin_plan_find_site_rule(&comparison->plan, key);
 
+    if (rule == ADMIN_SITE_CARRY && is_file_of_cache(comparison->source, key))
+        return ADMIN_SITE_OWN;
     if (rule == ADMIN_SITE_CARRY && key[0] == '/' &&
         (!admin_disk_is_writable_path(target->settings, key) ||
          admin_flatten_is_included(&target->change->files, key)))

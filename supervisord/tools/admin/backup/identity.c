@@ -9,6 +9,7 @@
 #include "base/string_list.h"
 #include "supervisord/tools/admin/backup/adoption.h"
 #include "supervisord/tools/admin/config/networks.h"
+#include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
@@ -21,11 +22,12 @@ int admin_identity_open(struct admin_identity *identity, const struct admin_save
     CLEANUP(admin_certificate_free)
     struct admin_certificate_files files = {.is_from_own_ca = false};
     struct admin_target *source = &identity->source;
-    const bool has_several = saved->config->settings->registry_count > 1;
+    const char *only_name =
+        admin_stage_find_default_registry(&saved->config->files, saved->config->settings);
     int r = admin_change_begin_in_memory(call, &saved->config->files, &source->change, err);
 
     if (r == 0)
-        r = admin_target_open(source->change, has_several ? registry_name : NULL, source, err);
+        r = admin_target_open(source->change, only_name ? only_name : registry_name, source, err);
     if (r == 0)
         r = admin_adoption_end_in_saved(source, err);
     if (r == 0)

@@ -11,6 +11,7 @@
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/saved.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/backup/baseline.h"
 
 #define DEFAULT_INTERVAL "24h"
@@ -153,9 +154,10 @@ static int load_saved_settings(struct admin_backup_task *task, const char *recov
                              "%s; with --force, this cluster's own rules prune the snapshots",
                              task->err->text);
     const struct settings *settings = saved.config->settings;
+    const char *only_name = admin_stage_find_default_registry(&saved.config->files, settings);
+    const char *name = only_name ? only_name : task->store.registry->params.name;
     for (size_t i = 0; i < settings->registry_count; i++)
-        if (settings->registry_count == 1 ||
-            strcmp(settings->registries[i].params.name, task->store.registry->params.name) == 0)
+        if (strcmp(settings->registries[i].params.name, name) == 0)
             task->saved_settings = settings->registries[i].backup;
     return 0;
 }

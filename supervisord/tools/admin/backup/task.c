@@ -38,6 +38,8 @@ static int select_registry(struct admin_backup_task *task)
     const struct settings *settings = task->settings;
     const char *name = task->registry_name;
 
+    if (!name)
+        name = admin_stage_find_default_registry(&task->change->files, settings);
     if (!name && settings->registry_count > 1)
         return err_set(task->err, EINVAL,
                        "there are several registries: select one with --registry NAME");

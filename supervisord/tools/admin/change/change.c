@@ -9,6 +9,7 @@
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/cluster/retired.h"
+#include "supervisord/tools/admin/cache/follow.h"
 #include "supervisord/tools/admin/change/local.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/backup_reach.h"
@@ -393,6 +394,18 @@ static int commit_shared(struct admin_change *change, const struct settings *set
     return r;
 }
 
+static int validate_with_caches(struct admin_change *change, struct settings **ret_settings,
+                                struct err *err)
+{
+    const struct admin_cache_follow follow = {&change->base, change->settings, &change->files,
+                                              change->arena};
+    int r = admin_cache_follow_update(&follow, change->call->out, err);
+
+    if (r == 0)
+        r = admin_stage_validate(&change->files, change->call->out, ret_settings, err);
+    return r < 0 ? r : admin_cache_follow_check(&change->files, *ret_settings, err);
+}
+
 int admin_change_commit(struct admin_change *change, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
@@ -400,7 +413,7 @@ int admin_change_commit(struct admin_change *change, struct err *err)
     const struct admin_certificate_check check = {call, &change->base, &change->files,
                                                   change->arena,
                                                   change->public_name || change->default_name};
-    int r = admin_stage_validate(&change->files, call->out, &settings, err);
+    int r = validate_with_caches(change, &settings, err);
 
     if (r == 0)
         r = admin_certificate_check_run(&check, settings, err);

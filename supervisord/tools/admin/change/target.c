@@ -52,6 +52,19 @@ void admin_target_close(struct admin_target *target)
     target->registry = NULL;
 }
 
+static int open_selected(const char *name, struct admin_target *target, struct err *err)
+{
+    struct admin_change *change = target->change;
+
+    if (!name)
+        name = admin_stage_find_default_registry(&change->files, change->settings);
+    const int r = admin_target_open(change, name, target, err);
+    if (r == 0 && !name && target->settings->registry_count > 1)
+        return err_set(err, EINVAL,
+                       "there are several registries: select one with --registry NAME");
+    return r;
+}
+
 int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
                      const void *argument, struct err *err)
 {
@@ -64,10 +77,7 @@ int admin_target_run(struct admin_call *call, const char *name, admin_target_han
         if (r == 0)
             r = admin_change_check_confirmed(target.change, err);
         if (r == 0)
-            r = admin_target_open(target.change, name, &target, err);
-        if (r == 0 && !name && target.settings->registry_count > 1)
-            r = err_set(err, EINVAL,
-                        "there are several registries: select one with --registry NAME");
+            r = open_selected(name, &target, err);
         if (r == 0) {
             target.change->needs_current_files = true;
             r = handler(&target, argument, err);

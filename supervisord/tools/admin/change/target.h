@@ -29,7 +29,7 @@ typedef int admin_target_handler(struct admin_target *target, const void *argume
 
 /*
  * Calls `handler` with the target in a new change, and again if another node's change came first.
- * `name` may be NULL only if there is a single registry.
+ * `name` may be NULL only if there is a single registry, apart from caches.
  */
 int admin_target_run(struct admin_call *call, const char *name, admin_target_handler *handler,
                      const void *argument, struct err *err);

@@ -73,6 +73,27 @@ int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
     return r == 0 ? 0 : -EINVAL;
 }
 
+const char *admin_stage_find_default_registry(const struct admin_snapshot *snapshot,
+                                              const struct settings *settings)
+{
+    const char *name = NULL;
+
+    for (size_t i = 0; settings && i < settings->registry_count; i++) {
+        const struct registry_params *params = &settings->registries[i].params;
+        struct registry_config_info info;
+        struct err ignored_err;
+
+        if (settings->registry_count > 1 &&
+            admin_stage_parse_registry(snapshot, params, &info, &ignored_err) == 0 &&
+            info.is_pull_through_cache)
+            continue;
+        if (name)
+            return NULL;
+        name = params->name;
+    }
+    return name;
+}
+
 /* Host callbacks. */
 
 static int get_registry_info(void *owner, const struct registry_params *params,

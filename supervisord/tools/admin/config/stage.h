@@ -29,6 +29,10 @@ int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
                               struct registry_config_info *ret_info,
                               struct registry_storage *ret_storage, struct err *err);
 
+/* Returns the name of the only registry, or of the only one that is no cache; otherwise NULL. */
+const char *admin_stage_find_default_registry(const struct admin_snapshot *snapshot,
+                                              const struct settings *settings);
+
 /* Adds the internal entry with the bundle that regha-launcher would build from the snapshot. */
 int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
                            const struct registry_params *params, struct err *err);

@@ -260,7 +260,7 @@ int admin_api_create_bucket(const struct admin_api *api, const struct admin_api_
     snprintf(text, sizeof(text), "GetKeyInfo?id=%s", bucket->access_key);
     int r = admin_api_call(api, text, NULL, NULL, err);
     snprintf(text, sizeof(text),
-             "{\"name\":\"registry\",\"accessKeyId\":\"%s\",\"secretAccessKey\":\"%s\"}",
+             "{\"name\":\"%s\",\"accessKeyId\":\"%s\",\"secretAccessKey\":\"%s\"}", bucket->name,
              bucket->access_key, bucket->secret_key);
     if (r == -ENOENT)
         r = admin_api_call(api, "ImportKey", text, NULL, err);
@@ -278,4 +278,48 @@ int admin_api_create_bucket(const struct admin_api *api, const struct admin_api_
              "\"write\":true}}",
              admin_reader_get_text(info, "id"), bucket->access_key);
     return r < 0 ? r : admin_api_call(api, "AllowBucketKey", text, NULL, err);
+}
+
+int admin_api_find_bucket(const struct admin_api *api, const char *name, struct err *err)
+{
+    return get_bucket(api, name, NULL, err);
+}
+
+static int delete_object(const struct admin_api *api, const char *call, struct json_object *object,
+                         struct err *err)
+{
+    const char *id = admin_reader_get_text(object, "id");
+    char line[ADMIN_API_CALL_BYTES];
+
+    if (!is_plain_word(id))
+        return err_set(err, EPROTO, "Garage reports no ID for %s", call);
+    snprintf(line, sizeof(line), "%s?id=%s", call, id);
+    return admin_api_call(api, line, "", NULL, err);
+}
+
+int admin_api_delete_keys(const struct admin_api *api, const char *bucket, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *keys = NULL;
+    int r = admin_api_call(api, "ListKeys", NULL, &keys, err);
+
+    for (size_t i = 0; r == 0 && i < admin_reader_count(keys); i++) {
+        struct json_object *key = json_object_array_get_idx(keys, i);
+
+        if (strcmp(admin_reader_get_text(key, "name"), bucket) == 0)
+            r = delete_object(api, "DeleteKey", key, err);
+    }
+    return r;
+}
+
+int admin_api_delete_bucket(const struct admin_api *api, const char *name, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
+    char body[ADMIN_API_CALL_BYTES];
+    int r = get_bucket(api, name, &info, err);
+
+    snprintf(body, sizeof(body), "{\"bucketId\":\"%.64s\",\"olderThanSecs\":0}",
+             admin_reader_get_text(info, "id"));
+    if (r == 0)
+        r = admin_api_call(api, "CleanupIncompleteUploads", body, NULL, err);
+    return r < 0 ? r : delete_object(api, "DeleteBucket", info, err);
 }

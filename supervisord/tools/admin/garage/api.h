@@ -63,4 +63,13 @@ struct admin_api_bucket {
 int admin_api_create_bucket(const struct admin_api *api, const struct admin_api_bucket *bucket,
                             struct err *err);
 
+/* Returns 0 if the bucket exists. */
+int admin_api_find_bucket(const struct admin_api *api, const char *name, struct err *err);
+
+/* Deletes the keys that admin_api_create_bucket() has created for the bucket. */
+int admin_api_delete_keys(const struct admin_api *api, const char *bucket, struct err *err);
+
+/* Fails unless the bucket is empty. */
+int admin_api_delete_bucket(const struct admin_api *api, const char *name, struct err *err);
+
 #endif

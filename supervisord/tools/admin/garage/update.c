@@ -10,6 +10,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
+#include "supervisord/tools/admin/cache/contents.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
@@ -124,6 +125,8 @@ static int finish(struct update *update, struct err *err)
     struct admin_layout_record record = update->files.record;
     int r = record.needs_bucket ? admin_api_create_bucket(&update->files.api, &bucket, err) : 0;
 
+    if (r == 0 && record.needs_bucket)
+        r = admin_cache_contents_create_saved_buckets(update->call->out, err);
     if (r == 0 && update->status.version > 1)
         r = admin_resync_run(&update->files.api, &update->status, update->call->out, err);
     /* Only a server that is about to be switched off can still have such a block. */

@@ -23,6 +23,7 @@ enum step {
     S3_KEY,
     DIRECTORY,
     BACKUP,
+    CACHES,
     OTHER,
     STEP_COUNT
 };
@@ -53,6 +54,8 @@ static const char *const texts[STEP_COUNT] = {
     [BACKUP] =
         "Backup: end the machine's access to its directory, or give its bucket a new key and "
         "repeat `reghactl backup init` with --force. Keep the old recovery key too.",
+    [CACHES] =
+        "Caches: change their passwords at the upstreams, then run `reghactl cache remove` and `reghactl cache add` for each. They get new S3 keys and users, and start empty.",
     [OTHER] = "Secrets that you added to config.yml or " ADMIN_CREDENTIALS_DIR ": change them and "
               "run `reghactl apply`. A new http.secret fails the uploads in progress.",
 };
@@ -75,7 +78,9 @@ static void find_steps(struct admin_change *change, bool is_needed[STEP_COUNT])
         struct registry_storage storage;
         struct err ignored_err;
 
-        if (admin_stage_parse_storage(files, &registry->params, &info, &storage, &ignored_err) < 0)
+        is_needed[CACHES] |= settings_cache_is_managed(&registry->cache);
+        if (settings_cache_is_managed(&registry->cache) ||
+            admin_stage_parse_storage(files, &registry->params, &info, &storage, &ignored_err) < 0)
             continue;
         if (admin_target_open(change, registry->params.name, &target, &ignored_err) == 0)
             (void)admin_certificate_load(&target, &pair, &ignored_err);

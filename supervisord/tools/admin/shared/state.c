@@ -16,6 +16,7 @@
 #include "base/strbuf.h"
 #include "supervisord/cluster/join_server.h"
 #include "supervisord/settings/renewal_report.h"
+#include "supervisord/tools/admin/cache/bundles.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
@@ -500,6 +501,8 @@ int admin_state_install(struct admin_state *state, const struct admin_generation
     if (admin_snapshot_differs(&next.replaced, files, ADMIN_CERTBOT_DIR "/"))
         for (size_t i = 0; i < settings->registry_count; i++)
             renewal_report_remove(settings->registries[i].params.name);
+    if (state->settings && !state->is_joining)
+        admin_cache_bundles_forget(state->settings, settings);
     if (was_installing)
         keep_unwritten_versions(&state->generation, &next);
     next.flags |= ADMIN_GENERATION_INSTALLING;

@@ -30,7 +30,7 @@ void admin_client_print_ca(const char *ca_certificate, const char *next_certific
 }
 
 /* An operator who uses sudo on the node probably uses it on the clients too. */
-static const char *get_sudo_prefix(void)
+const char *admin_client_get_sudo(void)
 {
     return getenv("SUDO_USER") ? "sudo " : "";
 }
@@ -40,7 +40,7 @@ static void print_hosts_command(const struct admin_client_registry *registry, FI
     fprintf(out,
             "# Unless DNS has the name, add it to /etc/hosts. Correct an outdated entry by hand:\n"
             "getent hosts %s || printf '\\n%s %s\\n' | %stee -a /etc/hosts\n",
-            registry->host, registry->address, registry->host, get_sudo_prefix());
+            registry->host, registry->address, registry->host, admin_client_get_sudo());
 }
 
 static void print_system_trust_commands(const char *authority,
@@ -63,7 +63,7 @@ static void print_system_trust_commands(const char *authority,
             "update=update-ca-trust\n"
             "%sinstall -D -m 644 \"/etc/docker/certs.d/%s/ca.crt\" \"$store/regha-%s.crt\"\n"
             "%s$update\n",
-            get_sudo_prefix(), authority, host, get_sudo_prefix());
+            admin_client_get_sudo(), authority, host, admin_client_get_sudo());
 }
 
 /* By default the docker command fetches a build's tokens itself, and it does not read certs.d. */
@@ -93,7 +93,7 @@ static void print_ca_commands(const char *authority, const struct admin_client_r
             "# Trust the CA in docker, podman, skopeo and containerd:\n"
             "for tool in docker containers containerd; do\n"
             "%sinstall -D -m 644 /dev/stdin \"/etc/$tool/certs.d/%s/ca.crt\" <<EOF\n",
-            get_sudo_prefix(), authority);
+            admin_client_get_sudo(), authority);
     admin_client_print_ca(registry->ca_certificate, registry->next_ca_certificate, out);
     fputs("EOF\ndone\n"
           "# If containerd used plain HTTP until now, also delete its hosts.toml there.\n",
@@ -122,8 +122,8 @@ static void print_plain_http_commands(const char *authority, FILE *out)
             "EOF\n"
             "# For docker, add this to /etc/docker/daemon.json and restart docker:\n"
             "#   { \"insecure-registries\": [ \"%s\" ] }\n",
-            get_sudo_prefix(), authority, authority, get_sudo_prefix(), authority, authority,
-            authority);
+            admin_client_get_sudo(), authority, authority, admin_client_get_sudo(), authority,
+            authority, authority);
 }
 
 static bool is_shell_safe(const char *word)

@@ -27,4 +27,7 @@ void admin_client_print_ca(const char *ca_certificate, const char *next_certific
  */
 void admin_client_print_instructions(const struct admin_client_registry *registry, FILE *out);
 
+/* Returns "sudo " if the operator has used sudo, and otherwise "". */
+const char *admin_client_get_sudo(void);
+
 #endif

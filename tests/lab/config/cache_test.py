@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""`reghactl cache` on one node that stores in a directory. tests/boot/cache_test.py has three nodes and Garage."""
+
+import json
+import os
+import re
+import socket
+
+import pytest
+
+import registry
+from lab import CLIENT, VIP
+from machine import wait_for
+from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, files_of, path_of, run
+from token_client import TokenClient
+from upstream import Upstream
+
+SECRET = 'hunter2 "$x\\'
+URL = f"https://{CLIENT}:6443"
+CA = ("--upstream-ca", "/media/upstream.crt")
+LOGIN = (*CA, "--upstream-user", "robot", "--upstream-password-file", "/media/password")
+RECIPE = f"""version: 0.1
+storage: {{filesystem: {{rootdirectory: /media/registry/old}}}}
+proxy: {{remoteurl: "http://{CLIENT}:6080"}}
+http:
+  addr: :5010
+  tls: {{certificate: /etc/docker/registry/tls.crt, key: /etc/docker/registry/tls.key}}
+"""
+
+
+class OneNode(SharedCluster):
+    def __init__(self, **options):
+        super().__init__(nodes=("n1",), registry_version=3, **options)
+
+    def listen(self, address):
+        with self.client.inside_network():
+            return socket.create_server(address)
+
+    def getter(self, url, login=None):
+        ca = path_of(self.nodes[0], "/etc/regha/ca.crt")
+        client = TokenClient(self.client, url, login, ca if ca.exists() else None)
+        return lambda path, headers: client.request("GET", path, (), headers=headers).body
+
+    def answers(self, url):
+        try:
+            return self.getter(url)("/v2/", {}) == b"{}"
+        except OSError:
+            return False
+
+
+pytestmark = pytest.mark.cluster(make=OneNode)
+
+
+@pytest.fixture
+def upstream(cluster):
+    with Upstream(cluster.listen, (CLIENT, 6443)) as server:
+        server.use_tls(cluster.shared, f"IP:{CLIENT}")
+        server.login = f"robot:{SECRET}"
+        (cluster.shared / "password").write_text(SECRET + "\r\n")
+        yield server.start()
+
+
+@pytest.fixture
+def plain_upstream(cluster):
+    with Upstream(cluster.listen, (CLIENT, 6080)) as server:
+        yield server.start()
+
+
+def cache(node, *words):
+    return json.loads(node.ctl("-j", "cache", *words, seconds=COMMAND_S).stdout)
+
+
+def wait_for_upstream(node):
+    def is_up():
+        return any(row["name"] == "upstream" and row["health"] == "up" for row in node.ctl_json("show", "probes"))
+
+    wait_for("the probe of the upstream", is_up, 60, 0.5)
+
+
+def stored_files(cluster, name):
+    return [path for path in (cluster.shared / f"registry/regha-cache-{name}").rglob("*") if path.is_file()]
+
+
+def test_refusals_name_the_cause(cluster, upstream):
+    node = cluster.nodes[0]
+    before = files_of(node)
+    for words, status, cause in (
+        (("add", "Hub", URL), 2, "lowercase"),
+        (("add", "hub", f"https://robot:hunter2@{CLIENT}"), 2, "must not contain a login"),
+        (("add", "hub", URL + "/v2/app"), 2, "without a path"),
+        (("add", "hub", URL, "--size", "10"), 2, "M, G or T"),
+        (("add", "hub", URL, *LOGIN), 6, "--open"),
+        (("add", "hub", URL), 1, "--upstream-ca"),
+        (("add", "hub", URL, *CA), 1, "--upstream-user"),
+        (("add", "hub", URL, *LOGIN[:-1], "/media/upstream.crt", "--open"), 1, "rejects the user or the password"),
+        (("add", "hub", URL, *LOGIN, "--open", "--port", "5000"), 1, "in use"),
+        (("add", "registry", URL, *LOGIN, "--open"), 1, "already has"),
+        (("remove", "registry", "--confirm"), 6, "has not created"),
+        (("remove", "hub"), 6, "--confirm"),
+    ):
+        output = run(node, "cache", *words, status=status)
+        assert cause in output and "hunter2" not in output
+    assert cache(node, "add", "hub", URL, *LOGIN, "--open", "--dry-run")["changed"]
+    assert files_of(node) == before
+
+
+def test_cache_serves_shrinks_and_is_removed(cluster, upstream):
+    node = cluster.nodes[0]
+    before = files_of(node)
+    added = cache(node, "add", "hub", URL, *LOGIN, "--user", "ci", "--size", "3M")
+    get = cluster.getter(added["url"], "ci:" + added["passwords"]["ci"])
+    assert b"UNAUTHORIZED" in cluster.getter(added["url"])("/v2/", {})
+    for tag in "1234561":
+        upstream.pull(get, tag)
+    assert upstream.count_downloads() == 6 * 4
+    for path in stored_files(cluster, "hub"):
+        os.utime(path, (0, path.stat().st_mtime - 3600))
+    edit(node, REGHA_CONF, 'every = "1m";', 'every = "1s"; settle = "1s";')
+    run(node, "apply")
+    wait_for("the eviction", lambda: cache(node, "list")["caches"][0]["bytes"] == 2 << 20, 60, 0.3)
+    with upstream.refusing():
+        for reference in ("1", "6", upstream.publish("6")):
+            upstream.pull(get, reference)
+    upstream.pull(get, "2")
+    assert upstream.count_downloads() == 7 * 4
+
+    shown = node.ctl("show", "health", check=False).stdout
+    assert re.search(rf'cache "hub" of {URL}: size .* of 3.0 MiB', shown)
+    assert "hunter2" not in shown + node.log_text() + run(node, "revision", "diff", "2") + run(node, "cache", "list")
+    assert "library/app" in run(node, "images", "hub") and "library/app" not in run(node, "images")
+    edit(node, "/etc/docker/registry/hub-cache.yml", "/regha-cache-hub", "/.")
+    assert 'overlaps that of registry "registry"' in run(node, "apply", status=6)
+    edit(node, "/etc/docker/registry/hub-cache.yml", "registry/.", "registry/regha-cache-hub")
+
+    assert cache(node, "remove", "hub", "--confirm")["changed"]
+    assert files_of(node).keys() == before.keys() and not stored_files(cluster, "hub")
+
+
+@pytest.mark.long
+def test_removal_can_be_finished_and_the_name_reused(cluster, plain_upstream):
+    node, words = cluster.nodes[0], ("add", "hub", f"http://{CLIENT}:6080")
+    plain_upstream.pull(cluster.getter(cache(node, *words)["url"]), "1")
+    directory = stored_files(cluster, "hub")[0].parent
+    directory.chmod(0o555)
+    assert "repeat the command" in run(node, "cache", "remove", "hub", "--confirm", status=1)
+    assert "an earlier cache" in run(node, "cache", *words, status=6)
+    directory.chmod(0o755)
+    assert cache(node, "remove", "hub", "--confirm")["changed"]
+    assert not stored_files(cluster, "hub") and not cache(node, "remove", "hub", "--confirm")["changed"]
+
+
+@pytest.mark.long
+def test_cache_uses_a_proxy_and_gets_a_later_certificate(cluster, plain_upstream):
+    node = cluster.nodes[0]
+    cache(node, "add", "far", f"http://{CLIENT}:1", "--http-proxy", f"http://{CLIENT}:6080")
+    run(node, "certificate", "install", "--own-ca")
+    plain_upstream.pull(cluster.getter(f"https://{VIP}:5003"), "1")
+    wait_for_upstream(node)
+    cache(node, "remove", "far", "--confirm")
+
+
+@pytest.mark.long
+def test_handwritten_cache_without_upstream_blocks_nothing(cluster, plain_upstream):
+    node, url = cluster.nodes[0], f"https://{VIP}:5010"
+    run(node, "certificate", "install", "--own-ca")
+    node.write("/etc/docker/registry/old.yml", RECIPE)
+    entry = f'{{ name = "old"; config = "/etc/docker/registry/old.yml"; {registry.Registry(3).keys} }}'
+    conf = path_of(node, REGHA_CONF)
+    conf.write_text(conf.read_text().rpartition(")")[0] + f", {entry} );\n")
+    run(node, "apply")
+    wait_for("the cache", lambda: cluster.answers(url), 60, 0.3)
+    plain_upstream.pull(cluster.getter(url), "1")
+    wait_for_upstream(node)
+    with plain_upstream.refusing():
+        wait_for("the outage", lambda: "upstream-unreachable" in node.health_codes(), 90, 0.5)
+        run(node, "certificate", "renew", "--force")
+        plain_upstream.pull(cluster.getter(url), "1")
+        node.ctl("registry", "old", "restart", check=False, seconds=COMMAND_S)
+        wait_for("the cache to fail", lambda: not cluster.answers(url), 60, 0.3)
+        run(node, "certificate", "renew", "--force")
+        run(node, "user", "add", "alice")
+        run(node, "user", "remove", "alice")
+        assert node.holds_vip()
+    wait_for("the cache to return", lambda: cluster.answers(url), 120, 0.5)
