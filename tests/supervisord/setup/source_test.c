@@ -304,6 +304,7 @@ static void test_a_site_that_does_more_is_refused(void **arena)
         {"", "location / { allow 10.0.0.0/8; " PASS " }", "allow"},
         {"", "ssl_verify_client on; location / { " PASS " }", "ssl_verify_client"},
         {"", "location / { if ($http_user_agent !~ ours) { return 403; } " PASS " }", "if"},
+        {"", "location / { if ($http_user_agent != ours) { return 403; } " PASS " }", "if"},
         {"deny all;", "location / { " PASS " }", "deny"},
         {"", "location / { limit_except GET { " LOGIN " } " PASS " }", "limit_except"},
         {"", "location / { if ($request_method = DELETE) { return 403; } " PASS " }", "if"},

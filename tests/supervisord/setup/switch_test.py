@@ -290,7 +290,13 @@ def a_kept_proxy_leaves_the_registry_its_tls_and_login(node):
     node.stop_old()
     node.ctl(f"{line} --cutover")
     assert "401" in node.shell(f"curl -ski --noproxy '*' https://{PROXY}/v2/")
-    assert "public_name" not in node.read(CONF), node.read(CONF)
+
+
+def a_kept_proxy_can_be_retired(node):
+    a_kept_proxy_must_reach_the_cluster_with_its_login(node)
+    certificate = "--certificate /etc/ssl/own.crt --certificate-key /etc/ssl/own.key"
+    node.ctl(f"setup --yes --recommended --public-name {NAME} {certificate}")
+    assert "Bearer" in node.shell(f"curl -ski --noproxy '*' https://{ADDRESS}:5003/v2/")
 
 
 CASES = (

@@ -16,7 +16,8 @@ static void print_backend(const struct setup_adopt_record *record, FILE *out)
     if (record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE)
         fprintf(
             out,
-            "The proxy needs no change, because it reaches the VIP through the relay. You can also\n"
+            "Leave the proxy as it is: it will reach the VIP through the relay, also after `compose down`.\n"
+            "Only if the proxy's address stays in the allowed networks can you instead\n"
             "  change the proxy's backend to %s://%s\n",
             scheme, record->target.text);
     else
@@ -24,11 +25,12 @@ static void print_backend(const struct setup_adopt_record *record, FILE *out)
             out,
             "Before it stops anything, adopt will wait for you to\n"
             "  change the proxy's backend to %s://%s\n"
+            "Check first that the proxy's host can reach that URL.\n"
             "From that change until the last import, pushes fail, and pulls can miss the newest tags.\n",
             scheme, record->target.text);
     if (record->proxy.is_local && record->networks.count > 0)
         fputs(
-            "A container with that backend needs a fixed subnet, because allowed_networks lists it.\n",
+            "A container with that backend needs a fixed subnet, because a new subnet is not admitted.\n",
             out);
 }
 

@@ -252,6 +252,8 @@ static bool is_harmless_condition(const struct setup_nginx_directive *condition)
 {
     const char *first = condition->arguments[strcmp(condition->arguments[0], "(") == 0];
 
+    if (strstr(first, "$http_user_agent") && has_argument(condition, "!="))
+        return false;
     return has_only_return(condition) && !has_argument(condition, "!~") &&
            !has_argument(condition, "!~*") &&
            yaml_value_is_choice("$http_user_agent $host $scheme", first + (first[0] == '('), true);
