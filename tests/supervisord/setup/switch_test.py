@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`reghactl adopt` on one machine whose registry was started by hand: switch_test.py PROGRAMS."""
+"""`reghactl adopt` on one machine whose registry was started by hand: switch_test.py PROGRAMS [--all]."""
 
 import json
 import os
@@ -311,9 +311,12 @@ CASES = (
     probes_cause_no_notifications_in_version_3,
     the_cutover_has_every_change_and_is_not_repeated,
     a_rule_is_lost_only_by_choice,
-    a_proxy_that_still_has_the_port_stops_nothing,
     a_kept_proxy_must_reach_the_cluster_with_its_login,
+)
+LONG_CASES = (
+    a_proxy_that_still_has_the_port_stops_nothing,
     a_kept_proxy_leaves_the_registry_its_tls_and_login,
+    a_kept_proxy_can_be_retired,
 )
 
 
@@ -321,7 +324,8 @@ def main():
     if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("skopeo"):
         print("skipped: needs root, docker-registry and skopeo")
         return 77
-    run_cases(SwitchingNode, [case for case in CASES if case.__name__ in sys.argv[2:] or not sys.argv[2:]])
+    selected = [case for case in CASES + LONG_CASES if case.__name__ in sys.argv[2:] or "--all" in sys.argv]
+    run_cases(SwitchingNode, selected if sys.argv[2:] else CASES)
     return 0
 
 
