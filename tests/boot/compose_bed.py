@@ -10,7 +10,7 @@ from switch_bed import ContainerHost, SwitchBed
 from traffic import authorization
 
 RECOVERY_TIMEOUT_S = 90
-LOAD_PAUSE_S = 1.5  # Each pushed image lengthens the three imports.
+LOAD_PAUSE_S = 3  # Each pushed image lengthens the three imports.
 
 
 class ComposeHost(ContainerHost):

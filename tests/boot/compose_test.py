@@ -5,9 +5,10 @@ import re
 
 import pytest
 
-from compose_bed import ComposeBed
+from compose_bed import RECOVERY_TIMEOUT_S, ComposeBed
 from compose_projects import ALL_USERS, PROJECTS, Alone, BehindApache, BehindNginx, Proxied, StartedByUnit
 from dialogue import WithTranscript, converse
+from nspawn_machine import wait_for
 from old_registries import CERTIFICATE, KEY, USERS
 from recommended import DIRECTORY, NAME, VIP
 from rights import ALLOWED, DENIED
@@ -57,8 +58,15 @@ def adopt(bed):
     return text
 
 
+def is_healthy(node):
+    """Garage catches up for a minute after each reboot."""
+    text = node.output("reghactl", "show", "health")[1]
+    codes = set(re.findall(r"^(?!note:).*\[([a-z-]+)\]", text, re.M))
+    return (codes == {"storage-catching-up"} and "can serve" in text) or node.status("reghactl", "nagios") == 0
+
+
 def check_cluster(bed, moment):
-    bed.wait_healthy(120)
+    wait_for(f"healthy nodes {moment}", lambda: all(map(is_healthy, bed.members)), RECOVERY_TIMEOUT_S, 1)
     bed.check_service(moment)
     assert not bed.old.is_running(), f"the old registry runs {moment}"
 

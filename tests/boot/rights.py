@@ -8,6 +8,7 @@ import itertools
 import socket
 import ssl
 import threading
+import time
 
 from nspawn_machine import run
 from old_registries import USERS
@@ -25,7 +26,8 @@ PROBES = {
     "delete": ("DELETE", 404, b"MANIFEST_UNKNOWN"),
 }
 ACTIONS = tuple(PROBES)
-CONNECT_TIMEOUT_S, REPLY_TIMEOUT_S, PAUSE_S = 1.5, 10, 3
+CONNECT_TIMEOUT_S, REPLY_TIMEOUT_S = 1.5, 10
+PAUSE_FACTOR = 2  # Repeated surveys leave most of the time to the cluster.
 THREAD_COUNT = 100  # Most of them wait for a filtered port.
 UNVERIFIED_TLS = ssl._create_unverified_context()
 
@@ -103,9 +105,12 @@ class Survey:
         result, has_ended = {}, threading.Event()
 
         def collect():
-            while not has_ended.wait(PAUSE_S):
+            pause_s = 0
+            while not has_ended.wait(pause_s):
+                start = time.monotonic()
                 for right, places in self.take().items():
                     result.setdefault(right, set()).update(places)
+                pause_s = PAUSE_FACTOR * (time.monotonic() - start)
 
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             collection = pool.submit(collect)

@@ -145,7 +145,7 @@ class SwitchBed(RecommendedCluster):
         def answers():
             try:
                 return (client or self.client).tags("none") == []
-            except REQUEST_ERRORS as error:
+            except (*REQUEST_ERRORS, json.JSONDecodeError) as error:  # A starting proxy sends its own 404.
                 errors.append(error)
                 return False
 
