@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "supervisord/tools/setup/compose/model.h"
 #include "supervisord/tools/setup/compose/override.h"
 #include "supervisord/tools/setup/source/config.h"
 #include "supervisord/tools/setup/source/nginx.h"
@@ -50,7 +51,7 @@ static void read_container(const char *text)
         assert(mount.host_path[0] == '/');
     (void)setup_inspect_find_published_port(&container, 5000, &host);
     (void)setup_inspect_has_address(&container, host);
-    (void)setup_inspect_publishes(&container, 443);
+    (void)setup_inspect_find_inner_port(&container, 443);
 }
 
 static void read_compose_project(const char *text)
@@ -69,6 +70,13 @@ static void read_compose_project(const char *text)
         struct setup_compose_plan plan = {.service = "r", .container = "c", .relay = relay};
 
         (void)setup_compose_override_plan(&input, &plan, &err);
+    }
+    if (r == 0) {
+        const struct setup_compose_model_instance instance = {root, root};
+
+        (void)setup_compose_model_find_difference(root, "r", &instance);
+        (void)setup_compose_model_is_external_volume(root, "v");
+        (void)setup_compose_model_publishes(root, 443);
     }
     arena_free(arena);
 }

@@ -11,6 +11,7 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "supervisord/tools/setup/compose/model.h"
 #include "supervisord/tools/setup/compose/override.h"
 #include "supervisord/tools/setup/source/starter.h"
 
@@ -36,6 +37,8 @@ static void test_the_change_goes_to_a_file_that_compose_loads(void **unused)
         {"/a/compose.yml,/a/prod.yml", .path = "/a/prod.yml"},
         {"/a/compose.yml", "/a/compose.yml", {.unit_selects_files = true}},
         {"/a/compose.yml", "/a/compose.yml", {.has_unused_override = true}},
+        {"/a/compose.yml", "/a/compose.yml", {.script_selects_files = true}},
+        {"/a/$x.yml", "/a/$x.yml", {.has_file_list_in_env = true}},
     };
 
     (void)unused;
@@ -106,7 +109,8 @@ static void test_the_relay_gets_every_name_and_an_edit_keeps_the_rest(void **unu
 {
     CLEANUP(cleanup_free_string)
     char *file = strdup("services:\n"
-                        "  registry: # ours\n    networks: {back: {aliases: [hub]}}\n"
+                        "  registry: # ours\n    build: .\n"
+                        "    networks: {back: {aliases: [hub, 'a\"b']}}\n"
                         "  ui:\n    links: ['registry:old']\n"
                         "  ci:\n    environment: {URL: 'http://registry:5000'}\n"
                         "  blog:\n    environment: {URL: 'https://registry.example.org'}\n");
@@ -120,11 +124,12 @@ static void test_the_relay_gets_every_name_and_an_edit_keeps_the_rest(void **unu
     char *change = setup_compose_override_format(&plan, "192.0.2.1:443");
     assert_int_equal(setup_compose_override_merge(&file, change, &err), 0);
     assert_non_null(strstr(file, "[\"registry\", \"a-registry-1\", \"hub\", \"old\"]"));
+    assert_non_null(strstr(change, "pull_policy: never"));
     assert_true(strstr(file, "# ours") && strstr(file, "blog:") && strstr(file, "replicas: 0") &&
                 strstr(file, "192.0.2.1:443"));
 }
 
-static void test_a_change_that_would_break_a_service_or_a_rule_is_refused(void **unused)
+static void test_a_change_that_would_break_a_service_is_refused(void **unused)
 {
     struct setup_compose_plan plan;
 
@@ -132,8 +137,76 @@ static void test_a_change_that_would_break_a_service_or_a_rule_is_refused(void *
     assert_int_equal(plan_change("services: {registry: {}, ui: {network_mode: 'service:registry'}}",
                                  true, &plan),
                      -ENOTSUP);
-    assert_int_equal(plan_change("services: {registry: {labels: {rule: changed}}}", true, &plan),
-                     -ESTALE);
+}
+
+static void test_a_unit_that_deletes_volumes_is_recognized(void **unused)
+{
+    static const struct {
+        const char *commands;
+        bool deletes;
+    } cases[] = {
+        {"docker-compose down -v ;", true},
+        {"docker compose down -t 5 --volumes ;", true},
+        {"sh -c docker volume ls -q | xargs docker volume rm ;", true},
+        {"docker-compose down ; docker-compose rm -v ;", false},
+    };
+    struct setup_starter_project_unit unit;
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        (void)setup_starter_starts_project(cases[i].commands, "/a", "/a/compose.yml", &unit);
+        assert_int_equal(unit.deletes_volumes, cases[i].deletes);
+    }
+}
+
+static const struct yaml_tree_node *parse(struct arena *arena, const char *text)
+{
+    const struct yaml_tree_node *root = NULL;
+    struct err err;
+
+    assert_int_equal(yaml_tree_parse(text, strlen(text), arena, &root, &err), 0);
+    return root;
+}
+
+static void test_files_that_describe_another_container_are_recognized(void **unused)
+{
+    /* Each case replaces one key of the service. */
+    static const char *const cases[][2] = {
+        {"restart: always", ""},
+        {"environment: {HOST: ''}", "environment"},
+        {"environment: {}", "environment"},
+        {"labels: {}", "labels"},
+        {"ports: [{target: 5000, published: '5000'}]", "ports"},
+        {"ports: []", "ports"},
+        {"volumes: [{type: bind, source: /a/data, target: /images}]", "volumes"},
+        {"volumes: []", "volumes"},
+        {"network_mode: host", "networks"},
+        {"command: [serve, /other.yml]", "command"},
+    };
+    struct arena *arena = arena_new();
+    const struct setup_compose_model_instance instance = {
+        parse(
+            arena,
+            "Config: {Env: [PATH=/bin, HOST=a], Labels: {rule: $x, com.docker.compose.service: r}}\n"
+            "HostConfig: {PortBindings: {5000/tcp: [{HostIp: 127.0.0.1, HostPort: '5000'}]}}\n"
+            "Mounts: [{Type: volume, Name: a_data, Destination: /images}]\n"
+            "NetworkSettings: {Networks: {a_default: {}}}\n"),
+        parse(arena, "Config: {Env: [PATH=/bin]}")};
+    char text[1024];
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        snprintf(
+            text, sizeof(text),
+            "networks: {default: {name: a_default}}\nvolumes: {data: {name: a_data}}\n"
+            "services: {r: {environment: {HOST: a}, labels: {rule: $$x}, networks: {default: null},\n"
+            "  ports: [{host_ip: 127.0.0.1, target: 5000, published: '5000'}],\n"
+            "  volumes: [{type: volume, source: data, target: /images}], %s}}",
+            cases[i][0]);
+        const char *key = setup_compose_model_find_difference(parse(arena, text), "r", &instance);
+        assert_string_equal(key ? key : "", cases[i][1]);
+    }
+    arena_free(arena);
 }
 
 int main(void)
@@ -143,7 +216,9 @@ int main(void)
         cmocka_unit_test(test_a_unit_stops_only_if_it_must),
         cmocka_unit_test(test_only_a_unit_that_starts_the_project_counts),
         cmocka_unit_test(test_the_relay_gets_every_name_and_an_edit_keeps_the_rest),
-        cmocka_unit_test(test_a_change_that_would_break_a_service_or_a_rule_is_refused),
+        cmocka_unit_test(test_a_change_that_would_break_a_service_is_refused),
+        cmocka_unit_test(test_a_unit_that_deletes_volumes_is_recognized),
+        cmocka_unit_test(test_files_that_describe_another_container_are_recognized),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -221,6 +221,7 @@ static void test_every_loss_is_listed(void **arena)
          "listen 8443 ssl|listen [::]:443 ssl proxy_protocol"},
         {"server { listen 81; location / { deny all; " PASS "} }", "location / { " PASS "}",
          "a further site for the registry, on port 81|!deny all"},
+        {"passenger_root /a; lua_package_path b;", "location / { proxy_store off; " PASS "}", ""},
         {"auth_gss on;", "location / { proxy_method GET; " PASS "}",
          "!proxy_method GET|!auth_gss on"},
         {"", "if ($http_token != secret) { return 403; } location / { " PASS "}",

@@ -26,6 +26,15 @@ TOKEN_AUTH = """auth:
 APR1_USER = "carol:$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0\n"
 PROXY = f"{NODE}:8443"
 PROXY_PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "front_proxy.py")
+DOCKER_PROGRAM = os.path.join(os.path.dirname(PROXY_PROGRAM), "fake_docker.sh")
+REGISTRY_SERVICE = {
+    "networks": {"default": None},
+    "ports": [{"target": 5000, "published": "5000"}],
+    "volumes": [{"type": "volume", "target": OLD}],
+}
+NGINX_DUMP = """# configuration file /etc/nginx/nginx.conf:
+http { server { location / { limit_except GET { deny all; } proxy_pass http://registry:5000; } } }
+"""
 
 
 class SwitchingNode(OldNode):
@@ -40,6 +49,7 @@ class SwitchingNode(OldNode):
         self.config = self.folder / "old.yml"
 
     def start_old(self, config=CLOSED_CONFIG):
+        self.shell("ln -sf /bin/false sbin/docker")
         self.config.write_text(config)
         self.write(HTPASSWD, USERS)
         self.shell(
@@ -58,6 +68,41 @@ class SwitchingNode(OldNode):
         if not self.exists("/run/test/proxy.pid"):
             self.shell(f"{sys.executable} {PROXY_PROGRAM} proxy.json >/dev/null 2>&1 & echo $! >/run/test/proxy.pid")
             wait_for("the proxy", lambda: self.shell("ss -Hltn sport 8443"), 30)
+
+    def add_container(self, service, inner_port, port, **members):
+        project, ports = f"{self.folder}/stack", {f"{inner_port}/tcp": [{"HostIp": "", "HostPort": str(port)}]}
+        labels = {"project": "app", "service": service, "project.working_dir": project}
+        labels["project.config_files"] = f"{project}/compose.yml"
+        container = {
+            "Id": f"{port:064}",
+            "Name": f"app-{service}-1",
+            "Config": {"Image": service, "Labels": {f"com.docker.compose.{key}": labels[key] for key in labels}},
+            "HostConfig": {"PortBindings": ports},
+            "NetworkSettings": {"Ports": ports, "Networks": {"app_default": {"IPAddress": "198.51.100.2"}}},
+        }
+        self.write(f"stack/running/{container['Id']}", json.dumps(container | members))
+
+    def set_services(self, **changed):
+        dependent = {"depends_on": ["registry"]}
+        services = {"registry": REGISTRY_SERVICE, "nginx": dependent, "collector": dependent} | changed
+        lines = "".join(f"  {name}: {json.dumps(service)}\n" for name, service in services.items())
+        self.write("stack/compose.yml", "networks: {default: {name: app_default}}\nservices:\n" + lines)
+
+    def start_project(self):
+        """The old registry seems to be a container beside an nginx. The service `collector` has ended."""
+        self.start_old(OPEN_CONFIG)
+        self.shell(f"rm -rf stack; mkdir -p stack/running; ln -sf {DOCKER_PROGRAM} sbin/docker")
+        self.shell("touch /run/test/starts-regha")
+        mount = {"Type": "volume", "Driver": "local", "Name": "a" * 64, "Source": OLD, "Destination": OLD}
+        state = {"Pid": int(self.shell("cat /run/test/old.pid"))}
+        self.add_container("registry", 5000, 5000, State=state, Mounts=[mount])
+        self.add_container("nginx", 443, 8443)
+        self.write("stack/nginx.conf", NGINX_DUMP)
+        self.set_services()
+
+    def set_networks(self, networks):
+        self.shell(f"sed -i 's|allowed_networks = .*|allowed_networks = ( {networks} );|' {CONF}")
+        self.ctl("apply")
 
     def record(self):
         return json.loads(self.shell("cat $(find /etc/regha /var/lib -name adoption.json)"))
@@ -299,6 +344,67 @@ def a_kept_proxy_can_be_retired(node):
     assert "Bearer" in node.shell(f"curl -ski --noproxy '*' https://{ADDRESS}:5003/v2/")
 
 
+def only_the_operator_changes_the_networks(node):
+    node.start_old(OPEN_CONFIG)
+    assert "Until the cutover, only the nodes" in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
+    node.shell("touch /run/test/starts-regha")
+    assert "admits every address" in node.ctl(node.line("--open"))
+    node.set_networks('"192.0.2.7"')
+    assert "would lock out" in node.ctl(node.line("--cutover"), fails=True)
+    line = node.line("--allow-from 192.0.2.0/24")
+    assert "192.0.2.0/24 (allowed_networks)" in node.ctl(line)
+    node.refuses(node.line("--allow-from 192.0.2.0/25"), "edit allowed_networks")
+    node.set_networks('"192.0.2.7"')
+    node.stop_old()
+    node.ctl(f"{line} --cutover")
+    assert '( "192.0.2.7" )' in node.read(CONF), node.read(CONF)
+    assert "undo your own steps" in node.ctl("reset --dry-run")
+
+
+def a_code_replaces_only_the_checks_that_need_a_client(node):
+    node.start_old(OPEN_CONFIG)
+    node.set_proxy()
+    node.shell("touch /run/test/starts-regha")
+    node.ctl(node.line(f"--keep-proxy https://{NODE}:8444 --allow-bypass"))
+    node.ctl(node.line(f"--keep-proxy https://{PROXY}"))
+    assert "change it back first" in node.ctl("reset --dry-run")
+    line, backend = node.line(f"--cutover --proxy-code {node.record()['proxy_code']}"), f"http://{ADDRESS}:5003"
+    node.set_proxy(backend, "")
+    assert "no longer requires the proxy's login" in node.ctl(line, fails=True)
+    node.set_proxy(backend, denies=True)
+    node.stop_old()
+    output = node.ctl(f"{line} 2>&1")
+    assert "no client has checked" in output and "reaches the cluster." not in output, output
+
+
+def a_project_is_checked_before_its_registry_stops(node):
+    node.start_project()
+    line = node.line("--open --port 8443", "app-registry-1")
+    node.refuses(line, "limit_except")
+    line += " --drop-rules"
+    node.set_services(registry=REGISTRY_SERVICE | {"environment": {"HOST": "other"}})
+    node.refuses(f"{line} --compose", "differs from the files in its environment")
+    node.set_services(nginx={"ports": [{"target": 443, "published": "8443"}]})
+    node.write("stack/start.sh", "docker compose -f compose.yml up -d\n")
+    assert "compose.yml.before-regha" in node.ctl(f"{line} --compose --dry-run")
+    node.shell("rm stack/start.sh")
+    node.ctl(line)
+    assert "still has the service registry" in node.ctl(f"{line} --cutover", fails=True)
+    assert "still publishes" in node.ctl(f"{line} --cutover --compose", fails=True)
+    node.set_services()
+    assert f"- {OLD}:{OLD}" in node.ctl(f"{line} --cutover")
+    assert node.read("stack/commands").endswith("\nrestart app-nginx-1\n"), node.read("stack/commands")
+
+
+def a_relay_needs_a_route_that_works(node):
+    node.start_project()
+    node.set_proxy("http://127.0.0.1:5999", "")
+    line = node.line(f"--keep-proxy https://{PROXY} --allow-bypass --compose --cutover", "app-registry-1")
+    assert "502; nothing was stopped" in node.ctl(line, fails=True) and node.is_listening()
+    node.stop_old()
+    assert "only while its registry runs" in node.ctl(line, fails=True)
+
+
 CASES = (
     a_registry_becomes_open_only_by_choice,
     weak_passwords_need_a_decision,
@@ -311,12 +417,16 @@ CASES = (
     probes_cause_no_notifications_in_version_3,
     the_cutover_has_every_change_and_is_not_repeated,
     a_rule_is_lost_only_by_choice,
+    a_project_is_checked_before_its_registry_stops,
     a_kept_proxy_must_reach_the_cluster_with_its_login,
 )
 LONG_CASES = (
     a_proxy_that_still_has_the_port_stops_nothing,
     a_kept_proxy_leaves_the_registry_its_tls_and_login,
     a_kept_proxy_can_be_retired,
+    a_relay_needs_a_route_that_works,
+    only_the_operator_changes_the_networks,
+    a_code_replaces_only_the_checks_that_need_a_client,
 )
 
 

@@ -93,6 +93,22 @@ static int confirm_cutover(const struct setup_task *task, struct setup_adopt_rec
     return PAUSED;
 }
 
+/* The operator can edit the Compose project while the prompt waits. */
+static int confirm_current_plan(const struct setup_task *task, struct setup_adopt_record *record,
+                                struct err *err)
+{
+    for (;;) {
+        int r = confirm_cutover(task, record, err);
+
+        if (r != 0)
+            return r;
+        r = setup_adopt_readiness_check_project(&task->machine, record, err);
+        if (r <= 0)
+            return r;
+        puts("The Compose project has changed, and so has the plan.");
+    }
+}
+
 static int prepare_cutover(const struct setup_task *task, const struct setup_adopt_images *images,
                            struct setup_adopt_verifier *verifier, struct err *err)
 {
@@ -110,7 +126,9 @@ static int prepare_cutover(const struct setup_task *task, const struct setup_ado
     if (r == 0)
         r = setup_adopt_record_save(images->record, err);
     if (r == 0)
-        r = confirm_cutover(task, images->record, err);
+        r = confirm_current_plan(task, images->record, err);
+    if (r == 0)
+        r = setup_adopt_cutover_check_networks(images, err);
     if (r == 0)
         r = setup_adopt_verify_prepare(verifier, err);
     if (r == 0)
@@ -344,6 +362,9 @@ int setup_adopt_continue(struct setup_task *task, struct err *err)
 
     if (r == 0)
         r = setup_task_inspect(task, NULL, err);
+    if (r == 0 && task->options->adopt.proxy_url && record.proxy.url[0] != '\0' &&
+        record.phase == SETUP_ADOPT_PHASE_IMPORTING)
+        r = setup_adopt_front_correct_url(task->options, &record, err);
     if (r == 0)
         r = check_same_answers(task, &record, err);
     if (r == 0)

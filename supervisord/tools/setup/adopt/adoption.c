@@ -94,10 +94,9 @@ static void complete_record(struct setup_adoption *adoption)
     struct setup_adopt_record *record = &adoption->record;
 
     setup_source_digest_access(&adoption->source, record->access_digest);
-    /* A firewall that adopt cannot see may protect the old port, but not the temporary one. */
-    record->has_private_port =
-        choose_first_port(adoption) != access->port ||
-        (adoption->source.process && !is_own_port(&adoption->source, access->port));
+    /* A firewall that adopt cannot see may protect the old port, but not the cluster's. */
+    record->has_private_port = true;
+    record->has_staged_networks = record->networks.is_set;
     memcpy(record->public_name, access->public_name, sizeof(record->public_name));
     if (!resolve(access->users.path, record->users_path))
         record->users_path[0] = '\0';
@@ -317,7 +316,7 @@ int setup_adoption_stage(const struct setup_adoption *adoption, struct admin_cha
     if (r >= 0 && adoption->record.proxy.url[0] != '\0')
         r = stage_kept_proxy(adoption, &target, err);
     if (r >= 0)
-        r = setup_adopt_rules_stage(&adoption->record, false, &target, err);
+        r = setup_adopt_rules_stage(&adoption->record, &target, err);
     if (r >= 0 && access->users.list.count > 0)
         r = admin_import_stage_users(change, NULL, &access->users.list, err);
     if (r >= 0 && access->uses_certbot)

@@ -188,14 +188,28 @@ static int run_briefly(const struct setup_adopt_images *images, admin_target_han
 
 static int commit_networks(struct admin_target *target, const void *record, struct err *err)
 {
-    const int r = setup_adopt_rules_stage(record, false, target, err);
+    const int r = setup_adopt_rules_stage(record, target, err);
 
     return r <= 0 ? r : admin_change_commit(target->change, err);
 }
 
 int setup_adopt_cutover_admit_networks(const struct setup_adopt_images *images, struct err *err)
 {
-    return images->record->networks.is_set ? run_briefly(images, commit_networks, err) : 0;
+    struct setup_adopt_record *record = images->record;
+
+    if (record->networks.is_set && !record->has_staged_networks) {
+        const int r = run_briefly(images, commit_networks, err);
+
+        if (r < 0)
+            return r;
+        record->has_staged_networks = true;
+    }
+    return run_briefly(images, setup_adopt_rules_print_final, err);
+}
+
+int setup_adopt_cutover_check_networks(const struct setup_adopt_images *images, struct err *err)
+{
+    return run_briefly(images, setup_adopt_rules_check_final, err);
 }
 
 static int commit_port(struct admin_target *target, const void *record, struct err *err)
@@ -203,7 +217,7 @@ static int commit_port(struct admin_target *target, const void *record, struct e
     int r = admin_adoption_stage_client_port(target, true, err);
 
     if (r >= 0)
-        r = setup_adopt_rules_stage(record, true, target, err);
+        r = setup_adopt_rules_stage_final(record, target, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 
@@ -241,7 +255,7 @@ static int commit_thaw(struct admin_target *target, const void *argument, struct
     if (r == 0 && record->proxy.url[0] != '\0')
         r = admin_target_set_keys(target, without_code, err);
     if (r >= 0)
-        r = setup_adopt_rules_stage(record, true, target, err);
+        r = setup_adopt_rules_stage_final(record, target, err);
     return r < 0 ? r : admin_change_commit(target->change, err);
 }
 

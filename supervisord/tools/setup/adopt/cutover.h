@@ -15,8 +15,11 @@
 #include "supervisord/tools/setup/adopt/images.h"
 #include "supervisord/tools/setup/adopt/verify.h"
 
-/* Applies networks that the record has gained since the first run. */
+/* Applies networks that the record has gained since the first run, and prints the final list. */
 int setup_adopt_cutover_admit_networks(const struct setup_adopt_images *images, struct err *err);
+
+/* Fails if a limit for the time before the cutover would outlast it. */
+int setup_adopt_cutover_check_networks(const struct setup_adopt_images *images, struct err *err);
 
 /* Continues from the record's phase. `info` is the cluster's config.yml. */
 int setup_adopt_cutover_run(const struct setup_adopt_images *images,

@@ -23,8 +23,9 @@ struct front {
     struct setup_adopt_access *access;
     struct setup_adopt_record *record;
     struct err *err;
-    struct url url; /* Of the kept proxy. */
-    int result;     /* Of the visits to the containers. */
+    struct url url;     /* Of the kept proxy. */
+    bool has_publisher; /* A neighbor of the registry publishes the URL's port. */
+    int result;         /* Of the visits to the containers. */
 };
 
 /* Keeping the proxy. */
@@ -65,16 +66,47 @@ static int complete_url(struct front *front)
     return 0;
 }
 
+int setup_adopt_front_correct_url(const struct setup_options *options,
+                                  struct setup_adopt_record *record, struct err *err)
+{
+    const struct setup_adopt_kept_proxy former = record->proxy;
+    struct front front = {options, .record = record, .err = err};
+    int r = complete_url(&front);
+
+    if (r < 0 || strcmp(record->proxy.url, former.url) == 0)
+        return r;
+    r = setup_adopt_verify_url(&record->proxy, err);
+    record->proxy.has_login |= former.has_login;
+    return r;
+}
+
+static bool is_neighbor(const struct front *front, const struct setup_inspect *container)
+{
+    const struct setup_process *process = front->source->process;
+
+    return process && process->engine && setup_inspect_is_neighbor(&process->container, container);
+}
+
+static bool find_publisher(void *owner, const char *engine, struct setup_inspect *container)
+{
+    struct front *front = owner;
+
+    (void)engine;
+    front->has_publisher = is_neighbor(front, container) &&
+                           setup_inspect_find_inner_port(container, front->url.port) != 0;
+    return !front->has_publisher;
+}
+
 /* While this machine has the VIP, a container connects from its own address, without NAT. */
 static bool admit_container(void *owner, const char *engine, struct setup_inspect *container)
 {
     struct front *front = owner;
-    const struct setup_process *process = front->source->process;
+    const bool may_be_proxy = setup_inspect_find_inner_port(container, front->url.port) != 0 ||
+                              (!front->has_publisher && is_neighbor(front, container));
     struct setup_inspect_network network;
 
     (void)engine;
-    if (!setup_inspect_publishes(container, front->url.port) &&
-        !(process && process->engine && setup_inspect_is_neighbor(&process->container, container)))
+    if (!may_be_proxy)
         return true;
     for (size_t i = 0; front->result == 0 && setup_inspect_get_network(container, i, &network); i++)
         /* A macvlan or overlay network also has other machines. */
@@ -93,22 +125,27 @@ static int admit_proxy(struct front *front)
 
     (void)setup_machine_resolve(front->machine, front->url.host, addresses);
     record->networks.is_set = true;
+    setup_containers_for_each(find_publisher, front);
     /* Behind NAT, the name of a local proxy resolves to another address. */
-    record->proxy.is_local =
-        setup_check_is_local_address(front->machine, given ? given : addresses) ||
-        (front->source->process && setup_source_is_private(front->source));
+    record->proxy.is_local = (front->source->process && setup_source_is_private(front->source)) ||
+                             (!given && (front->has_publisher ||
+                                         setup_check_is_local_address(front->machine, addresses)));
+    if (!given && !record->proxy.is_local) {
+        if (setup_prompt_is_interactive(front->options) &&
+            setup_prompt_text("Address from which the proxy connects", addresses, sizeof(addresses),
+                              front->err) < 0)
+            return -ECANCELED;
+        if (addresses[0] == '\0')
+            return err_set(front->err, EINVAL, "%s does not resolve; give --proxy-address",
+                           front->url.host);
+        given = addresses;
+    }
+    record->proxy.is_local |= given && setup_check_is_local_address(front->machine, given);
     if (record->proxy.is_local)
         setup_containers_for_each(admit_container, front);
-    if (front->result < 0 || (record->proxy.is_local && !given))
+    if (front->result < 0 || !given)
         return front->result;
-    if (!given && setup_prompt_is_interactive(front->options) &&
-        setup_prompt_text("Address from which the proxy connects", addresses, sizeof(addresses),
-                          front->err) < 0)
-        return -ECANCELED;
-    if (!given && addresses[0] == '\0')
-        return err_set(front->err, EINVAL, "%s does not resolve; give --proxy-address",
-                       front->url.host);
-    return allowed_networks_parse(given ? given : addresses, &record->networks, front->err);
+    return allowed_networks_parse(given, &record->networks, front->err);
 }
 
 /* A firewall that adopt cannot see may have made even a registry with a login private to its proxy. */
@@ -236,6 +273,7 @@ static int replace_proxy(struct front *front, bool has_offered)
         return keep_proxy(front);
     const struct setup_adopt_rules_input input = {front->options, front->machine, front->source,
                                                   front->access->port};
+    setup_proxy_inspect_for_port(front->source, input.port);
     r = confirm_unknown_proxy(front);
     if (r == 0)
         r = setup_adopt_rules_confirm(&input, front->record, front->err);

@@ -14,4 +14,8 @@ int setup_adopt_front_decide(const struct setup_options *options,
                              const struct setup_machine *machine, struct setup_adoption *adoption,
                              struct err *err);
 
+/* Replaces the kept proxy's URL with that of --keep-proxy, which must be given. */
+int setup_adopt_front_correct_url(const struct setup_options *options,
+                                  struct setup_adopt_record *record, struct err *err);
+
 #endif

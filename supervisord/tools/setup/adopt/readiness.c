@@ -119,6 +119,8 @@ int setup_adopt_readiness_check_source(const struct setup_machine *machine,
 
     if (r <= 0)
         return r;
+    if (record->proxy.url[0] == '\0')
+        setup_proxy_inspect_for_port(&source, input.port);
     r = check_same_storage(&source, record, err);
     if (r == 0)
         r = check_same_access(&source, record, err);
@@ -131,11 +133,48 @@ int setup_adopt_readiness_check_source(const struct setup_machine *machine,
     return r;
 }
 
+int setup_adopt_readiness_check_project(const struct setup_machine *machine,
+                                        struct setup_adopt_record *record, struct err *err)
+{
+    CLEANUP(setup_source_fini) struct setup_source source = {.arena = NULL};
+    const struct setup_compose_plan shown = record->compose;
+    struct setup_compose_plan *plan = &record->compose;
+
+    if (shown.project[0] == '\0')
+        return 0;
+    int r = inspect_again(machine, record, &source, err);
+    if (r == 0)
+        return err_set(err, ESRCH,
+                       "adopt can check the Compose project only while its registry runs; "
+                       "start the service %s, and repeat this command",
+                       shown.service);
+    if (r > 0)
+        r = check_same_storage(&source, record, err);
+    if (r == 0)
+        r = setup_compose_project_plan(&source, record->proxy.is_local, plan, err);
+    if (r < 0)
+        return r;
+    setup_adopt_readiness_plan_stop(&source, get_missing_port(&machine->registry), record);
+    return plan->driver != shown.driver || strcmp(plan->path, shown.path) != 0 ||
+           strcmp(plan->change, shown.change) != 0;
+}
+
+static bool may_stop_proxy(const struct setup_stop *stop)
+{
+    for (size_t i = 0; i < stop->action_count; i++)
+        if (stop->actions[i].kind == SETUP_STOP_UNIT ||
+            stop->actions[i].kind == SETUP_STOP_NGINX_SITE)
+            return true;
+    return false;
+}
+
 static int check_steps(const struct setup_machine *machine, const struct setup_source *source,
                        const struct setup_adopt_record *record, struct err *err)
 {
     const uint16_t port = get_missing_port(&machine->registry);
 
+    if (!source->process)
+        return may_stop_proxy(&record->stop) ? 0 : check_port_free("", port, err);
     if (record->compose.project[0] == '\0' && !setup_stop_ends_process(&source->stop) &&
         record->stop.action_count > 0)
         return err_set(err, EBUSY, "%s is running, and only you can stop it", source->description);
@@ -154,11 +193,14 @@ int setup_adopt_readiness_check_steps(const struct setup_machine *machine,
     const struct monotime deadline = monotime_add(monotime_now(), STEP_TIMEOUT_NS);
     int r = inspect_again(machine, record, &source, err);
 
-    if (r <= 0)
+    if (r < 0)
         return r;
     while ((r = check_steps(machine, &source, record, err)) == -EADDRINUSE &&
            !monotime_is_deadline_reached(deadline, monotime_now()))
         admin_daemon_pause();
+    if (r == 0 && setup_compose_project_exists(&source))
+        r = setup_compose_project_check_steps(&source, record->compose.project[0] != '\0',
+                                              machine->registry.adoption.port, err);
     return r < 0 ? err_set(err, -r,
                            "%s; nothing was stopped, so do the steps above and repeat this command",
                            err->text)

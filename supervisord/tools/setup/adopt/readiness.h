@@ -19,6 +19,10 @@ int setup_adopt_readiness_check_source(const struct setup_machine *machine,
                                        const struct setup_options *options,
                                        struct setup_adopt_record *record, struct err *err);
 
+/* Plans the change of a Compose project again. Returns 1 if it is another one now. */
+int setup_adopt_readiness_check_project(const struct setup_machine *machine,
+                                        struct setup_adopt_record *record, struct err *err);
+
 /* Fails if the cutover would stop something, and then wait for a manual step. */
 int setup_adopt_readiness_check_steps(const struct setup_machine *machine,
                                       const struct setup_adopt_record *record, struct err *err);

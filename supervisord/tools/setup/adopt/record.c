@@ -47,6 +47,7 @@ static const struct text_field action_fields[] = {
 static const struct text_field version_2_fields[] = {
     {"proxy_url", MEMBER(setup_adopt_record, proxy.url)},
     {"proxy_code", MEMBER(setup_adopt_record, proxy.code)},
+    {"allow_from", MEMBER(setup_adopt_record, allow_from)},
     {"target", MEMBER(setup_adopt_record, target.text)},
     {"compose_project", MEMBER(setup_adopt_record, compose.project)},
     {"compose_service", MEMBER(setup_adopt_record, compose.service)},
@@ -59,6 +60,7 @@ static const struct text_field version_2_fields[] = {
     {"compose_path", MEMBER(setup_adopt_record, compose.path)},
     {"compose_change", MEMBER(setup_adopt_record, compose.change)},
     {"compose_address", MEMBER(setup_adopt_record, compose.address)},
+    {"compose_unnamed_volume", MEMBER(setup_adopt_record, compose.unnamed_volume)},
     {"compose_dependents", MEMBER(setup_adopt_record, compose.dependents)},
     {.key = NULL},
 };
@@ -70,11 +72,11 @@ static const struct {
     {"is_process", offsetof(struct setup_adopt_record, is_process)},
     {"stays_readonly", offsetof(struct setup_adopt_record, stays_readonly)},
     {"has_private_port", offsetof(struct setup_adopt_record, has_private_port)},
+    {"has_staged_networks", offsetof(struct setup_adopt_record, has_staged_networks)},
     {"networks_is_set", offsetof(struct setup_adopt_record, networks.is_set)},
     {"proxy_is_local", offsetof(struct setup_adopt_record, proxy.is_local)},
     {"proxy_has_login", offsetof(struct setup_adopt_record, proxy.has_login)},
     {"proxy_has_tls_backend", offsetof(struct setup_adopt_record, proxy.has_tls_backend)},
-    {"compose_has_unnamed_volume", offsetof(struct setup_adopt_record, compose.has_unnamed_volume)},
 };
 
 static void put_object(struct json_object **object)

@@ -50,8 +50,10 @@ struct setup_adopt_record {
     /* Release 0.4.0 lacks these, so their use raises the version of the file. */
     struct setup_adopt_kept_proxy proxy;
     struct setup_compose_plan compose;
-    struct allowed_networks networks; /* From the cutover on. */
-    bool has_private_port;       /* Until then, the cluster admits only the nodes and `networks`. */
+    struct allowed_networks networks;             /* From the cutover on. */
+    char allow_from[ALLOWED_NETWORKS_TEXT_BYTES]; /* The operator's part of `networks`. */
+    bool has_staged_networks;                     /* From then on, only regha.conf counts. */
+    bool has_private_port;       /* Until the cutover, only the nodes and `networks` connect. */
     struct url_authority target; /* The VIP and the final port. */
 
     /* Private. */

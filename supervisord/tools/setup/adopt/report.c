@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/adopt/users.h"
@@ -51,6 +52,7 @@ static void print_stop(const struct setup_adopt_record *record, FILE *out)
     fputs("  serve the clients, and accept their pushes\n", out);
     if (record->proxy.url[0] != '\0')
         print_backend(record, out);
+    setup_compose_services_print_volume(&record->compose, out);
 }
 
 static void print_kept_proxy(const struct setup_adoption *adoption, FILE *out)
@@ -237,6 +239,10 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
     else
         print_address(plan, out);
     print_networks(&adoption->record, out);
+    if (!adoption->source.process && !adoption->record.networks.is_set)
+        fputs(
+            "  The rules of the old machine's firewall and proxy end; see --allow-from and --keep-proxy.\n",
+            out);
     print_neighbors(adoption, out);
     setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_RULE, "  These rules end:", out);
     setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_FEATURE,
@@ -266,7 +272,27 @@ void setup_adopt_report_way_back(const struct setup_adopt_record *record)
         puts("If you have changed the proxy's backend, you must then change it back.");
     if (record->stop.action_count == 0 && record->compose.project[0] == '\0')
         return;
+    setup_compose_services_print_volume(&record->compose, stdout);
     puts("In that procedure, these commands start the old registry:\n");
     setup_compose_services_print_undo_commands(&record->compose, stdout);
     setup_stop_print_undo_commands(&record->stop, stdout);
+}
+
+void setup_adopt_report_reset(void)
+{
+    CLEANUP(setup_adopt_record_fini) struct setup_adopt_record record = {.storage = NULL};
+    struct err ignored_err;
+
+    if (setup_adopt_record_load(&record, &ignored_err) < 0)
+        return;
+    if (record.phase >= SETUP_ADOPT_PHASE_OPENING) {
+        printf("\nReset does not bring back %s, and adopt cannot print the following again.\n",
+               record.description);
+        if (record.compose.relay != SETUP_COMPOSE_RELAY_NONE)
+            printf("The Compose project keeps its relay to %s.\n", record.target.text);
+        setup_adopt_report_way_back(&record);
+    } else if (record.proxy.url[0] != '\0') {
+        printf("\nIf the proxy's backend is %s, change it back first, or pulls and pushes fail.\n",
+               record.target.text);
+    }
 }

@@ -12,4 +12,7 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out);
 void setup_adopt_report_cutover(const struct setup_adopt_record *record);
 void setup_adopt_report_way_back(const struct setup_adopt_record *record);
 
+/* Prints what `reghactl reset` leaves to the operator, if this node has adopted a registry. */
+void setup_adopt_report_reset(void);
+
 #endif

@@ -9,13 +9,32 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/networks.h"
 #include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/source/containers.h"
 #include "supervisord/tools/setup/source/port_filter.h"
+
+static int set_networks(struct setup_adopt_record *record, const char *text, struct err *err)
+{
+    struct allowed_networks list = {.is_set = false};
+    char canonical[ALLOWED_NETWORKS_TEXT_BYTES];
+    const int r = allowed_networks_parse(text, &list, err);
+
+    if (r < 0 || strcmp(allowed_networks_format(&list, canonical), record->allow_from) == 0)
+        return r;
+    if (record->has_staged_networks)
+        return err_set(
+            err, EEXIST,
+            "this adoption began with another list; edit allowed_networks in regha.conf, "
+            "run `reghactl apply`, and omit this option");
+    record->networks = list;
+    memcpy(record->allow_from, canonical, strlen(canonical) + 1);
+    return 0;
+}
 
 int setup_adopt_rules_read_option(const struct setup_options *options,
                                   struct setup_adopt_record *record, struct err *err)
 {
     const char *text = options->adopt.allowed_networks;
-    const int r = text ? allowed_networks_parse(text, &record->networks, err) : 0;
+    const int r = text ? set_networks(record, text, err) : 0;
 
     return r < 0 ? err_set(err, -r, "--allow-from: %s", err->text) : 0;
 }
@@ -40,6 +59,15 @@ static bool has_new_rule(const struct setup_losses *losses, const struct setup_a
 
 /* Rules for addresses, which allowed_networks can replace. */
 
+static bool find_container_port(void *owner, const char *engine, struct setup_inspect *container)
+{
+    struct setup_port_filter_query *query = owner;
+
+    (void)engine;
+    query->container_port = setup_inspect_find_inner_port(container, query->port);
+    return query->container_port == 0;
+}
+
 static struct setup_port_filter_query locate_old_port(const struct setup_adopt_rules_input *input)
 {
     const struct setup_source *source = input->source;
@@ -48,11 +76,13 @@ static struct setup_port_filter_query locate_old_port(const struct setup_adopt_r
 
     if (source->proxy_file)
         return (struct setup_port_filter_query){.port = source->port, .unit = "nginx.service"};
-    /* A proxy beside the registry's container usually has the same port inside and outside. */
     if (setup_source_is_private(source) ||
-        (input->port != source->own_port && port_owner_exists("", input->port)))
-        return (struct setup_port_filter_query){
-            .port = input->port, .container_port = source->neighbors[0] != '\0' ? input->port : 0};
+        (input->port != source->own_port && port_owner_exists("", input->port))) {
+        struct setup_port_filter_query query = {.port = input->port};
+
+        setup_containers_for_each(find_container_port, &query);
+        return query;
+    }
     return (struct setup_port_filter_query){source->own_host, source->own_port,
                                             is_published ? source->config.info.port : 0,
                                             process->unit};
@@ -66,6 +96,18 @@ static bool listens_on_other_address(const struct setup_adopt_rules_input *input
     return host[0] != '\0' && !(string_has_prefix(host, own) && strchr(":", host[strlen(own)]));
 }
 
+/* Each rule is a loss of its own, so a later rule needs another confirmation. */
+static void add_filter_losses(const char *rules, struct setup_losses *losses)
+{
+    setup_losses_add(losses, SETUP_LOSS_RULE, "this machine's packet filter for the old port");
+    for (rules += strspn(rules, " \n"); *rules != '\0'; rules += strspn(rules, " \n")) {
+        const int length = (int)strcspn(rules, "\n");
+
+        setup_losses_add(losses, SETUP_LOSS_RULE, "  %.*s", length, rules);
+        rules += length;
+    }
+}
+
 static int offer_networks(const struct setup_adopt_rules_input *input,
                           struct setup_adopt_record *record, struct setup_losses *losses,
                           struct err *err)
@@ -75,7 +117,7 @@ static int offer_networks(const struct setup_adopt_rules_input *input,
 
     setup_port_filter_inspect(&query, &filter);
     if (filter.is_restricted)
-        setup_losses_add(losses, SETUP_LOSS_RULE, "this machine's packet filter for the old port");
+        add_filter_losses(filter.rules, losses);
     if (listens_on_other_address(input))
         setup_losses_add(losses, SETUP_LOSS_RULE, "the old registry listens only on %s",
                          input->source->client_host);
@@ -94,7 +136,15 @@ static int offer_networks(const struct setup_adopt_rules_input *input,
     if (r < 0 || filter.networks[0] == '\0' || strcmp(filter.networks, "all") == 0)
         return r;
     losses->first = losses->last = NULL;
-    return allowed_networks_parse(filter.networks, &record->networks, err);
+    return set_networks(record, filter.networks, err);
+}
+
+static const char *choose_remedy(const struct setup_adopt_rules_input *input)
+{
+    if (!setup_losses_has(&input->source->losses, SETUP_LOSS_RULE))
+        return "--allow-from";
+    return input->machine->settings ? "--keep-proxy after `reghactl reset` on each node"
+                                    : "--keep-proxy";
 }
 
 int setup_adopt_rules_confirm(const struct setup_adopt_rules_input *input,
@@ -118,33 +168,92 @@ int setup_adopt_rules_confirm(const struct setup_adopt_rules_input *input,
         "\nThe cluster would lose these rules, so clients may gain or lose rights:", stdout);
     if (!input->options->adopt.drops_rules &&
         !setup_prompt_confirm_if_interactive(input->options, "Lose these rules?", false))
-        return err_set(
-            err, EPERM, "keep the listed rules with %s, or give them up with --drop-rules",
-            setup_losses_has(&source->losses, SETUP_LOSS_RULE) ? "--keep-proxy" : "--allow-from");
+        return err_set(err, EPERM,
+                       "keep the listed rules with %s, or give them up with --drop-rules",
+                       choose_remedy(input));
     for (const struct setup_loss *loss = losses.first; loss && r == 0; loss = loss->next)
         r = setup_adopt_record_drop(record, loss->text, err);
     return r;
 }
 
-/* Networks that the operator has added to regha.conf since the first run stay. */
-int setup_adopt_rules_stage(const struct setup_adopt_record *record, bool is_final,
-                            const struct admin_target *target, struct err *err)
+/* The list in regha.conf. */
+
+static int stage_list(const struct allowed_networks *list, const struct admin_target *target,
+                      struct err *err)
 {
     const struct allowed_networks *current = &target->registry->allowed_networks;
-    struct allowed_networks list = *current;
     CLEANUP(cleanup_free_string) char *text = NULL;
-    int r = 0;
 
-    if (!record->has_private_port && !record->networks.is_set)
+    if (list->is_set == current->is_set && list->count == current->count)
         return 0;
-    for (size_t i = 0; i < record->networks.count && r == 0; i++)
-        r = allowed_networks_add(&list, &record->networks.networks[i], err);
-    list.is_set = !is_final || record->networks.is_set || list.count > 0;
-    if (r < 0 || (list.is_set == current->is_set && list.count == current->count))
-        return r;
-    r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
+    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
     if (r == 0)
-        r = admin_networks_edit(&text, 0, &list, err);
+        r = admin_networks_edit(&text, 0, list, err);
     return r < 0 ? r
                  : admin_target_put_file(target, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+}
+
+int setup_adopt_rules_stage(const struct setup_adopt_record *record,
+                            const struct admin_target *target, struct err *err)
+{
+    struct allowed_networks list = target->registry->allowed_networks;
+    int r = 0;
+
+    list.is_set = true;
+    for (size_t i = 0; i < record->networks.count && r == 0; i++)
+        r = allowed_networks_add(&list, &record->networks.networks[i], err);
+    return r < 0 ? r : stage_list(&list, target, err);
+}
+
+static bool has_temporary_list(const struct setup_adopt_record *record)
+{
+    return record->has_private_port && !record->networks.is_set;
+}
+
+static struct allowed_networks get_final_list(const struct setup_adopt_record *record,
+                                              const struct admin_target *target)
+{
+    struct allowed_networks list = target->registry->allowed_networks;
+
+    if (has_temporary_list(record) && list.count == 0)
+        list.is_set = false;
+    return list;
+}
+
+int setup_adopt_rules_stage_final(const struct setup_adopt_record *record,
+                                  const struct admin_target *target, struct err *err)
+{
+    const struct allowed_networks list = get_final_list(record, target);
+
+    if (record->networks.is_set && !record->has_staged_networks)
+        return setup_adopt_rules_stage(record, target, err);
+    return stage_list(&list, target, err);
+}
+
+int setup_adopt_rules_print_final(struct admin_target *target, const void *record, struct err *err)
+{
+    const struct allowed_networks list = get_final_list(record, target);
+    char text[ALLOWED_NETWORKS_TEXT_BYTES];
+
+    (void)err;
+    if (list.is_set)
+        printf("After the cutover, the cluster admits only the nodes%s%s (allowed_networks).\n",
+               list.count > 0 ? " and " : "", allowed_networks_format(&list, text));
+    else
+        puts("After the cutover, the cluster admits every address.");
+    return 0;
+}
+
+int setup_adopt_rules_check_final(struct admin_target *target, const void *record, struct err *err)
+{
+    const struct allowed_networks list = get_final_list(record, target);
+    char text[ALLOWED_NETWORKS_TEXT_BYTES];
+
+    if (!has_temporary_list(record) || !list.is_set)
+        return 0;
+    return err_set(
+        err, EPERM,
+        "allowed_networks in regha.conf would lock out all other clients; empty that list "
+        "and run `reghactl apply`, or keep it with --allow-from %s",
+        allowed_networks_format(&list, text));
 }

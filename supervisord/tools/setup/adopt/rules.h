@@ -15,7 +15,7 @@ struct setup_adopt_rules_input {
     uint16_t port; /* That clients use. */
 };
 
-/* Adds --allow-from to the record. */
+/* Adds --allow-from to the record. Fails if regha.conf has received another list. */
 int setup_adopt_rules_read_option(const struct setup_options *options,
                                   struct setup_adopt_record *record, struct err *err);
 
@@ -27,8 +27,16 @@ void setup_adopt_rules_print(const struct setup_losses *losses, enum setup_loss_
 int setup_adopt_rules_confirm(const struct setup_adopt_rules_input *input,
                               struct setup_adopt_record *record, struct err *err);
 
-/* Sets allowed_networks for the time before the cutover, or from then on. Returns 1 after a change. */
-int setup_adopt_rules_stage(const struct setup_adopt_record *record, bool is_final,
+/* Adds the record's networks to allowed_networks. Returns 1 after a change. */
+int setup_adopt_rules_stage(const struct setup_adopt_record *record,
                             const struct admin_target *target, struct err *err);
+
+/* Lifts a limit that was only for the time before the cutover. Returns 1 after a change. */
+int setup_adopt_rules_stage_final(const struct setup_adopt_record *record,
+                                  const struct admin_target *target, struct err *err);
+
+/* Handlers for admin_target_run(). The check fails if a limit would stay that no plan has announced. */
+int setup_adopt_rules_print_final(struct admin_target *target, const void *record, struct err *err);
+int setup_adopt_rules_check_final(struct admin_target *target, const void *record, struct err *err);
 
 #endif

@@ -19,7 +19,9 @@
 #define OPERATOR_TIMEOUT_NS (600 * NS_PER_S)
 #define SCRIPT_TIMEOUT_NS   (60 * NS_PER_S)
 #define RELAY_TIMEOUT_NS    (30 * NS_PER_S)
+#define RELOAD_TIMEOUT_NS   (5 * NS_PER_S)
 #define REPLIES_IN_A_ROW    3 /* A proxy may still have the old registry as a second backend. */
+#define CORRECT_ROUTE       "; nothing was stopped, so correct the proxy, or the URL with --keep-proxy"
 #define API_HEADER          "Docker-Distribution-Api-Version:"
 
 /* One request. */
@@ -143,7 +145,10 @@ int setup_adopt_verify_url(struct setup_adopt_kept_proxy *proxy, struct err *err
     if (verdict == SETUP_ADOPT_REPLY_OTHER_SITE)
         return err_set(err, EINVAL, "%s/v2/ is not a registry; give the URL that clients use",
                        proxy->url);
-    if (verdict == SETUP_ADOPT_REPLY_DENIED || verdict == SETUP_ADOPT_REPLY_NO_BACKEND)
+    if (verdict == SETUP_ADOPT_REPLY_NO_BACKEND)
+        fprintf(stderr, "Warning: %s.\nCorrect the proxy or the URL before the cutover.\n",
+                err->text);
+    if (verdict == SETUP_ADOPT_REPLY_DENIED)
         fprintf(
             stderr,
             "Warning: %s.\nIf that URL is correct, you will have to check it from a client at the cutover.\n",
@@ -206,8 +211,21 @@ static void print_backend_change(const struct setup_adopt_record *record)
 static void print_client_command(const struct setup_adopt_kept_proxy *proxy)
 {
     printf("Run this on a client, with -u USER if the proxy has a login:\n"
-           "  curl -si %s/v2/ | grep -i " SETUP_ADOPT_REPLY_HEADER "\n",
+           "  curl -si %s/v2/ | grep -i " SETUP_ADOPT_REPLY_HEADER "\n"
+           "If it prints the header without -u too, the proxy checks no login.\n",
            proxy->url);
+}
+
+/* The code replaces only a check that this machine cannot make. */
+static int prepare_with_code(struct setup_adopt_verifier *verifier, struct err *err)
+{
+    const enum setup_adopt_reply_verdict verdict = request(&verifier->record->proxy, "", err);
+
+    verifier->needs_client =
+        verdict != SETUP_ADOPT_REPLY_FROM_CLUSTER && verdict != SETUP_ADOPT_REPLY_FROM_REGISTRY;
+    if (verifier->record->phase == SETUP_ADOPT_PHASE_IMPORTING)
+        verifier->refusal = *err;
+    return accept_code(verifier, verifier->options->adopt.proxy_code, err);
 }
 
 int setup_adopt_verify_prepare(struct setup_adopt_verifier *verifier, struct err *err)
@@ -217,7 +235,7 @@ int setup_adopt_verify_prepare(struct setup_adopt_verifier *verifier, struct err
     if (proxy->url[0] == '\0')
         return 0;
     if (verifier->options->adopt.proxy_code)
-        return accept_code(verifier, verifier->options->adopt.proxy_code, err);
+        return prepare_with_code(verifier, err);
     enum setup_adopt_reply_verdict verdict = request(proxy, "", err);
     if (verdict == SETUP_ADOPT_REPLY_NEEDS_LOGIN || proxy->has_login) {
         const int r = obtain_login(verifier, err);
@@ -239,6 +257,10 @@ int setup_adopt_verify_prepare(struct setup_adopt_verifier *verifier, struct err
     if (setup_prompt_is_interactive(verifier->options) ||
         verifier->record->phase != SETUP_ADOPT_PHASE_IMPORTING)
         return 0;
+    if (verifier->record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE)
+        return err_set(err, EACCES,
+                       "a client must check the relay during the cutover; repeat this command on a "
+                       "terminal without --yes, or let the proxy admit this machine");
     print_backend_change(verifier->record);
     print_client_command(proxy);
     return err_set(err, EACCES,
@@ -263,16 +285,24 @@ static int prompt_for_code(struct setup_adopt_verifier *verifier, struct err *er
     }
 }
 
+static int check_login_kept(const struct setup_adopt_kept_proxy *proxy, struct err *err)
+{
+    if (proxy->has_login && request(proxy, "", err) == SETUP_ADOPT_REPLY_FROM_CLUSTER)
+        return err_set(err, EPERM, "%s no longer requires the proxy's login", proxy->url);
+    return 0;
+}
+
 static int wait_for_cluster(struct setup_adopt_verifier *verifier, int64_t timeout_ns,
                             struct err *err)
 {
     const struct setup_adopt_kept_proxy *proxy = &verifier->record->proxy;
     const struct monotime deadline = monotime_add(monotime_now(), timeout_ns);
 
-    if (verifier->has_code_from_client)
-        return 0;
-    if (verifier->needs_client && setup_prompt_is_interactive(verifier->options))
-        return prompt_for_code(verifier, err);
+    if (verifier->needs_client && setup_prompt_is_interactive(verifier->options)) {
+        const int r = prompt_for_code(verifier, err);
+
+        return r < 0 ? r : check_login_kept(proxy, err);
+    }
     printf("Waiting until %s reaches the cluster.\n", proxy->url);
     for (unsigned count = 0; count < REPLIES_IN_A_ROW;) {
         count =
@@ -281,18 +311,59 @@ static int wait_for_cluster(struct setup_adopt_verifier *verifier, int64_t timeo
             return -EHOSTUNREACH;
         admin_daemon_pause();
     }
-    if (proxy->has_login && request(proxy, "", err) == SETUP_ADOPT_REPLY_FROM_CLUSTER)
-        return err_set(err, EPERM, "%s no longer requires the proxy's login", proxy->url);
-    return 0;
+    return check_login_kept(proxy, err);
+}
+
+/* A relay can only take over a route that works. */
+static int check_route(const struct setup_adopt_verifier *verifier, struct err *err)
+{
+    const struct setup_adopt_kept_proxy *proxy = &verifier->record->proxy;
+    const struct monotime deadline = monotime_add(monotime_now(), RELOAD_TIMEOUT_NS);
+
+    if (verifier->needs_client) {
+        printf("Run this on a client, with -u USER if there is a login:\n  curl -s %s/v2/\n",
+               proxy->url);
+        if (setup_prompt_confirm_if_interactive(verifier->options, "Does it print {}?", false))
+            return 0;
+        return err_set(err, ECANCELED, "no client has reached the registry" CORRECT_ROUTE);
+    }
+    do {
+        const enum setup_adopt_reply_verdict verdict = request(proxy, verifier->login, err);
+
+        if (verdict == SETUP_ADOPT_REPLY_FROM_REGISTRY || verdict == SETUP_ADOPT_REPLY_FROM_CLUSTER)
+            return check_login_kept(proxy, err);
+        admin_daemon_pause();
+    } while (!monotime_is_deadline_reached(deadline, monotime_now()));
+    return err_set(err, EHOSTUNREACH, "%s" CORRECT_ROUTE, err->text);
+}
+
+/* A proxy or a route that has ended with the old registry refuses this machine in another way. */
+static int wait_for_same_refusal(const struct setup_adopt_verifier *verifier, struct err *err)
+{
+    const struct setup_adopt_kept_proxy *proxy = &verifier->record->proxy;
+    const struct monotime deadline = monotime_add(monotime_now(), RELAY_TIMEOUT_NS);
+    const char *refusal = verifier->refusal.text;
+
+    while (refusal[0] != '\0' && request(proxy, "", err) != SETUP_ADOPT_REPLY_FROM_CLUSTER &&
+           strcmp(err->text, refusal) != 0) {
+        if (monotime_is_deadline_reached(deadline, monotime_now()))
+            return err_set(err, EHOSTUNREACH, "since the stop, %s", err->text);
+        admin_daemon_pause();
+    }
+    fprintf(stderr,
+            "Warning: no client has checked %s since the stop; check it and its login now.\n",
+            proxy->url);
+    return check_login_kept(proxy, err);
 }
 
 int setup_adopt_verify_await_backend(struct setup_adopt_verifier *verifier, struct err *err)
 {
     const struct setup_adopt_record *record = verifier->record;
 
-    if (record->proxy.url[0] == '\0' || record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE ||
-        verifier->has_code_from_client)
+    if (record->proxy.url[0] == '\0' || (verifier->needs_client && verifier->has_code_from_client))
         return 0;
+    if (record->compose.relay == SETUP_COMPOSE_RELAY_IN_PLACE)
+        return check_route(verifier, err);
     print_backend_change(record);
     const int r = wait_for_cluster(
         verifier,
@@ -312,6 +383,10 @@ int setup_adopt_verify_cluster(struct setup_adopt_verifier *verifier, struct err
 
     if (url[0] == '\0')
         return 0;
+    if (verifier->needs_client && setup_prompt_is_interactive(verifier->options))
+        puts("The old registry has stopped. Pushes fail until you have checked the URL again.");
+    else if (verifier->needs_client && verifier->has_code_from_client)
+        return wait_for_same_refusal(verifier, err);
     const int r = wait_for_cluster(verifier, RELAY_TIMEOUT_NS, err);
     if (r == 0)
         printf("%s reaches the cluster.\n", url);

@@ -17,6 +17,8 @@ struct setup_adopt_verifier {
     const struct setup_adopt_record *record;
     char login[1024]; /* "USER:PASSWORD" or "". */
     bool needs_client, has_code_from_client;
+    struct err
+        refusal; /* What this machine got before the stop, while a client reached the cluster. */
 };
 
 /* Fails if the URL leads to no registry. Sets `has_login`. */

@@ -16,7 +16,7 @@
 
 #define FILE_BYTES_MAX (1024 * 1024)
 #define BACKUP_SUFFIX  ".before-regha"
-#define TRIAL_PATH     "/run/regha-adopt-compose.yml" /* The adoption's lock protects it. */
+#define TRIAL_SUFFIX   ".regha-trial"
 #define HEADING        "# `reghactl adopt` has replaced the registry; see regha-install(7).\n"
 #define LIST_VARIABLE  "COMPOSE_FILE="
 #define LIST_END       "/compose.regha.yml"
@@ -98,29 +98,38 @@ static int format_file(const struct setup_compose_plan *plan, const char *target
     return err_set(err, ENOMEM, "out of memory");
 }
 
+/* The trial file is beside the real one, because it can name others by relative paths. */
+static int try_file(const struct setup_compose_plan *plan, const char *text, struct err *err)
+{
+    const bool is_edit = plan->file == SETUP_COMPOSE_FILE_EDITED;
+    const struct path path = join(plan->path, TRIAL_SUFFIX);
+    struct setup_compose_plan trial = *plan;
+    char *last_comma = strrchr(trial.files, ',');
+    struct setup_compose_line line;
+
+    if (is_edit)
+        *(last_comma ? last_comma : trial.files) = '\0';
+    setup_compose_line_init(&line, &trial, path.text);
+    setup_compose_line_add(&line, "config,--quiet");
+    int r = write_text(path.text, text, is_edit ? plan->path : plan->directory, err);
+    if (r == 0)
+        r = setup_compose_line_run(&line, NULL, err);
+    (void)unlink(path.text);
+    return r;
+}
+
 int setup_compose_files_check(const struct setup_compose_plan *plan, struct err *err)
 {
     const struct path created =
         join(plan->path, plan->file == SETUP_COMPOSE_FILE_EDITED ? BACKUP_SUFFIX : "");
-    CLEANUP(cleanup_free_string) char *change = setup_compose_override_format(plan, "VIP:PORT");
     CLEANUP(cleanup_free_string) char *text = NULL;
-    struct setup_compose_line line;
 
-    if (!change)
-        return err_set(err, ENOMEM, "out of memory");
     if (access(created.text, F_OK) == 0)
         return err_set(err, EEXIST, "%s exists; move it away", created.text);
     if (access(plan->directory, W_OK) < 0)
         return err_set_from_errno(err, "cannot write to %s", plan->directory);
-    int r = format_file(plan, "VIP:PORT", &text, err);
-    if (r == 0)
-        r = write_text(TRIAL_PATH, change, "/run", err);
-    setup_compose_line_init(&line, plan, TRIAL_PATH);
-    setup_compose_line_add(&line, "config,--quiet");
-    if (r == 0)
-        r = setup_compose_line_run(&line, NULL, err);
-    (void)unlink(TRIAL_PATH);
-    return r;
+    const int r = format_file(plan, "VIP:PORT", &text, err);
+    return r < 0 ? r : try_file(plan, text, err);
 }
 
 static struct path format_file_list(const struct setup_compose_plan *plan)

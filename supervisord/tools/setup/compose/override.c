@@ -7,17 +7,10 @@
 #include "base/cleanup.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_copy.h"
+#include "supervisord/tools/setup/compose/model.h"
 
 #define SOCKET_DIR  "/run/regha-relay"
 #define SOCKET_PATH SOCKET_DIR "/socket"
-
-#define FOR_EACH_ITEM(item, node)                                                                  \
-    for (const struct yaml_tree_item *item = get_first_item(node); item; item = item->next)
-
-static const struct yaml_tree_item *get_first_item(const struct yaml_tree_node *node)
-{
-    return node ? node->first_item : NULL;
-}
 
 /* The other services. */
 
@@ -34,7 +27,7 @@ static bool has_host(const char *text, const char *name)
 
 static bool names_registry(const struct setup_compose_plan *plan, const struct yaml_tree_node *node)
 {
-    FOR_EACH_ITEM (item, node)
+    SETUP_COMPOSE_FOR_EACH (item, node)
         if (names_registry(plan, item->key) || names_registry(plan, item->value))
             return true;
     return node && (has_host(node->text, plan->service) || has_host(node->text, plan->container));
@@ -64,7 +57,7 @@ static int find_dependents(const struct yaml_tree_node *services, struct setup_c
 {
     struct strbuf list = strbuf_from_buffer(plan->dependents, sizeof(plan->dependents));
 
-    FOR_EACH_ITEM (service, services) {
+    SETUP_COMPOSE_FOR_EACH (service, services) {
         if (strcmp(service->key->text, plan->service) == 0)
             continue;
         const char *blocker = find_blocker(plan, service);
@@ -78,30 +71,21 @@ static int find_dependents(const struct yaml_tree_node *services, struct setup_c
     return list.is_truncated ? err_set(err, E2BIG, "too many services use the registry") : 0;
 }
 
-/* Some versions of Compose print each dollar sign twice. */
-static bool is_same_label(const char *a, const char *b)
+bool setup_compose_override_is_dependent(const struct setup_compose_plan *plan,
+                                         const struct setup_inspect *container)
 {
-    for (;; a++, b++) {
-        a += strspn(a, "$");
-        b += strspn(b, "$");
-        if (*a != *b || *a == '\0')
-            return *a == *b;
-    }
-}
+    const char *service = setup_inspect_get_label(container, "com.docker.compose.service");
+    char list[sizeof(plan->dependents)];
 
-/* Labels can hold a proxy's rules, and the relay gets them from the files. */
-static int check_labels(const struct setup_compose_override_input *input,
-                        const struct yaml_tree_node *service, struct err *err)
-{
-    FOR_EACH_ITEM (label, yaml_tree_find(service, "labels"))
-        if (label->key &&
-            !is_same_label(label->value->text,
-                           setup_inspect_get_label(input->container, label->key->text)))
-            return err_set(err, ESTALE,
-                           "the container's label %s differs from the project's files; "
-                           "set the project's variables, or run `docker compose up -d`",
-                           label->key->text);
-    return 0;
+    if (strcmp(setup_inspect_get_label(container, "com.docker.compose.project"), plan->project) !=
+            0 ||
+        strcmp(setup_inspect_get_label(container, "com.docker.compose.oneoff"), "True") == 0)
+        return false;
+    memcpy(list, plan->dependents, sizeof(list));
+    for (char *rest = list; rest;)
+        if (strcmp(strsep(&rest, ","), service) == 0)
+            return true;
+    return false;
 }
 
 /* The change. */
@@ -125,9 +109,12 @@ static void add_forwarder(const struct setup_compose_override_input *input, cons
 }
 
 /* By default, Traefik routes to every container, and without the registry's rules. */
-static void add_service(const struct setup_compose_override_input *input, const char *name,
+static void add_service(const struct setup_compose_override_input *input,
+                        const struct setup_compose_plan *plan, const char *name,
                         struct strbuf *text)
 {
+    const struct yaml_tree_node *registry = yaml_tree_find(input->services, plan->service);
+
     strbuf_format(text,
                   "  %s:\n"
                   "    container_name: %s\n"
@@ -136,13 +123,18 @@ static void add_service(const struct setup_compose_override_input *input, const 
                   "    read_only: true\n"
                   "    labels: [traefik.enable=false]\n",
                   name, name, input->container->image);
+    /* `compose pull` would fail for an image that exists only here. */
+    if (yaml_tree_find(registry, "build") || yaml_tree_find(registry, "pull_policy"))
+        strbuf_add(text, "    pull_policy: never\n");
 }
 
 static void add_alias(struct strbuf *list, const char *name)
 {
     char quoted[SETUP_COMPOSE_NAME_BYTES + 2];
 
-    if (strbuf_format_exact(quoted, sizeof(quoted), "\"%s\"", name) == 0 &&
+    /* No client can resolve a name with a character that would need an escape. */
+    if (!strpbrk(name, "\"\\$\n") &&
+        strbuf_format_exact(quoted, sizeof(quoted), "\"%s\"", name) == 0 &&
         !strstr(list->data, quoted))
         strbuf_add_item(list, ", ", "%s", quoted);
 }
@@ -150,7 +142,7 @@ static void add_alias(struct strbuf *list, const char *name)
 static void add_link_aliases(const struct yaml_tree_node *service, const char *registry,
                              struct strbuf *list)
 {
-    FOR_EACH_ITEM (link, yaml_tree_find(service, "links"))
+    SETUP_COMPOSE_FOR_EACH (link, yaml_tree_find(service, "links"))
         if (string_has_prefix(link->value->text, registry) &&
             link->value->text[strlen(registry)] == ':')
             add_alias(list, link->value->text + strlen(registry) + 1);
@@ -172,11 +164,11 @@ static void add_network(const struct yaml_tree_node *services,
     add_alias(&list, plan->container);
     if (host_name)
         add_alias(&list, host_name->text);
-    FOR_EACH_ITEM (alias, yaml_tree_find(network, "aliases"))
+    SETUP_COMPOSE_FOR_EACH (alias, yaml_tree_find(network, "aliases"))
         add_alias(&list, alias->value->text);
-    FOR_EACH_ITEM (other, services)
+    SETUP_COMPOSE_FOR_EACH (other, services)
         add_link_aliases(other->value, plan->service, &list);
-    strbuf_format(text, "      %s:\n        aliases: [%s]\n", name, aliases);
+    strbuf_format(text, "      \"%s\":\n        aliases: [%s]\n", name, aliases);
     if (address)
         strbuf_format(text, "        ipv4_address: %s\n", address->text);
 }
@@ -189,11 +181,11 @@ static void add_separate_relay(const struct setup_compose_override_input *input,
 
     /* The services that wait for the registry then also wait for its name. */
     strbuf_add(text, "    depends_on: [" SETUP_COMPOSE_RELAY_NAME "]\n");
-    add_service(input, SETUP_COMPOSE_RELAY_NAME, text);
+    add_service(input, plan, SETUP_COMPOSE_RELAY_NAME, text);
     strbuf_add(text, "    networks:\n");
-    if (!get_first_item(networks))
+    if (!setup_compose_model_get_first(networks))
         add_network(input->services, plan, "default", text);
-    FOR_EACH_ITEM (network, networks)
+    SETUP_COMPOSE_FOR_EACH (network, networks)
         add_network(input->services, plan, (network->key ? network->key : network->value)->text,
                     text);
 }
@@ -201,7 +193,7 @@ static void add_separate_relay(const struct setup_compose_override_input *input,
 static void add_change(const struct setup_compose_override_input *input,
                        const struct setup_compose_plan *plan, struct strbuf *text)
 {
-    strbuf_format(text, "services:\n  %s:\n", plan->service);
+    strbuf_format(text, "services:\n  \"%s\":\n", plan->service);
     if (plan->relay != SETUP_COMPOSE_RELAY_IN_PLACE)
         strbuf_add(text, "    deploy:\n      replicas: 0\n");
     if (plan->relay == SETUP_COMPOSE_RELAY_NONE)
@@ -211,7 +203,7 @@ static void add_change(const struct setup_compose_override_input *input,
     strbuf_add(text, "    depends_on: [" SETUP_COMPOSE_UPLINK_NAME "]\n");
     add_forwarder(input, input->listen_address, text);
     strbuf_add(text, "    command: [" SOCKET_PATH "]\n");
-    add_service(input, SETUP_COMPOSE_UPLINK_NAME, text);
+    add_service(input, plan, SETUP_COMPOSE_UPLINK_NAME, text);
     strbuf_add(text, "    network_mode: host\n    cap_drop: [ALL]\n");
     add_forwarder(input, SOCKET_PATH, text);
 }
@@ -228,10 +220,7 @@ int setup_compose_override_plan(const struct setup_compose_override_input *input
                        plan->service);
     if (plan->file == SETUP_COMPOSE_FILE_EDITED && !yaml_copy_is_plain_key(plan->service))
         return err_set(err, ENOTSUP, "a service with the name %s cannot be edited", plan->service);
-    int r = find_dependents(input->services, plan, err);
-    if (r == 0 && plan->relay == SETUP_COMPOSE_RELAY_IN_PLACE &&
-        plan->driver == SETUP_COMPOSE_DRIVER_COMMAND)
-        r = check_labels(input, service, err);
+    const int r = find_dependents(input->services, plan, err);
     if (r < 0)
         return r;
     add_change(input, plan, &text);

@@ -21,6 +21,10 @@ struct setup_compose_override_input {
 int setup_compose_override_plan(const struct setup_compose_override_input *input,
                                 struct setup_compose_plan *plan, struct err *err);
 
+/* Whether the container belongs to one of the plan's `dependents`. */
+bool setup_compose_override_is_dependent(const struct setup_compose_plan *plan,
+                                         const struct setup_inspect *container);
+
 /* `target` is the cluster's "VIP:PORT". Returns a string from malloc(), or NULL. */
 char *setup_compose_override_format(const struct setup_compose_plan *plan, const char *target);
 

@@ -6,7 +6,8 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_value.h"
 
-#define DEFAULT_FILES "compose.yaml compose.yml docker-compose.yaml docker-compose.yml"
+#define ENV_SPECIAL_CHARS "$#:'\"\\\n"
+#define DEFAULT_FILES     "compose.yaml compose.yml docker-compose.yaml docker-compose.yml"
 #define DEFAULT_OVERRIDES                                                                          \
     "compose.override.yaml compose.override.yml docker-compose.override.yaml docker-compose.override.yml"
 
@@ -53,7 +54,7 @@ static enum setup_compose_file choose_file(const struct setup_compose_facts *fac
     const bool reads_default_env =
         plan->env_files[0] == '\0' || has_name(plan, plan->env_files, ".env");
 
-    if (facts->unit_selects_files || !reads_default_env)
+    if (facts->unit_selects_files || facts->script_selects_files || !reads_default_env)
         return SETUP_COMPOSE_FILE_EDITED;
     if (facts->has_file_list_in_env)
         return SETUP_COMPOSE_FILE_LISTED;
@@ -74,6 +75,9 @@ int setup_compose_plan_decide(const struct setup_compose_facts *facts,
     plan->relay = choose_relay(facts);
     plan->driver = choose_driver(facts, plan->relay);
     plan->file = choose_file(facts, plan);
+    if (plan->file == SETUP_COMPOSE_FILE_LISTED &&
+        (strpbrk(files, ENV_SPECIAL_CHARS) || strpbrk(plan->directory, ENV_SPECIAL_CHARS)))
+        plan->file = SETUP_COMPOSE_FILE_EDITED;
     if (plan->file == SETUP_COMPOSE_FILE_OVERRIDE)
         return strbuf_format_exact(plan->path, PATH_MAX, "%.*s.override%s", (int)(suffix - files),
                                    files, suffix);

@@ -58,13 +58,13 @@ struct setup_compose_plan {
     char path[PATH_MAX];                    /* Of the file that receives the change. */
     char change[8192];                      /* YAML, without the uplink's target; see override.h. */
     char address[SETUP_COMPOSE_NAME_BYTES]; /* The old container's first one. */
-    char dependents[1024]; /* The services that name the registry, separated by commas. */
-    bool has_unnamed_volume;
+    char dependents[1024];         /* The services that name the registry, separated by commas. */
+    char unnamed_volume[PATH_MAX]; /* "HOST_PATH:PATH" if the images are in one. */
 };
 
 struct setup_compose_facts {
     bool has_other_services, has_neighbors, has_network_mode, keeps_local_proxy;
-    bool has_file_list_in_env, has_unused_override;
+    bool has_file_list_in_env, has_unused_override, script_selects_files;
     size_t unit_start_count; /* 0 without a unit. */
     bool unit_selects_files, unit_is_in_foreground, unit_ends_with_any_container,
         unit_has_environment;

@@ -11,6 +11,7 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/compose/files.h"
 #include "supervisord/tools/setup/compose/line.h"
+#include "supervisord/tools/setup/compose/model.h"
 #include "supervisord/tools/setup/compose/override.h"
 #include "supervisord/tools/setup/source/starter.h"
 
@@ -88,33 +89,111 @@ static const char *choose_program(const struct setup_inspect *container)
                : "docker-compose";
 }
 
-static int read_services(const struct setup_compose_plan *plan, struct arena *arena,
-                         const struct yaml_tree_node **ret_services, struct err *err)
+static int read_tree(const struct setup_compose_line *line, struct arena *arena,
+                     const struct yaml_tree_node **ret_root, struct err *err)
 {
     CLEANUP(cleanup_free_string) char *text = NULL;
-    const struct yaml_tree_node *root = NULL;
+    const int r = setup_compose_line_run(line, &text, err);
+
+    return r < 0 ? r : yaml_tree_parse(text, strlen(text), arena, ret_root, err);
+}
+
+static int read_model(const struct setup_compose_plan *plan, struct arena *arena,
+                      const struct yaml_tree_node **ret_root, struct err *err)
+{
     struct setup_compose_line line;
 
     setup_compose_line_init(&line, plan, NULL);
     setup_compose_line_add(&line, "config");
-    int r = setup_compose_line_run(&line, &text, err);
-    if (r == 0)
-        r = yaml_tree_parse(text, strlen(text), arena, &root, err);
-    *ret_services = yaml_tree_find(root, "services");
-    return r;
+    return read_tree(&line, arena, ret_root, err);
 }
 
-static int decide(const struct setup_source *source, const struct yaml_tree_node *services,
+static int inspect_object(const char *id, struct arena *arena,
+                          const struct yaml_tree_node **ret_object, struct err *err)
+{
+    struct setup_compose_line line = {.word_count = 0};
+
+    setup_compose_line_add(&line, "docker,inspect,--format={{json .}}");
+    setup_compose_line_add(&line, id);
+    return read_tree(&line, arena, ret_object, err);
+}
+
+static bool has_same_hash(const struct setup_inspect *container,
+                          const struct setup_compose_plan *plan)
+{
+    const char *hash = setup_inspect_get_label(container, LABEL_PREFIX "config-hash");
+    CLEANUP(cleanup_free_string) char *text = NULL;
+    struct setup_compose_line line;
+    struct err ignored_err;
+
+    setup_compose_line_init(&line, plan, NULL);
+    setup_compose_line_add(&line, "config,--hash");
+    setup_compose_line_add(&line, plan->service);
+    return hash[0] != '\0' && setup_compose_line_run(&line, &text, &ignored_err) == 0 &&
+           strstr(text, hash);
+}
+
+/* The relay and the way back come from the files. The hash also changes with Compose's version. */
+static int check_same_container(const struct setup_source *source,
+                                const struct yaml_tree_node *root,
+                                const struct setup_compose_plan *plan, struct err *err)
+{
+    struct setup_compose_model_instance instance = {.container = NULL};
+
+    if (has_same_hash(&source->process->container, plan))
+        return 0;
+    int r = inspect_object(source->process->container.id, source->arena, &instance.container, err);
+    const struct yaml_tree_node *image = yaml_tree_find(instance.container, "Image");
+    if (r == 0 && image)
+        r = inspect_object(image->text, source->arena, &instance.image, err);
+    if (r < 0)
+        return r;
+    const char *key = setup_compose_model_find_difference(root, plan->service, &instance);
+    if (!key)
+        return 0;
+    return err_set(
+        err, ESTALE,
+        "the container %s differs from the files in its %s; put the variables that it was "
+        "started with into %s/.env, and apply or revert any edits",
+        plan->container, key, plan->directory);
+}
+
+static int check_volume(const struct setup_source *source, const struct yaml_tree_node *root,
+                        const struct setup_starter_project_unit *unit, struct err *err)
+{
+    struct setup_inspect_mount mount;
+
+    if (!setup_inspect_find_mount(&source->process->container, source->config.storage.directory,
+                                  &mount))
+        return 0;
+    if (mount.is_anonymous_volume)
+        return err_set(
+            err, ENOTSUP,
+            "a stop of %s can delete the registry's unnamed volume; move the images to a bind mount",
+            unit->name);
+    if (unit->deletes_volumes && mount.volume[0] != '\0' &&
+        !setup_compose_model_is_external_volume(root, mount.volume))
+        return err_set(
+            err, ENOTSUP,
+            "a restart of %s would delete the images in the volume %s; remove the deletion, "
+            "such as the -v of `down`, from that unit, and run `systemctl daemon-reload`",
+            unit->name, mount.volume);
+    return 0;
+}
+
+static int decide(const struct setup_source *source, const struct yaml_tree_node *root,
                   bool keeps_local_proxy, struct setup_compose_plan *plan, struct err *err)
 {
+    const struct yaml_tree_node *services = yaml_tree_find(root, "services");
     struct setup_starter_project_unit unit;
-    const int r = setup_starter_find_project_unit(source->process, &unit, err);
+    int r = setup_starter_find_project_unit(source->process, &unit, err);
     struct setup_compose_facts facts = {
         .has_other_services = services && services->first_item != services->last_item,
         .has_neighbors = source->neighbors[0] != '\0',
         .has_network_mode =
             yaml_tree_find(yaml_tree_find(services, plan->service), "network_mode") != NULL,
         .keeps_local_proxy = keeps_local_proxy,
+        .script_selects_files = setup_starter_script_selects_files(plan->directory),
         .unit_start_count = unit.start_count,
         .unit_selects_files = unit.selects_files,
         .unit_is_in_foreground = unit.is_in_foreground,
@@ -128,12 +207,12 @@ static int decide(const struct setup_source *source, const struct yaml_tree_node
     setup_compose_files_inspect(plan, &facts);
     if (setup_compose_plan_decide(&facts, plan) < 0)
         return err_set(err, ENAMETOOLONG, "the path %s is too long", plan->directory);
-    if (plan->has_unnamed_volume && plan->driver != SETUP_COMPOSE_DRIVER_COMMAND)
-        return err_set(
-            err, ENOTSUP,
-            "a stop of %s can delete the registry's unnamed volume; move the images to a named volume",
-            plan->unit);
-    return 0;
+    if (plan->driver != SETUP_COMPOSE_DRIVER_COMMAND)
+        r = check_volume(source, root, &unit, err);
+    /* A unit with variables creates the containers itself, and this process lacks those variables. */
+    if (r == 0 && !unit.has_environment && yaml_tree_find(services, plan->service))
+        r = check_same_container(source, root, plan, err);
+    return r;
 }
 
 static int test_forwarder(const struct setup_compose_override_input *input, struct err *err)
@@ -196,9 +275,10 @@ static int read_container(const struct setup_source *source, struct setup_compos
     snprintf(plan->program, sizeof(plan->program), "%s", choose_program(container));
     if (setup_inspect_get_network(container, 0, &network))
         (void)copy_name(plan->address, network.address);
-    plan->has_unnamed_volume =
-        setup_inspect_find_mount(container, source->config.storage.directory, &mount) &&
-        mount.is_anonymous_volume;
+    const char *directory = source->config.storage.directory;
+    if (setup_inspect_find_mount(container, directory, &mount) && mount.is_anonymous_volume)
+        strbuf_format_message(plan->unnamed_volume, sizeof(plan->unnamed_volume), "%s:%s",
+                              mount.host_path, directory);
     return read_labels(container, plan, err);
 }
 
@@ -207,20 +287,45 @@ int setup_compose_project_plan(struct setup_source *source, bool keeps_local_pro
 {
     struct setup_compose_plan plan = {.project = ""};
     struct setup_stop stop = {.action_count = 0};
-    const struct yaml_tree_node *services = NULL;
+    const struct yaml_tree_node *root = NULL;
     int r = read_container(source, &plan, err);
 
     if (r == 0)
-        r = read_services(&plan, source->arena, &services, err);
+        r = read_model(&plan, source->arena, &root, err);
     if (r == 0)
-        r = decide(source, services, keeps_local_proxy, &plan, err);
+        r = decide(source, root, keeps_local_proxy, &plan, err);
     if (r == 0)
-        r = plan_change(source, services, &plan, err);
+        r = plan_change(source, yaml_tree_find(root, "services"), &plan, err);
     if (r == 0 && plan.driver == SETUP_COMPOSE_DRIVER_BLOCKED_UNIT)
         r = setup_starter_plan_stop_with_unit(source->process, plan.unit, &stop, err);
     if (r < 0)
         return err_set(err, -r, "cannot change the Compose project: %s", err->text);
     source->stop = stop;
     *ret_plan = plan;
+    return 0;
+}
+
+int setup_compose_project_check_steps(const struct setup_source *source, bool is_changed_by_adopt,
+                                      uint16_t port, struct err *err)
+{
+    struct setup_compose_plan plan = {.project = ""};
+    const struct yaml_tree_node *root = NULL;
+    struct err ignored_err;
+
+    /* The operator may have emptied or deleted the files. */
+    if (read_container(source, &plan, &ignored_err) < 0 ||
+        read_model(&plan, source->arena, &root, &ignored_err) < 0)
+        return 0;
+    SETUP_COMPOSE_FOR_EACH (service, yaml_tree_find(root, "services")) {
+        if (!service->key || !setup_compose_model_is_started(service->value))
+            continue;
+        const bool is_registry = strcmp(service->key->text, plan.service) == 0;
+        if (is_registry && !is_changed_by_adopt && strstr(source->stop.manual_steps, "Compose"))
+            return err_set(err, EBUSY, "%s still has the service %s, which --compose can take out",
+                           plan.files, plan.service);
+        if (!is_registry && setup_compose_model_publishes(service->value, port))
+            return err_set(err, EBUSY, "the service %s in %s still publishes the cluster's port %u",
+                           service->key->text, plan.files, port);
+    }
     return 0;
 }

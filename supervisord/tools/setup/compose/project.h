@@ -12,4 +12,8 @@ bool setup_compose_project_exists(const struct setup_source *source);
 int setup_compose_project_plan(struct setup_source *source, bool keeps_local_proxy,
                                struct setup_compose_plan *ret_plan, struct err *err);
 
+/* Fails if `compose up` would start the old registry after the cutover, or take `port`. */
+int setup_compose_project_check_steps(const struct setup_source *source, bool is_changed_by_adopt,
+                                      uint16_t port, struct err *err);
+
 #endif

@@ -7,8 +7,20 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/compose/files.h"
 #include "supervisord/tools/setup/compose/line.h"
+#include "supervisord/tools/setup/compose/override.h"
 #include "supervisord/tools/setup/source/containers.h"
 #include "supervisord/tools/setup/source/stop.h"
+
+void setup_compose_services_print_volume(const struct setup_compose_plan *plan, FILE *out)
+{
+    if (plan->unnamed_volume[0] != '\0')
+        fprintf(
+            out,
+            "The old images are in an unnamed volume, which Compose forgets when it removes the container.\n"
+            "To keep the way back, prune no volumes. When you go back, add this to the volumes of %s:\n"
+            "  - %s\n",
+            plan->service, plan->unnamed_volume);
+}
 
 void setup_compose_services_print_plan(const struct setup_compose_plan *plan, const char *target,
                                        FILE *out)
@@ -77,24 +89,40 @@ static const char *get_relay_container(const struct setup_compose_plan *plan)
     return plan->relay == SETUP_COMPOSE_RELAY_SEPARATE ? SETUP_COMPOSE_RELAY_NAME : plan->container;
 }
 
-/* Programs such as nginx resolve a name only when they start. */
+struct restart {
+    const struct setup_compose_plan *plan;
+    struct setup_compose_line line;
+};
+
+static bool add_dependent(void *owner, const char *engine, struct setup_inspect *container)
+{
+    struct restart *restart = owner;
+
+    if (strcmp(engine, "docker") == 0 &&
+        setup_compose_override_is_dependent(restart->plan, container))
+        setup_compose_line_add(&restart->line, container->name);
+    return true;
+}
+
+/* nginx resolves a name only when it starts. `compose restart` would also start stopped services. */
 static int restart_dependents(const struct setup_compose_plan *plan, struct err *err)
 {
-    struct setup_compose_line line;
+    struct restart restart = {.plan = plan};
 
     if (plan->relay == SETUP_COMPOSE_RELAY_NONE || plan->dependents[0] == '\0')
         return 0;
-    setup_compose_line_init(&line, plan, NULL);
-    setup_compose_line_add(&line, "restart");
-    setup_compose_line_add(&line, plan->dependents);
-    return setup_compose_line_run(&line, NULL, err);
+    setup_compose_line_add(&restart.line, "docker,restart");
+    const size_t empty_count = restart.line.word_count;
+    setup_containers_for_each(add_dependent, &restart);
+    return restart.line.word_count > empty_count ? setup_compose_line_run(&restart.line, NULL, err)
+                                                 : 0;
 }
 
 int setup_compose_services_start(const struct setup_compose_plan *plan, struct err *err)
 {
     /* Compose removes a container without replicas, and then could not find its unnamed volume again. */
     const bool updates_service =
-        plan->relay == SETUP_COMPOSE_RELAY_IN_PLACE || !plan->has_unnamed_volume;
+        plan->relay == SETUP_COMPOSE_RELAY_IN_PLACE || plan->unnamed_volume[0] == '\0';
     struct setup_compose_line line;
 
     if (plan->project[0] == '\0' || plan->driver == SETUP_COMPOSE_DRIVER_BLOCKED_UNIT)

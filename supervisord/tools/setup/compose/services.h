@@ -19,6 +19,9 @@ int setup_compose_services_stop(const struct setup_compose_plan *plan, const cha
 int setup_compose_services_start(const struct setup_compose_plan *plan, struct err *err);
 int setup_compose_services_undo(const struct setup_compose_plan *plan, struct err *err);
 
+/* Prints what the way back needs if the images are in an unnamed volume. */
+void setup_compose_services_print_volume(const struct setup_compose_plan *plan, FILE *out);
+
 /* These commands also work after `compose down`. */
 void setup_compose_services_print_undo_commands(const struct setup_compose_plan *plan, FILE *out);
 

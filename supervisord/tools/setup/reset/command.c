@@ -15,6 +15,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/garage/api.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
+#include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/prompt.h"
@@ -146,6 +147,7 @@ static int confirm(const struct setup_reset *reset, const struct setup_options *
         fputs(
             "Warning: a new setup does not serve the images in that data, which may be their only copy.\n",
             stderr);
+    setup_adopt_report_reset();
     if (options->dry_run || options->assume_yes ||
         setup_prompt_confirm("\nReset this node?", false))
         return 0;

@@ -117,6 +117,7 @@ bool setup_inspect_find_mount(const struct setup_inspect *inspect, const char *p
     if (source[0] != '/')
         return false;
     const bool is_volume = strcmp(get_string(deepest, "Type"), "volume") == 0;
+    ret_mount->volume = is_volume ? get_string(deepest, "Name") : "";
     ret_mount->is_anonymous_volume = is_volume && digest_is_valid(get_string(deepest, "Name"));
     ret_mount->is_temporary = is_volume && strcmp(get_string(deepest, "Driver"), "local") != 0;
     return strbuf_format_exact(ret_mount->host_path, sizeof(ret_mount->host_path), "%s%s", source,
@@ -172,7 +173,7 @@ static const char *get_key(struct json_object *object, size_t index)
     return json_object_iter_peek_name(&member);
 }
 
-bool setup_inspect_publishes(const struct setup_inspect *inspect, uint16_t host_port)
+uint16_t setup_inspect_find_inner_port(const struct setup_inspect *inspect, uint16_t host_port)
 {
     struct json_object *ports = get_network_setting(inspect, "Ports");
     const char *key;
@@ -183,11 +184,11 @@ bool setup_inspect_publishes(const struct setup_inspect *inspect, uint16_t host_
         for (size_t k = 0; k < get_length(bindings); k++) {
             const char *text = get_string(json_object_array_get_idx(bindings, k), "HostPort");
 
-            if (url_parse_port(text, strlen(text)) == host_port)
-                return true;
+            if (url_parse_port(text, strlen(text)) == host_port && strstr(key, "/tcp"))
+                return url_parse_port(key, strcspn(key, "/"));
         }
     }
-    return false;
+    return 0;
 }
 
 static struct address parse_subnet(const char *host, int prefix_bits)

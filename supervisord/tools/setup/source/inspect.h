@@ -30,6 +30,7 @@ struct setup_inspect {
 
 struct setup_inspect_mount {
     char host_path[PATH_MAX]; /* Of the file that was looked up. */
+    const char *volume;       /* Its name; "" for a bind mount. */
     /* The engine removes, or may unmount, the directory when the container is gone. */
     bool is_anonymous_volume, is_temporary;
 };
@@ -46,7 +47,8 @@ bool setup_inspect_find_mount(const struct setup_inspect *inspect, const char *p
 uint16_t setup_inspect_find_published_port(const struct setup_inspect *inspect, uint16_t port,
                                            const char **ret_host);
 
-bool setup_inspect_publishes(const struct setup_inspect *inspect, uint16_t host_port);
+/* Returns the container's TCP port for a port of the host, or 0. */
+uint16_t setup_inspect_find_inner_port(const struct setup_inspect *inspect, uint16_t host_port);
 const char *setup_inspect_get_label(const struct setup_inspect *inspect, const char *name);
 
 struct setup_inspect_network {

@@ -39,7 +39,12 @@ static const char harmless_names[] =
     "proxy_limit_rate proxy_max_temp_file_size proxy_no_cache proxy_pass_header "
     "proxy_pass_request_headers proxy_read_timeout proxy_redirect proxy_request_buffering "
     "proxy_send_timeout proxy_set_header proxy_socket_keepalive proxy_temp_file_write_size "
-    "proxy_temp_path";
+    "proxy_temp_path proxy_pass_request_body proxy_pass_trailers proxy_send_lowat proxy_store "
+    "proxy_store_access "
+    /* Settings of modules, which handle no request by themselves. */
+    "passenger_root passenger_ruby passenger_instance_registry_dir passenger_max_pool_size "
+    "lua_package_path lua_package_cpath lua_shared_dict js_import js_path perl_modules "
+    "vhost_traffic_status_zone";
 
 /* No directive of these families restricts a request that nginx forwards to the registry. */
 static const char *const harmless_families[] = {

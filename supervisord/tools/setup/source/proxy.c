@@ -143,3 +143,10 @@ int setup_proxy_inspect(struct setup_source *source, const struct setup_machine 
         source->port = 0;
     return r;
 }
+
+void setup_proxy_inspect_for_port(struct setup_source *source, uint16_t client_port)
+{
+    if (!source->has_unknown_proxy && !source->proxy_file && source->neighbors[0] != '\0' &&
+        client_port != source->own_port)
+        setup_containers_for_each(inspect_container, source);
+}

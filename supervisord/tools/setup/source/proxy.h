@@ -13,4 +13,7 @@
 int setup_proxy_inspect(struct setup_source *source, const struct setup_machine *machine,
                         struct err *err);
 
+/* Adds the losses of a proxy in a container, if only the clients' port shows that they use one. */
+void setup_proxy_inspect_for_port(struct setup_source *source, uint16_t client_port);
+
 #endif

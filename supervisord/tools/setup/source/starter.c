@@ -2,22 +2,25 @@
 #include "supervisord/tools/setup/source/starter.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/file.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_value.h"
 #include "supervisord/tools/setup/command.h"
 
 #define PODMAN_BOOT_UNIT "podman-restart.service"
 #define SHORT_ID_LENGTH  12
+#define SCRIPT_BYTES_MAX (64 * 1024)
 #define WORD_BYTES       512
 
 /* Copies the next word, and advances `*cursor` past it. Returns false at the end of the text. */
 static bool read_word(const char **cursor, char ret_word[WORD_BYTES])
 {
-    const char *start = *cursor + strspn(*cursor, " \n\"'");
-    const size_t length = strcspn(start, " \n\"'");
+    const char *start = *cursor + strspn(*cursor, " \t\n\"'");
+    const size_t length = strcspn(start, " \t\n\"'");
 
     snprintf(ret_word, WORD_BYTES, "%.*s", length < WORD_BYTES ? (int)length : 0, start);
     *cursor = start + length;
@@ -115,6 +118,19 @@ static bool names_directory(const char *path, const char *directory)
            (strrchr(rest, '/') == rest && (strstr(rest, ".yml") || strstr(rest, ".yaml")));
 }
 
+static bool deletes_volumes(const char *commands)
+{
+    char word[WORD_BYTES];
+    bool is_down = false;
+
+    for (const char *cursor = commands; read_word(&cursor, word);) {
+        if (string_has_prefix(word, "--volumes") || (is_down && string_has_prefix(word, "-v")))
+            return true;
+        is_down = strcmp(word, "down") == 0 || (is_down && !strpbrk(word, ";&"));
+    }
+    return strstr(commands, " volume rm") || strstr(commands, " volume prune");
+}
+
 bool setup_starter_starts_project(const char *properties, const char *directory, const char *files,
                                   struct setup_starter_project_unit *ret_unit)
 {
@@ -143,6 +159,7 @@ bool setup_starter_starts_project(const char *properties, const char *directory,
     ret_unit->selects_files = has_file || strstr(properties, "COMPOSE_FILE") ||
                               strstr(properties, "--env-file") ||
                               strstr(properties, "EnvironmentFiles=/");
+    ret_unit->deletes_volumes = deletes_volumes(properties);
     ret_unit->is_in_foreground = strstr(properties, "SubState=running") != NULL;
     ret_unit->ends_with_any_container =
         strstr(properties, "--abort-on-") || strstr(properties, "--exit-code-from");
@@ -156,9 +173,9 @@ int setup_starter_find_project_unit(const struct setup_process *process,
     const char *directory =
         setup_inspect_get_label(container, "com.docker.compose.project.working_dir");
     CLEANUP(cleanup_free_string) char *text = NULL;
-    const int r = show_units(
-        "--property=Id,ExecStartPre,ExecStart,WorkingDirectory,Environment,EnvironmentFiles,SubState,UnitFileState",
-        &text, err);
+    const int r = show_units("--property=Id,ExecStartPre,ExecStart,ExecStop,ExecStopPost,"
+                             "WorkingDirectory,Environment,EnvironmentFiles,SubState,UnitFileState",
+                             &text, err);
     char *cursor = text;
 
     for (const char *unit; (unit = read_unit(&cursor, ret_unit->name));) {
@@ -172,6 +189,56 @@ int setup_starter_find_project_unit(const struct setup_process *process,
     }
     *ret_unit = (struct setup_starter_project_unit){.start_count = 0};
     return r;
+}
+
+static bool is_script_with_files(const char *path, const char *directory)
+{
+    CLEANUP(file_free) struct file file = {.bytes = NULL};
+    struct setup_starter_project_unit script;
+    struct stat status;
+    struct err ignored_err;
+
+    if (stat(path, &status) < 0 || !S_ISREG(status.st_mode) || status.st_size == 0 ||
+        file_read(path, SCRIPT_BYTES_MAX, &file, &ignored_err) < 0)
+        return false;
+    (void)setup_starter_starts_project(file.bytes, directory, "", &script);
+    return script.start_count > 0 && script.selects_files &&
+           (string_has_prefix(path, directory) || strstr(file.bytes, directory));
+}
+
+static bool has_script_with_files(const char *pattern, const char *directory)
+{
+    glob_t paths = {.gl_pathc = 0};
+    bool is_found = false;
+
+    (void)glob(pattern, GLOB_BRACE, NULL, &paths);
+    for (size_t i = 0; i < paths.gl_pathc && !is_found; i++)
+        is_found = is_script_with_files(paths.gl_pathv[i], directory);
+    globfree(&paths);
+    return is_found;
+}
+
+bool setup_starter_script_selects_files(const char *directory)
+{
+    static const char system_scripts[] =
+        "{/etc/{crontab,cron.*/*,rc.local},/var/spool/cron/{*,*/*},/usr/local/{bin,sbin}/*}";
+    CLEANUP(cleanup_free_string) char *commands = NULL;
+    char own_scripts[PATH_MAX], word[WORD_BYTES];
+    struct err ignored_err;
+
+    if (strbuf_format_exact(own_scripts, sizeof(own_scripts), "%s/{*.sh,*/*.sh,Makefile}",
+                            directory) < 0 ||
+        has_script_with_files(own_scripts, directory) ||
+        has_script_with_files(system_scripts, directory))
+        return true;
+    (void)show_units("--property=ExecStart", &commands, &ignored_err);
+    for (const char *cursor = commands; cursor && read_word(&cursor, word);) {
+        const char *path = string_has_prefix(word, "path=") ? word + strlen("path=") : word;
+
+        if (path[0] == '/' && is_script_with_files(path, directory))
+            return true;
+    }
+    return false;
 }
 
 static int add_container_action(const struct setup_process *process, enum setup_stop_kind kind,

@@ -19,7 +19,7 @@ struct setup_starter_project_unit {
     size_t start_count;    /* Of its `up` and `start` commands, which may be for other projects. */
     bool selects_files;    /* Compose then ignores an override file. */
     bool is_in_foreground; /* The unit ends with the project's last container. */
-    bool ends_with_any_container, has_environment;
+    bool ends_with_any_container, has_environment, deletes_volumes;
 };
 
 int setup_starter_find_project_unit(const struct setup_process *process,
@@ -28,6 +28,9 @@ int setup_starter_find_project_unit(const struct setup_process *process,
 /* `properties` are a unit's, and `files` are the project's. Fills all of `ret_unit` but the name. */
 bool setup_starter_starts_project(const char *properties, const char *directory, const char *files,
                                   struct setup_starter_project_unit *ret_unit);
+
+/* Whether a script of the project, of cron or of a unit starts the project with -f. */
+bool setup_starter_script_selects_files(const char *directory);
 
 /* Like setup_starter_plan_stop(), for a container that `unit` starts. */
 int setup_starter_plan_stop_with_unit(const struct setup_process *process, const char *unit,
