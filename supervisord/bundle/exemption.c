@@ -32,13 +32,27 @@ static bool belongs_to_cluster(const struct agreement *agreement, const struct b
            strcmp(item->name, own->cache.tls_key_path) == 0;
 }
 
+/* regha itself rewrites a managed cache's file when the first registry's S3 key changes. */
+static bool is_managed_and_down(const struct agreement *agreement)
+{
+    const struct bundle_consensus *consensus = &agreement->state.consensus;
+
+    for (size_t node = 0; node < consensus->node_count; node++)
+        if (consensus->reports[node].is_reachable && consensus->reports[node].is_registry_ready)
+            return false;
+    return settings_cache_is_managed(&agreement->registry->settings.cache);
+}
+
 bool bundle_exemption_applies(const struct agreement *agreement, const struct bundle_buffer *next)
 {
     struct bundle old, new;
 
     if (!bundle_exemption_may_apply(agreement) ||
-        !bundle_buffer_decode(agreement->current_bundle, &old) ||
-        !bundle_buffer_decode(next, &new) || old.count != new.count)
+        !bundle_buffer_decode(agreement->current_bundle, &old) || !bundle_buffer_decode(next, &new))
+        return false;
+    if (is_managed_and_down(agreement))
+        return true;
+    if (old.count != new.count)
         return false;
     for (size_t i = 0; i < new.count; i++) {
         const struct bundle_item *a = &old.items[i], *b = &new.items[i];

@@ -13,7 +13,7 @@
 /* Whether the registry is an auxiliary cache, or a cache without its upstream. */
 bool bundle_exemption_may_apply(const struct agreement *agreement);
 
-/* Whether that is so, and `next` leaves the cache's own configuration as it is. */
+/* Whether that is so, and `next` leaves the cache's own configuration as it is, or cannot be tested. */
 bool bundle_exemption_applies(const struct agreement *agreement, const struct bundle_buffer *next);
 
 #endif

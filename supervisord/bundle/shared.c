@@ -426,7 +426,7 @@ bool bundle_shared_is_serving(const struct bundle_replication *replication)
         const struct bundle_consensus *consensus = &agreement->state.consensus;
         bool is_serving = false;
 
-        if (bundle_exemption_may_apply(agreement))
+        if (agreement->registry->settings.cache.is_auxiliary)
             continue;
         for (size_t node = 0; node < consensus->node_count; node++)
             is_serving |=

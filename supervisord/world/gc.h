@@ -46,7 +46,7 @@ struct world_cache {
     uint32_t measured_s;        /* Unix time; 0 if the size is unknown. */
     struct monotime checked_at; /* The end of this node's last scheduled run. */
     char error[ERR_TEXT_BYTES]; /* Why that run failed, or "". */
-    struct monotime failing_since;
+    struct monotime halved_at, failing_since;
 };
 
 /*

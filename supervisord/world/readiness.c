@@ -5,6 +5,8 @@
 
 #include "supervisord/world/vip_health.h"
 
+#define UNCONFIRMED_OUTAGE_MAX_NS (24 * NS_PER_HOUR)
+
 #define LAUNCHER_RESTART_GRACE_NS (3 * NS_PER_S)
 
 bool world_readiness_is_registry_alive(const struct world_registry *registry)
@@ -200,7 +202,12 @@ bool world_readiness_awaits_upstream(const struct world *world,
 {
     const struct probe_state *probe = find_failing_upstream_probe(world, registry);
 
-    /* A probe that has never succeeded may take another route than the registry. */
-    return probe && probe->last_success_started_at.ns != 0 &&
-           !registry->settings.cache.upstream.has_credential_helper;
+    if (!probe || registry->settings.cache.upstream.has_credential_helper)
+        return false;
+    if (probe->last_success_started_at.ns != 0)
+        return true;
+    /* Either reghad has restarted during the outage, or the probe takes another route than the cache. */
+    return registry->status.started_ns < world->started_at.ns &&
+           registry->bundle.config_trial.state != BUNDLE_CONFIG_TRIAL_IN_PROGRESS &&
+           monotime_since(world->started_at, probe->attempt_started_at) < UNCONFIRMED_OUTAGE_MAX_NS;
 }

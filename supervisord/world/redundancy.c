@@ -48,7 +48,7 @@ static int check_node_serves(const struct world *world, const struct world_node 
         const struct peer_status_registry *registry =
             peer_status_registry(&node->status, settings->params.name);
 
-        if (settings->mode == RUN_MODE_ACTIVE_ACTIVE &&
+        if (settings->mode == RUN_MODE_ACTIVE_ACTIVE && !settings->cache.is_auxiliary &&
             (!registry || !peer_status_is_registry_serving(registry)))
             return err_set(err, EBUSY, "registry \"%s\" is not ready on node %s",
                            settings->params.name, name);

@@ -161,7 +161,7 @@ def test_images_survive_the_upstream_and_the_nodes(cluster, hub, client):
         cluster.on_all(lambda member: member.power_on())
         wait_redundant(cluster)
         node.shell("reghactl certificate renew --force; reghactl user add alice; reghactl user remove alice")
-        node.shell("reghactl user add bob --registry main; reghactl key rotate --all --force")
+        node.shell("reghactl user add bob --registry main; reghactl key rotate --all")
         cluster.wait_healthy()
         pull(cluster, hub)
         client.shell(f"docker pull {IMAGE}:b; {CTR_PULL} {IMAGE}:d")
@@ -174,7 +174,7 @@ def test_dead_cache_affects_no_vip(cluster, hub):
     try:
         wait_for("a restart", lambda: "the cache has failed" in active.shell("reghactl show events"), 120, 2)
         assert active.has_vip()
-        active.shell("reghactl certificate renew --force; reghactl switchover")
+        active.shell("reghactl wait 2m redundant; reghactl certificate renew --force; reghactl switchover")
         cluster.active().shell(f"reghactl switchover to {active.node_name}")
     finally:
         run("ip", "netns", "exec", active.name, "nft", "delete table inet dead")

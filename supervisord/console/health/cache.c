@@ -19,7 +19,7 @@ void health_cache_report_issues(struct health_report *report, const struct world
     if (registry->space.worst_level >= FREE_SPACE_LOW)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_CACHE_GIVES_WAY,
                                 "cache \"%s\" is %s, because the storage is nearly full", name,
-                                registry->space.worst_level == FREE_SPACE_LOW ? "being emptied"
+                                registry->space.worst_level == FREE_SPACE_LOW ? "shrinking"
                                                                               : "stopped");
     health_report_set_hint_detail(report, "%s", name);
     /* A storage node in maintenance has this effect, and must not delay the next step there. */

@@ -232,8 +232,11 @@ void health_registry_report_probe_issues(struct health_report *report)
         check_probe_health(report, probe_set_get_state(probes, i));
 }
 
-static enum peer_status_storage get_storage_state(const struct probe_state *probe)
+static enum peer_status_storage get_storage_state(const struct world *world,
+                                                  const struct probe_state *probe)
 {
+    if (settings_is_auxiliary_storage_probe(world->settings, &probe->params))
+        return PEER_STATUS_STORAGE_UNKNOWN;
     if (!probe_params_is_storage_probe(&probe->params) && probe->params.type != PROBE_TYPE_GARAGE)
         return PEER_STATUS_STORAGE_UNKNOWN;
     if (probe->health == PROBE_HEALTH_DOWN)
@@ -253,7 +256,7 @@ enum peer_status_storage health_registry_summarize_storage(const struct world *w
 
     for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
         const enum peer_status_storage state =
-            get_storage_state(probe_set_get_state(world->probes, i));
+            get_storage_state(world, probe_set_get_state(world->probes, i));
 
         if (state > worst_state)
             worst_state = state;

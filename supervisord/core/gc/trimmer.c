@@ -21,6 +21,7 @@ struct gc_trimmer {
     struct loop_io io; /* Its descriptor is -1 between runs. */
     char registry_name[REGISTRY_NAME_BYTES];
     struct monotime last_message_at;
+    bool is_halving;
 };
 
 static void record_run(struct world *world, struct world_registry *registry,
@@ -52,6 +53,8 @@ static void finish(struct gc_trimmer *trimmer, struct gc_report *report, struct 
 
     loop_io_close(trimmer->core->loop, &trimmer->io);
     display_sanitize_text(report->reason);
+    if (registry && trimmer->is_halving && report->deleted.blobs > 0)
+        registry->cache.halved_at = now;
     if (registry)
         record_run(world, registry, report, now);
 }
@@ -104,6 +107,20 @@ static void handle_message(struct loop_io *io, unsigned events, struct monotime 
         finish(trimmer, &report, now);
 }
 
+/* Garage frees deleted data late, so a second halving waits for the effect of the first. */
+static enum free_space_level get_level(const struct world_registry *registry, struct monotime now)
+{
+    const int64_t delay_ns =
+        store_kind_get(registry->settings.store.kind)->reclaim_delay_minutes * NS_PER_MINUTE;
+    const struct monotime halved_at = registry->cache.halved_at;
+    const bool is_pending =
+        halved_at.ns != 0 && monotime_since(halved_at, now) < delay_ns + delay_ns / 2;
+
+    return registry->space.worst_level == FREE_SPACE_LOW && is_pending
+               ? FREE_SPACE_OK
+               : registry->space.worst_level;
+}
+
 static int start(struct gc_trimmer *trimmer, const struct world_registry *registry,
                  struct monotime now)
 {
@@ -111,14 +128,16 @@ static int start(struct gc_trimmer *trimmer, const struct world_registry *regist
     struct gc_job job = {
         .settings = registry->settings.gc,
         .is_scheduled = true,
+        .applies_grace_to_uploads = registry->space.worst_level >= FREE_SPACE_FULL,
         .has_single_copy = registry->settings.store.has_single_copy,
         .cache_limit_bytes = (uint64_t)registry->settings.cache.size_mib << 20,
-        .cache_trim = (uint8_t)cache_choose_trim(registry->space.worst_level, is_upstream_down),
+        .cache_trim = (uint8_t)cache_choose_trim(get_level(registry, now), is_upstream_down),
     };
     struct registry_run_gc_request request;
     int sockets[2];
 
     job.settings.retention_rule_count = 0;
+    trimmer->is_halving = job.cache_trim == CACHE_TRIM_HALF;
     memcpy(request.name, registry->settings.params.name, sizeof(request.name));
     memcpy(trimmer->registry_name, request.name, sizeof(trimmer->registry_name));
     trimmer->last_message_at = now;

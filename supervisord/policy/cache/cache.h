@@ -16,6 +16,9 @@
 
 #include "supervisord/policy/free_space.h"
 
+/* Begins the name of a managed cache's bucket or directory. */
+#define CACHE_PLACE_PREFIX "regha-cache-"
+
 enum cache_trim {
     CACHE_TRIM_TO_LIMIT,
     CACHE_TRIM_NOTHING, /* Only measure the size. */

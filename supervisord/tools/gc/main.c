@@ -20,8 +20,10 @@
 #include "base/os/secrets.h"
 #include "base/os/trace.h"
 #include "base/registry_environment.h"
+#include "base/strbuf.h"
 #include "supervisord/distribution/registry_binary.h"
 #include "supervisord/distribution/registry_yaml.h"
+#include "supervisord/policy/cache/cache.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/container.h"
 #include "supervisord/tools/gc/run.h"
@@ -29,6 +31,15 @@
 #include "supervisord/tools/store/directory.h"
 
 #define PROGRAM_NAME "regha-gc"
+
+/* An eviction would destroy private images, so it does not rely on regha.conf alone. */
+static bool is_storage_of_cache(const struct registry_storage *storage)
+{
+    return storage->is_pull_through_cache &&
+           (string_has_prefix(storage->s3.bucket, CACHE_PLACE_PREFIX) ||
+            string_has_prefix(basename(storage->s3.root_directory), CACHE_PLACE_PREFIX) ||
+            string_has_prefix(basename(storage->directory), CACHE_PLACE_PREFIX));
+}
 
 /*
  * Rejects storage configurations that regha-gc cannot handle, or whose meaning is uncertain. If
@@ -40,9 +51,11 @@ static int check_storage_is_supported(const struct registry_storage *storage,
 {
     const bool needs_cache = job->task == GC_TASK_COLLECT || !job->dry_run;
 
-    if (gc_message_is_eviction(job) && !storage->is_pull_through_cache)
-        return err_set(err, ENOTSUP,
-                       "cache_size_mib is set, but the registry is no pull-through cache");
+    if (gc_message_is_eviction(job) && !is_storage_of_cache(storage))
+        return err_set(
+            err, ENOTSUP,
+            "cache_size_mib needs a pull-through cache whose bucket or directory is named " CACHE_PLACE_PREFIX
+            "NAME");
     if (storage->is_pull_through_cache && !gc_message_is_inventory(job) &&
         !gc_message_is_eviction(job))
         return err_set(err, ENOTSUP,

@@ -150,6 +150,19 @@ def test_removal_can_be_finished_and_the_name_reused(cluster, plain_upstream):
 
 
 @pytest.mark.long
+def test_edit_does_not_open_a_cache_by_accident(cluster, upstream):
+    node = cluster.nodes[0]
+    url = cache(node, "add", "hub", URL, *LOGIN, "--allow-from", f"{CLIENT}/32")["url"]
+    upstream.pull(cluster.getter(url), "1")
+    conf = path_of(node, REGHA_CONF)
+    original = conf.read_text()
+    conf.write_text(re.sub("allowed_networks.*?;", "", original))
+    assert "anyone could pull" in run(node, "apply", status=6)
+    conf.write_text(original)
+    cache(node, "remove", "hub", "--confirm")
+
+
+@pytest.mark.long
 def test_cache_uses_a_proxy_and_gets_a_later_certificate(cluster, plain_upstream):
     node = cluster.nodes[0]
     cache(node, "add", "far", f"http://{CLIENT}:1", "--http-proxy", f"http://{CLIENT}:6080")

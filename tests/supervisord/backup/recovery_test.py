@@ -255,6 +255,37 @@ class TwoSites(Recovery):
         return admin("backup", "promote", "--key-stdin", *words, stdin=self.recovery_key, **options)
 
 
+class Caches(TwoSites):
+    CONFIG, LOGIN = CONFIG_YML.with_name("hub-cache.yml"), CONFIG_YML.with_name("hub-upstream.json")
+
+    def setUp(self):
+        """`cache add` needs reghad, so this writes its files."""
+        super().setUp()
+        self.LOGIN.write_text("{}")
+        self.CONFIG.write_text(
+            f"version: 0.1\nstorage:\n  redirect: {{disable: true}}\n"
+            f"  filesystem: {{rootdirectory: {self.store.root}/regha-cache-hub}}\n"
+            "http: {addr: ':5003'}\nproxy: {remoteurl: 'https://192.0.2.5', ttl: 0s}\n"
+        )
+        entry = f"""name = "hub"; config = "{self.CONFIG}"; cache_size_mib = 9; gc = {{ every = "1m"; }};
+            command = ( "/bin/true" ); files = ( "{self.LOGIN}" );"""
+        REGHA_CONF.write_text(REGHA_CONF.read_text().rpartition(")")[0] + f", {{ {entry} }} );\n")
+
+    def test_cache_follows_a_rebuild_but_no_drill(self):
+        admin("backup")
+        one_node.erase()
+        self.rebuild("--drill", "--vip", OTHER_VIP, "--directory", self.new_directory().root)
+        self.assertFalse(self.LOGIN.exists() or "hub" in REGHA_CONF.read_text())
+        one_node.erase()
+        self.rebuild("--directory", root := self.new_directory().root)
+        self.assertIn(f"{root}/regha-cache-hub", self.CONFIG.read_text())
+
+    def test_promotion_takes_no_cache(self):
+        self.become_second_site()
+        self.promote("--all-settings", "--confirm")
+        self.assertFalse(self.LOGIN.exists() or "hub" in REGHA_CONF.read_text())
+
+
 class Promotions(TwoSites):
     def test_rejected_rules_and_own_certbot_are_reported(self):
         words = use_rejected_rules() / "regha-admin", "backup", "promote", "--key-stdin", "--all-settings"

@@ -6,7 +6,7 @@
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/strbuf.h"
+#include "base/macro.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/revisions/flatten.h"
@@ -53,18 +53,22 @@ static int compare(struct comparison *comparison, struct err *err)
     return r;
 }
 
-/* Each site has its own caches, whose files are named NAME-*. One has the upstream's login. */
+/* Each site has its own caches. One of their files has the upstream's login. */
 static bool is_file_of_cache(const struct admin_target *site, const char *path)
 {
-    char prefix[PATH_MAX];
+    static const char *const names[] = {"cache.yml", "htpasswd", "upstream.json",
+                                        "upstream-ca.crt"};
+    char candidate[PATH_MAX];
 
     for (size_t i = 0; i < site->settings->registry_count; i++) {
         const struct admin_target cache = {.settings = site->settings,
                                            .registry = &site->settings->registries[i]};
 
-        if (settings_cache_is_managed(&cache.registry->cache) &&
-            string_has_prefix(path, admin_target_format_path(&cache, "", prefix)))
-            return true;
+        if (!settings_cache_is_managed(&cache.registry->cache))
+            continue;
+        for (size_t j = 0; j < ARRAY_SIZE(names); j++)
+            if (strcmp(path, admin_target_format_path(&cache, names[j], candidate)) == 0)
+                return true;
     }
     return false;
 }

@@ -242,6 +242,10 @@ int admin_cache_add_run(struct admin_call *call, struct err *err)
         r = check_registries(&first, &request, err);
     if (r == 0)
         r = choose_port(first.change, &request.port, err);
+    if (r == 0 && first.registry->allowed_networks.is_set && !request.networks.is_set)
+        fputs(
+            "Warning: the registry's allowed_networks do not apply to the cache; see --allow-from\n",
+            call->out);
     if (r == 0)
         r = create(&first, &request, err);
     admin_target_close(&first);

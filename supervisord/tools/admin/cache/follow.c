@@ -4,6 +4,8 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
+#include "base/string_list.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/tools/admin/cache/place.h"
 
@@ -12,6 +14,7 @@ struct update {
     const struct settings *settings;                /* After the change. */
     struct registry_config_info old_info, new_info; /* Of the first registry. */
     struct registry_storage old_storage, new_storage;
+    FILE *out;
 };
 
 static int update_tls(const struct update *update, const struct registry_config_info *cache,
@@ -20,9 +23,13 @@ static int update_tls(const struct update *update, const struct registry_config_
     const struct registry_config_info *new = &update->new_info;
 
     if (strcmp(cache->certificate_path, update->old_info.certificate_path) != 0 ||
-        strcmp(cache->certificate_path, new->certificate_path) == 0 ||
-        new->certificate_path[0] == '\0')
+        strcmp(cache->key_path, update->old_info.key_path) != 0 || new->certificate_path[0] == '\0')
         return 0;
+    if (!cache->uses_tls)
+        fprintf(
+            update->out,
+            "Warning: the cache on port %u gets TLS too; reghactl cache list NAME prints its new client settings\n",
+            cache->port);
     const int r = yaml_edit_set_string(yaml, "http.tls.certificate", new->certificate_path, err);
     return r < 0 ? r : yaml_edit_set_string(yaml, "http.tls.key", new->key_path, err);
 }
@@ -87,7 +94,7 @@ int admin_cache_follow_update(const struct admin_cache_follow *follow, FILE *out
     if (r < 0 || !settings_find_managed_cache(settings))
         return r;
 
-    struct update update = {.follow = follow, .settings = settings};
+    struct update update = {.follow = follow, .settings = settings, .out = out};
     if (admin_stage_parse_storage(follow->base, &follow->settings->registries[0].params,
                                   &update.old_info, &update.old_storage, err) < 0 ||
         admin_stage_parse_storage(follow->files, &settings->registries[0].params, &update.new_info,
@@ -97,6 +104,19 @@ int admin_cache_follow_update(const struct admin_cache_follow *follow, FILE *out
         if (settings_cache_is_managed(&settings->registries[i].cache))
             r = update_cache(&update, &settings->registries[i].params, err);
     return r;
+}
+
+static int check_access(const struct settings_registry *cache, struct err *err)
+{
+    if (!cache->is_open || cache->may_be_open || cache->allowed_networks.is_set)
+        return 0;
+    STRING_LIST_FOR_EACH (variable, cache->environment, cache->environment_bytes)
+        if (string_has_prefix(variable, ADMIN_CACHE_LOGIN_VARIABLE))
+            return err_set(
+                err, EPERM,
+                "anyone could pull with the upstream login of cache \"%s\"; give it users or allowed_networks, or set require_login = false",
+                cache->params.name);
+    return 0;
 }
 
 int admin_cache_follow_check(const struct admin_snapshot *files, const struct settings *settings,
@@ -114,6 +134,8 @@ int admin_cache_follow_check(const struct admin_snapshot *files, const struct se
         r = admin_stage_parse_storage(files, params, &info, &storage, err);
         if (r == 0)
             r = admin_cache_place_check_overlap(files, settings, params->name, &storage, err);
+        if (r == 0)
+            r = check_access(&settings->registries[i], err);
     }
     return r;
 }

@@ -19,7 +19,7 @@ struct admin_cache_follow {
 /* Gives the caches the first registry's new storage, S3 key or TLS paths, if they had its old ones. */
 int admin_cache_follow_update(const struct admin_cache_follow *follow, FILE *out, struct err *err);
 
-/* Fails if a managed cache shares its storage with another registry. */
+/* Fails if a managed cache shares its storage with another registry, or is open by accident. */
 int admin_cache_follow_check(const struct admin_snapshot *files, const struct settings *settings,
                              struct err *err);
 

@@ -11,11 +11,11 @@
 #include "base/strbuf.h"
 #include "supervisord/distribution/yaml_copy.h"
 #include "supervisord/distribution/yaml_edit.h"
+#include "supervisord/policy/cache/cache.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/store/directory.h"
 
-#define NAME_PREFIX "regha-cache-"
-#define TREE_BYTES  (PATH_MAX + S3_PATH_BYTES)
+#define TREE_BYTES (PATH_MAX + S3_PATH_BYTES)
 
 static bool is_created_garage(const struct settings_registry *first,
                               const struct registry_config_info *info)
@@ -36,7 +36,7 @@ static void use_own_bucket(const char *name, struct s3_config *s3)
     sodium_bin2hex(s3->access_key + 2, sizeof(s3->access_key) - 2, id, sizeof(id));
     sodium_bin2hex(s3->secret_key, sizeof(s3->secret_key), secret, sizeof(secret));
     explicit_bzero(secret, sizeof(secret));
-    snprintf(s3->bucket, sizeof(s3->bucket), NAME_PREFIX "%s", name);
+    snprintf(s3->bucket, sizeof(s3->bucket), CACHE_PLACE_PREFIX "%s", name);
     s3->root_directory[0] = '\0';
 }
 
@@ -46,7 +46,8 @@ static int append_directory(char root[S3_PATH_BYTES], const char *name, struct e
 
     while (length > 0 && root[length - 1] == '/')
         length--;
-    if (strbuf_format_exact(root + length, S3_PATH_BYTES - length, "/" NAME_PREFIX "%s", name) < 0)
+    if (strbuf_format_exact(root + length, S3_PATH_BYTES - length, "/" CACHE_PLACE_PREFIX "%s",
+                            name) < 0)
         return err_set(err, ENAMETOOLONG, "the storage's rootdirectory is too long");
     return 0;
 }

@@ -86,7 +86,7 @@ int admin_uploads_wait_for_pause(const struct admin_change *change, int64_t time
 
             r = admin_stage_parse_storage(&change->files, &change->settings->registries[i].params,
                                           &info, &storage, err);
-            if (r == 0)
+            if (r == 0 && !info.is_pull_through_cache)
                 r = check_storage(&storage, err);
         }
         if (r != -EBUSY || monotime_is_deadline_reached(deadline, monotime_now()))

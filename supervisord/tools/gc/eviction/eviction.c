@@ -135,12 +135,17 @@ int gc_eviction_run(struct gc_run *gc_run)
     const uint64_t target_bytes =
         cache_get_target_bytes(job->cache_trim, size_bytes, job->cache_limit_bytes);
 
-    if (r < 0 || target_bytes == size_bytes)
+    /* The size omits unfinished downloads, which only a scan finds. */
+    const bool needs_scan =
+        target_bytes < size_bytes || job->cache_trim == CACHE_TRIM_HALF || !job->is_scheduled;
+    if (r < 0 || !needs_scan)
         return r;
     if (!job->dry_run)
         r = gc_lease_check_replicas(gc_run);
     if (r == 0)
-        r = select_images(gc_run, target_bytes);
+        r = select_images(gc_run, target_bytes < size_bytes ? target_bytes : UINT64_MAX);
+    if (r == 0)
+        r = gc_uploads_remove_abandoned(gc_run);
     if (r == 0)
         r = remove_tags(gc_run);
     if (r == 0)
@@ -148,7 +153,5 @@ int gc_eviction_run(struct gc_run *gc_run)
     if (r < 0 || job->dry_run || gc_run->report->garbage.blobs == 0)
         return r;
     r = gc_lease_sleep(gc_run, job->settings.unanswered_request_wait_ns);
-    if (r == 0)
-        r = remove_unlinked_data(gc_run);
-    return r < 0 ? r : gc_uploads_remove_abandoned(gc_run);
+    return r < 0 ? r : remove_unlinked_data(gc_run);
 }
