@@ -160,7 +160,7 @@ def an_unsafe_takeover_is_refused(node):
         node.refuses(f"{SETUP} --adopt", "has its own environment or configuration file")
     node.shell("rm /run/test/properties")
     node.write(CONFIG, OPEN_CONFIG.replace(":5000", "127.0.0.1:5000"))
-    node.refuses(f"{SETUP} --adopt", "nothing would answer at the VIP; run `reghactl adopt`")
+    assert "nothing answers at the VIP without your own proxy" in node.ctl(f"{SETUP} --adopt --dry-run")
     node.write(CONFIG, f"{OPEN_CONFIG}auth:\n  htpasswd:\n    realm: old\n    path: /etc/docker/registry\n")
     node.refuses(f"{SETUP.replace(' --recommended', '')} --adopt", "would become open to all")
     node.shell("mv /run/test/old.pid /run/test/other.pid")

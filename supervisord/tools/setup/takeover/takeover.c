@@ -48,10 +48,10 @@ static int take_over(struct setup_machine *machine, const struct setup_old_regis
     if (old->values.directory[0] == '\0' && old->values.bucket[0] == '\0')
         return err_set(err, ENAMETOOLONG, "the name of the registry's storage is too long");
     if (requirements_is_loopback_only(&old->info))
-        return err_set(err, ENOTSUP,
-                       "the registry listens only on %s, so nothing would answer at the VIP; "
-                       "run `reghactl adopt` instead",
-                       old->info.listen_address);
+        fprintf(stderr,
+                "Warning: the registry listens only on %s, so nothing answers at the VIP without "
+                "your own proxy. `reghactl adopt` has no such limit.\n",
+                old->info.listen_address);
     /* Only a package's example, at which nobody can log in, is replaced. */
     machine->needs_new_registry_config &= old->info.auth_backend[0] != '\0';
     if (machine->needs_new_registry_config && options->assume_yes &&
