@@ -56,12 +56,17 @@ const char *store_route_describe(const struct s3_config *s3, const struct s3_con
     return s3_uses_proxy(s3) ? PROXY_TEXT ", and " STYLE_TEXT : STYLE_TEXT;
 }
 
-bool store_route_needs_direct(const struct s3_config *s3, const struct s3_config *direct)
+static bool is_unreachable(const struct s3_config *s3)
 {
     const int r = store_bucket_test(s3);
 
-    if (r == 0 || r == -EKEYREJECTED)
+    return r < 0 && r != -EKEYREJECTED;
+}
+
+bool store_route_needs_direct(const struct s3_config *s3, const struct s3_config *direct)
+{
+    if (!is_unreachable(s3) || (s3_uses_proxy(s3) && !has_only_private_addresses(s3->endpoint)))
         return false;
-    return (!s3_uses_proxy(s3) || has_only_private_addresses(s3->endpoint)) &&
-           store_bucket_test(direct) == 0;
+    /* The first failure may have been the storage's, and be over. */
+    return store_bucket_test(direct) == 0 && is_unreachable(s3);
 }

@@ -1326,6 +1326,10 @@ class RemoteTarget(BehindProxy):
         self.location.write_text(text.replace("127.0.0.1", "nas.test"))
         output = admin(*words, environment={"http_proxy": "http://127.0.0.1:1"})["output"]
         self.assertIn("only without the proxy", output)
+        faults = iter([unreliable.UNAVAILABLE])
+        self.proxy.choose_fault = lambda *_: next(faults, None)
+        output = admin(*words, environment={"http_proxy": f"http://127.0.0.1:{self.proxy.server_address[1]}"})["output"]
+        self.assertNotIn("only without", output)
         self.location.write_text(text.replace("127.0.0.1", "nas.test") + "    forcepathstyle: false\n")
         self.assertIn("only without forcepathstyle: false", admin(*words)["output"])
 
