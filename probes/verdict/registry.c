@@ -386,7 +386,8 @@ static bool evaluate_image_read_response(const struct probe_observation *observa
 
     if (storage_was_queried(observation) && observation->params->debug_url[0] != '\0')
         return set_next_step(verdict, PROBE_STEP_GET_DEBUG_HEALTH);
-    if (storage_was_queried(observation) && observation->params->test_image_pull)
+    if (storage_was_queried(observation) && observation->params->test_image_pull &&
+        reply->status != 304)
         return select_pull_step(observation, verdict);
     if (storage_was_queried(observation)) {
         verdict->image_presence = reply->status == 404 ? PROBE_IMAGE_NOT_FOUND : PROBE_IMAGE_FOUND;

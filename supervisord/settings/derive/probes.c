@@ -422,8 +422,9 @@ static void avoid_notifications(const struct registry_probe_context *context)
     for (size_t i = 0; i < settings->probe_count; i++) {
         struct probe_params *probe = &settings->probes[i];
 
-        if (probe->type == PROBE_TYPE_REGISTRY && url_parse(probe->url, &url) == URL_OK &&
-            url.port == info->port)
+        /* The VIP's probe is derived later, so only the operator can have requested a pull. */
+        if (probe->type == PROBE_TYPE_REGISTRY && !probe->test_image_pull &&
+            url_parse(probe->url, &url) == URL_OK && url.port == info->port)
             probe->avoids_notifications = true;
     }
 }

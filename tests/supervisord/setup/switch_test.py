@@ -212,6 +212,10 @@ def probes_cause_no_notifications(node):
         node.shell(f"chmod {mode} /var/lib/images/docker/registry/v2/repositories")
         wait_for_probe(status)
     assert count_events() == count
+    probe = 'name = "full"; type = "registry"; url = "https://127.0.0.1:5000"; credentials = "registry-probe";'
+    node.write(CONF, f"{node.read(CONF)}probes = ( {{ {probe} tls_verify = false; pull = true; }} );\n")
+    node.ctl("apply")
+    wait_for("the events of a requested pull", lambda: count_events() > count + 2, 60)
 
 
 def probes_cause_no_notifications_in_version_3(node):
