@@ -260,7 +260,7 @@ def the_cutover_has_every_change_and_is_not_repeated(node):
     assert "add --cutover" in node.ctl(node.line())
     assert node.old_files() == before and node.read(HTPASSWD) == USERS
     assert ACME in node.shell("cat /etc/regha/certbot/*.ini")
-    assert "allowed_networks = ( )" in node.read(CONF) and node.record()["version"] == 2
+    assert "allowed_networks" not in node.read(CONF) and node.record()["version"] == 1
     assert "adoption-unfinished" in node.shell("reghactl -j show health || true")
     node.refuses(f"import {OLD}", "finish reghactl adopt")
     node.refuses("store move --yes --directory /var/lib/other", "an adoption is unfinished")
@@ -287,7 +287,8 @@ def a_rule_is_lost_only_by_choice(node):
     node.shell(f"nft 'table ip old {{ chain input {{ {rule}; }}; }}'")
     assert "--allow-from 192.0.2.0/25" in node.refuses(line, "--drop-rules")
     assert "Only the nodes and 192.0.2.0/25" in node.ctl(f"{line} --allow-from 192.0.2.0/25")
-    assert "would lose these rules" in node.ctl(f"{line} --drop-rules")
+    plan = node.ctl(f"{line} --drop-rules")
+    assert "would lose these rules" in plan and "Until the cutover, only the nodes" in plan, plan
     node.shell("nft delete table ip old")
 
 
@@ -352,7 +353,7 @@ def only_the_operator_changes_the_networks(node):
     node.start_old(OPEN_CONFIG)
     assert "Until the cutover, only the nodes" in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
     node.shell("touch /run/test/starts-regha")
-    assert "admits every address" in node.ctl(node.line("--open"))
+    assert "admits every address" in node.ctl(node.line("--open --port 5010"))
     node.set_networks('"192.0.2.7"')
     assert "would lock out" in node.ctl(node.line("--cutover"), fails=True)
     line = node.line("--allow-from 192.0.2.0/24")
@@ -393,11 +394,20 @@ def a_project_is_checked_before_its_registry_stops(node):
     assert "compose.yml.before-regha" in node.ctl(f"{line} --compose --dry-run")
     node.shell("rm stack/start.sh")
     node.ctl(line)
-    assert "still has the service registry" in node.ctl(f"{line} --cutover", fails=True)
+    assert "still has the service registry" in node.ctl(f"{line} --cutover --allow-from 192.0.2.0/24", fails=True)
     assert "still publishes" in node.ctl(f"{line} --cutover --compose", fails=True)
     node.set_services()
     assert f"- {OLD}:{OLD}" in node.ctl(f"{line} --cutover")
     assert node.read("stack/commands").endswith("\nrestart app-nginx-1\n"), node.read("stack/commands")
+
+
+def a_script_may_edit_its_project_after_the_cutover(node):
+    node.start_project()
+    line = node.line("--open --port 8443 --drop-rules", "app-registry-1")
+    node.ctl(line)
+    output = node.ctl(f"{line} --cutover 2>&1")
+    assert "Correct that before the project starts again" in output and "has replaced" in output, output
+    assert "allowed_networks" not in node.read(CONF)
 
 
 def a_relay_needs_a_route_that_works(node):
@@ -429,6 +439,7 @@ LONG_CASES = (
     a_kept_proxy_leaves_the_registry_its_tls_and_login,
     a_kept_proxy_can_be_retired,
     a_relay_needs_a_route_that_works,
+    a_script_may_edit_its_project_after_the_cutover,
     only_the_operator_changes_the_networks,
     a_code_replaces_only_the_checks_that_need_a_client,
 )

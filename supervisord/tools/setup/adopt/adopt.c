@@ -132,7 +132,7 @@ static int prepare_cutover(const struct setup_task *task, const struct setup_ado
     if (r == 0)
         r = setup_adopt_verify_prepare(verifier, err);
     if (r == 0)
-        r = setup_adopt_readiness_check_steps(machine, images->record, err);
+        r = setup_adopt_readiness_check_steps(machine, task->options, images->record, err);
     if (r == 0 && info->port != info->adoption.port && !info->adoption.uses_node_proxy)
         r = setup_ports_check_other_nodes(machine, &machine->configured_values, info->adoption.port,
                                           err);
@@ -250,6 +250,17 @@ static int offer_compose(const struct setup_options *options, struct setup_adopt
     return 0;
 }
 
+/* Whether nothing on this machine limits who reaches the old registry. */
+static bool is_old_port_open(const struct setup_adoption *adoption)
+{
+    const struct setup_source *source = &adoption->source;
+
+    return source->process && !source->has_unknown_proxy && !source->losses.first &&
+           source->port == adoption->access.port &&
+           (!adoption->record.dropped_rules ||
+            json_object_object_length(adoption->record.dropped_rules) == 0);
+}
+
 static int inspect_source(struct setup_task *task, struct setup_adoption *adoption, struct err *err)
 {
     const struct setup_adopt_images images = {task->options, task->call, &adoption->record};
@@ -266,7 +277,13 @@ static int inspect_source(struct setup_task *task, struct setup_adoption *adopti
     r = setup_adopt_images_check(&images, &adoption->images, err);
     if (r == 0)
         r = setup_adopt_front_decide(task->options, &task->machine, adoption, err);
-    return r < 0 ? r : offer_compose(task->options, adoption, err);
+    if (r == 0)
+        r = offer_compose(task->options, adoption, err);
+    /* A firewall that adopt cannot see may protect the old port, but not the cluster's. */
+    adoption->record.has_private_port =
+        !is_old_port_open(adoption) ||
+        !setup_adopt_readiness_is_plain_script(task->options, &adoption->record);
+    return r;
 }
 
 int setup_adopt_begin(struct setup_task *task, struct err *err)

@@ -94,8 +94,6 @@ static void complete_record(struct setup_adoption *adoption)
     struct setup_adopt_record *record = &adoption->record;
 
     setup_source_digest_access(&adoption->source, record->access_digest);
-    /* A firewall that adopt cannot see may protect the old port, but not the cluster's. */
-    record->has_private_port = true;
     record->has_staged_networks = record->networks.is_set;
     memcpy(record->public_name, access->public_name, sizeof(record->public_name));
     if (!resolve(access->users.path, record->users_path))
@@ -315,7 +313,7 @@ int setup_adoption_stage(const struct setup_adoption *adoption, struct admin_cha
         r = stage_freeze(access, &target, err);
     if (r >= 0 && adoption->record.proxy.url[0] != '\0')
         r = stage_kept_proxy(adoption, &target, err);
-    if (r >= 0)
+    if (r >= 0 && adoption->record.has_private_port)
         r = setup_adopt_rules_stage(&adoption->record, &target, err);
     if (r >= 0 && access->users.list.count > 0)
         r = admin_import_stage_users(change, NULL, &access->users.list, err);
