@@ -60,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         .last_port = 443,
         .protocol = "tcp",
         .read_profile = read_profile,
+        .own_rules = text + size / 2,
     };
     (void)setup_filter_evaluate_ufw(text, &query);
     (void)setup_filter_evaluate_zone(&(struct setup_zone){.settings = text}, &query);

@@ -10,6 +10,12 @@
 
 #define RICH "  rich rules: \n\trule family=\"ipv4\" "
 
+enum subject { CLIENTS, PROXY_CLIENTS, NODE };
+
+static const char own_rules[] =
+    "ufw allow from 10.0.0.13 to any port 80 proto tcp\n"
+    "firewall-cmd --add-rich-rule='rule family=ipv4 source address=10.0.0.14 port port=80 protocol=tcp accept'\n";
+
 static bool read_profile(const char *name, char ret_ports[SETUP_FILTER_TEXT_BYTES])
 {
     strbuf_format_message(ret_ports, SETUP_FILTER_TEXT_BYTES, "53/udp|80,443/tcp");
@@ -17,12 +23,20 @@ static bool read_profile(const char *name, char ret_ports[SETUP_FILTER_TEXT_BYTE
 }
 
 /* Evaluates TCP port 80. */
-static void assert_result(bool is_for_node, const char *rules, const char *expected)
+static void assert_result(enum subject subject, const char *rules, const char *expected)
 {
     struct settings_node node = {.name = "n2"};
     const struct settings settings = {.nodes = &node, .node_count = 1};
     const struct setup_filter_query query = {
-        &settings, is_for_node ? &node.address : NULL, 80, 80, "tcp", read_profile};
+        .settings = &settings,
+        .node = subject == NODE ? &node.address : NULL,
+        .port = 80,
+        .last_port = 80,
+        .protocol = "tcp",
+        .read_profile = read_profile,
+        .own_rules = own_rules,
+        .is_behind_proxy = subject == PROXY_CLIENTS,
+    };
     const struct setup_zone zone = {.settings = rules};
     char text[32];
 
@@ -39,37 +53,54 @@ static void assert_result(bool is_for_node, const char *rules, const char *expec
 static void test_ufw_rules_for_clients(void **state)
 {
     (void)state;
-    assert_result(false, "ufw allow 8080\nufw deny 80/udp\nufw deny out 80\n", "");
-    assert_result(false, "ufw allow to 224.0.0.18\nufw allow from 10.0.0.12\n", "");
-    assert_result(false, "ufw allow 22,80/tcp comment 'from us'", "open;");
-    assert_result(false, "ufw deny 1:1024/tcp", "denied;");
-    assert_result(false, "ufw limit 80/tcp", "partly;denied;");
-    assert_result(false, "ufw allow from 10.1.0.0/16 to any app 'web full'", "partly;");
-    assert_result(false, "ufw allow in on eth1 to any port 80,443 proto tcp", "partly;");
-    assert_result(false, "ufw allow from 10.0.0.0/8", "doubtful;");
-    assert_result(false, "ufw allow unknown", "doubtful;");
+    assert_result(CLIENTS, "ufw allow 8080\nufw deny 80/udp\nufw deny out 80\n", "");
+    assert_result(CLIENTS, "ufw allow to 224.0.0.18\nufw allow from 10.0.0.12\n", "");
+    assert_result(CLIENTS, "ufw allow 22,80/tcp comment 'from us'", "open;");
+    assert_result(CLIENTS, "ufw deny 1:1024/tcp", "denied;");
+    assert_result(CLIENTS, "ufw limit 80/tcp", "partly;denied;");
+    assert_result(CLIENTS, "ufw allow from 10.1.0.0/16 to any app 'web full'", "partly;");
+    assert_result(CLIENTS, "ufw allow in on eth1 to any port 80,443 proto tcp", "partly;");
+    assert_result(CLIENTS, "ufw allow from 10.0.0.0/8", "doubtful;");
+    assert_result(CLIENTS, "ufw allow unknown", "doubtful;");
 }
 
 static void test_zones_for_clients(void **state)
 {
     (void)state;
-    assert_result(false, "  services: web\n", "open;");
-    assert_result(false, "  ports: 22/tcp 70-90/tcp\n", "open;");
-    assert_result(false, RICH "source ipset=\"a\" service name=\"web\" accept", "partly;");
-    assert_result(false, RICH "port port=\"80\" protocol=\"tcp\" reject", "denied;");
-    assert_result(false, RICH "source address=\"10.0.0.0/8\" accept", "doubtful;");
+    assert_result(CLIENTS, "  services: web\n", "open;");
+    assert_result(CLIENTS, "  ports: 22/tcp 70-90/tcp\n", "open;");
+    assert_result(CLIENTS, RICH "source ipset=\"a\" service name=\"web\" accept", "partly;");
+    assert_result(CLIENTS, RICH "port port=\"80\" protocol=\"tcp\" reject", "denied;");
+    assert_result(CLIENTS, RICH "source address=\"10.0.0.0/8\" accept", "doubtful;");
+}
+
+static void test_own_rules_restrict_no_client(void **state)
+{
+    (void)state;
+    assert_result(CLIENTS, "ufw allow from 10.0.0.13 to any port 80 proto tcp", "");
+    assert_result(CLIENTS,
+                  RICH "source address=\"10.0.0.14\" port port=\"80\" protocol=\"tcp\" accept", "");
+    assert_result(CLIENTS, "ufw allow from 10.0.0.12 to any port 80 proto tcp", "partly;");
+}
+
+static void test_rules_behind_the_proxy(void **state)
+{
+    (void)state;
+    assert_result(PROXY_CLIENTS, "ufw allow from 10.0.0.12 to any port 80\nufw deny 80", "");
+    assert_result(PROXY_CLIENTS, "ufw allow from 10.1.0.0/16 to any port 80", "partly;");
+    assert_result(PROXY_CLIENTS, "ufw deny from 10.1.0.0/16 to any port 80", "denied;");
 }
 
 static void test_rules_for_a_node(void **state)
 {
     (void)state;
-    assert_result(true, "ufw allow from 10.0.0.12", "open;");
-    assert_result(true, "ufw allow from 10.0.0.1\nufw allow 80/tcp", "");
-    assert_result(true, "ufw deny from 10.0.0.0/24", "denied;");
-    assert_result(true,
+    assert_result(NODE, "ufw allow from 10.0.0.12", "open;");
+    assert_result(NODE, "ufw allow from 10.0.0.1\nufw allow 80/tcp", "");
+    assert_result(NODE, "ufw deny from 10.0.0.0/24", "denied;");
+    assert_result(NODE,
                   RICH "source address=\"10.0.0.12\" port port=\"80\" protocol=\"tcp\" accept",
                   "open;");
-    assert_result(true, RICH "source NOT address=\"10.0.0.12\" accept", "");
+    assert_result(NODE, RICH "source NOT address=\"10.0.0.12\" accept", "");
 }
 
 static void test_rich_rules_of_a_later_zone_do_not_count(void **unused)
@@ -87,6 +118,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_rich_rules_of_a_later_zone_do_not_count),
+        cmocka_unit_test(test_own_rules_restrict_no_client),
+        cmocka_unit_test(test_rules_behind_the_proxy),
         cmocka_unit_test(test_ufw_rules_for_clients),
         cmocka_unit_test(test_zones_for_clients),
         cmocka_unit_test(test_rules_for_a_node),

@@ -50,7 +50,8 @@ static int load_node(struct node *node, struct err *err)
     r = setup_needs_derive(&node->needs, settings,
                            admin_generation_get_active(&node->state->generation), err);
     if (r == 0)
-        setup_firewall_inspect(settings, &node->needs.list, SETUP_FIREWALL_UNSEEN, &node->firewall);
+        setup_firewall_record_inspect(settings, &node->needs.list, SETUP_FIREWALL_UNSEEN,
+                                      &node->firewall);
     return r;
 }
 

@@ -84,42 +84,6 @@ static bool is_node(const char *source, const struct settings *settings)
     return false;
 }
 
-static void evaluate_for_node(const struct filter *filter, const struct address *node,
-                              struct setup_filter_result *result)
-{
-    struct address network;
-
-    if (filter->source[0] == '\0') {
-        result->is_denied |= filter->denies && filter->ports[0] != '\0';
-    } else if (address_parse(filter->source, &network) == 0 &&
-               address_network_contains(&network, node)) {
-        result->is_open |= filter->allows && !filter->has_condition;
-        result->is_denied |= filter->denies;
-    }
-}
-
-static void evaluate(struct filter *filter, const struct setup_filter_query *query,
-                     struct setup_filter_result *result)
-{
-    if (filter->profile[0] != '\0' && !query->read_profile(filter->profile, filter->ports)) {
-        filter->ports[0] = '\0';
-        filter->has_condition = true;
-    }
-    if ((filter->protocol[0] != '\0' && !is_equal(filter->protocol, query->protocol)) ||
-        (filter->ports[0] != '\0' && !has_ports(filter->ports, query)))
-        return;
-    if (query->node) {
-        evaluate_for_node(filter, query->node, result);
-    } else if (filter->ports[0] == '\0') {
-        result->is_doubtful |= !is_node(filter->source, query->settings);
-    } else if (filter->denies || filter->has_condition || filter->source[0] != '\0') {
-        result->is_partly_open |= filter->allows;
-        result->is_denied |= filter->denies;
-    } else {
-        result->is_open |= filter->allows;
-    }
-}
-
 /* `line` begins with the action. Returns false if the rule is not for connections to this machine. */
 static bool parse_ufw_rule(const char *line, struct filter *filter)
 {
@@ -158,20 +122,6 @@ static bool parse_ufw_rule(const char *line, struct filter *filter)
     return true;
 }
 
-struct setup_filter_result setup_filter_evaluate_ufw(const char *rules,
-                                                     const struct setup_filter_query *query)
-{
-    struct setup_filter_result result = {.is_open = false};
-
-    for (const char *line = rules; *line != '\0'; line = skip_line(line)) {
-        struct filter filter = {.allows = false};
-
-        if (string_has_prefix(line, "ufw ") && parse_ufw_rule(line + strlen("ufw "), &filter))
-            evaluate(&filter, query, &result);
-    }
-    return result;
-}
-
 /* Reads the value if `*line` continues with `key`. */
 static bool read_attribute(const char **line, const char *key, char ret_value[TEXT_BYTES])
 {
@@ -203,6 +153,86 @@ static void parse_rich_rule(const char *line, struct filter *filter)
             filter->has_condition = true;
     }
     filter->has_condition |= family[0] != '\0' && filter->source[0] == '\0';
+}
+
+static bool is_own_node_rule(const struct filter *filter, const char *own_rules)
+{
+    if (!own_rules || filter->source[0] == '\0' || filter->denies || filter->has_condition)
+        return false;
+    for (const char *line = own_rules; *line != '\0'; line = skip_line(line)) {
+        const char *quote = line + strcspn(line, "'\n");
+        struct filter own = {.allows = false};
+
+        if (string_has_prefix(line, "ufw "))
+            parse_ufw_rule(line + strlen("ufw "), &own);
+        else if (string_has_prefix(quote, "'rule "))
+            parse_rich_rule(quote + strlen("'rule"), &own);
+        if (is_equal(own.source, filter->source) && is_equal(own.ports, filter->ports))
+            return true;
+    }
+    return false;
+}
+
+static bool concerns_clients(const struct filter *filter, const struct setup_filter_query *query)
+{
+    const bool denies_everyone =
+        !filter->allows && !filter->has_condition && filter->source[0] == '\0';
+
+    if (query->is_behind_proxy && (denies_everyone || is_node(filter->source, query->settings)))
+        return false;
+    return !is_own_node_rule(filter, query->own_rules);
+}
+
+static void evaluate_for_node(const struct filter *filter, const struct address *node,
+                              struct setup_filter_result *result)
+{
+    struct address network;
+
+    if (filter->source[0] == '\0') {
+        result->is_denied |= filter->denies && filter->ports[0] != '\0';
+    } else if (address_parse(filter->source, &network) == 0 &&
+               address_network_contains(&network, node)) {
+        result->is_open |= filter->allows && !filter->has_condition;
+        result->is_denied |= filter->denies;
+    }
+}
+
+static void evaluate(struct filter *filter, const struct setup_filter_query *query,
+                     struct setup_filter_result *result)
+{
+    if (filter->profile[0] != '\0' && !query->read_profile(filter->profile, filter->ports)) {
+        filter->ports[0] = '\0';
+        filter->has_condition = true;
+    }
+    if ((filter->protocol[0] != '\0' && !is_equal(filter->protocol, query->protocol)) ||
+        (filter->ports[0] != '\0' && !has_ports(filter->ports, query)))
+        return;
+    if (!query->node && !concerns_clients(filter, query))
+        return;
+    if (query->node) {
+        evaluate_for_node(filter, query->node, result);
+    } else if (filter->ports[0] == '\0') {
+        result->is_doubtful |= !is_node(filter->source, query->settings);
+    } else if (filter->denies || filter->has_condition || filter->source[0] != '\0') {
+        result->is_partly_open |= filter->allows;
+        result->is_denied |= filter->denies;
+    } else {
+        result->is_open |= filter->allows;
+    }
+}
+
+struct setup_filter_result setup_filter_evaluate_ufw(const char *rules,
+                                                     const struct setup_filter_query *query)
+{
+    struct setup_filter_result result = {.is_open = false};
+
+    for (const char *line = rules; *line != '\0'; line = skip_line(line)) {
+        struct filter filter = {.allows = false};
+
+        if (string_has_prefix(line, "ufw ") && parse_ufw_rule(line + strlen("ufw "), &filter))
+            evaluate(&filter, query, &result);
+    }
+    return result;
 }
 
 struct setup_filter_result setup_filter_evaluate_zone(const struct setup_zone *zone,

@@ -19,6 +19,9 @@ struct setup_filter_query {
     const char *protocol; /* "" for both TCP and UDP. */
     /* Gets the ports of an application or a service, as in "80,443/tcp|53"; false if unknown. */
     bool (*read_profile)(const char *name, char ret_ports[SETUP_FILTER_TEXT_BYTES]);
+    /* The commands of regha's rules, one per line, or NULL. Those for nodes restrict no client. */
+    const char *own_rules;
+    bool is_behind_proxy; /* Nor do any rules that only reserve the port for the nodes. */
 };
 
 struct setup_filter_result {

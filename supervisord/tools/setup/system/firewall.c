@@ -30,6 +30,7 @@ struct client_ports {
 struct rule_set {
     const struct settings *settings;
     const struct requirements *list;
+    const char *own_rules;
     const char *listing;
     const struct setup_zone *zone; /* NULL for ufw. */
     const char *command;           /* firewall-cmd with the options that select the zone. */
@@ -77,6 +78,8 @@ static struct setup_filter_result evaluate(const struct rule_set *set,
         .last_port = item->last_port,
         .protocol = protocol,
         .read_profile = set->zone ? setup_profile_read_service : setup_profile_read_application,
+        .own_rules = set->own_rules,
+        .is_behind_proxy = item->is_behind_proxy,
     };
 
     return set->zone ? setup_filter_evaluate_zone(set->zone, &query)
@@ -129,7 +132,8 @@ static bool is_open_in_source_zone(const struct rule_set *set, const struct requ
                                    enum setup_firewall_scope scope)
 {
     struct setup_zone zone;
-    const struct rule_set other = {.settings = set->settings, .zone = &zone};
+    const struct rule_set other = {
+        .settings = set->settings, .own_rules = set->own_rules, .zone = &zone};
     char source[SETUP_ZONE_WORD_BYTES];
 
     for (const char *listing = set->listing; set->zone && setup_zone_next(&listing, &zone);) {
@@ -151,7 +155,7 @@ static bool is_registry_restricted(const struct rule_set *set, enum setup_firewa
     const struct requirement *item =
         requirements_find_port(set->list, REQUIREMENT_SERVICE_REGISTRY);
 
-    if (!item || item->is_behind_proxy)
+    if (!item)
         return false;
     const struct setup_filter_result result = evaluate(set, item, "tcp", NULL);
     if (result.is_denied || result.is_open)
@@ -306,21 +310,21 @@ static void add_ufw_vip_rule(struct setup_firewall *firewall, const struct addre
     add_rule(firewall, &rule);
 }
 
-static void add_ufw_commands(struct setup_firewall *firewall, const char *rules,
-                             const struct settings *settings, const struct requirements *list)
+static void add_ufw_commands(struct setup_firewall *firewall, const struct rule_set *set)
 {
-    const struct rule_set set = {.settings = settings, .list = list, .listing = rules};
+    const struct settings *settings = set->settings;
+    const struct requirements *list = set->list;
 
     REQUIREMENTS_FOR_EACH (item, list)
         if (item->kind == REQUIREMENT_PORT && !requirements_is_only_for_nodes(item))
-            add_port_rule(firewall, &set, item, "tcp");
+            add_port_rule(firewall, set, item, "tcp");
     if (list->ipv4.uses_multicast)
-        add_ufw_multicast_rule(firewall, rules, "224.0.0.18");
+        add_ufw_multicast_rule(firewall, set->listing, "224.0.0.18");
     if (list->ipv6.uses_multicast)
-        add_ufw_multicast_rule(firewall, rules, "ff02::12");
+        add_ufw_multicast_rule(firewall, set->listing, "ff02::12");
     for (size_t i = 0; i < settings->node_count; i++)
         if ((int)i != settings->self_index)
-            add_ufw_node_rules(firewall, &set, &settings->nodes[i].address);
+            add_ufw_node_rules(firewall, set, &settings->nodes[i].address);
     REQUIREMENTS_FOR_EACH (item, list)
         if (item->kind == REQUIREMENT_VIP)
             add_ufw_vip_rule(firewall, &item->vip);
@@ -350,19 +354,21 @@ static void add_zone_commands(struct setup_firewall *firewall, const struct rule
 
 static void add_firewalld_commands(struct setup_firewall *firewall,
                                    const struct setup_firewalld *firewalld, bool is_permanent,
-                                   const struct settings *settings, const struct requirements *list)
+                                   const struct rule_set *common)
 {
     const char *listing = is_permanent ? firewalld->permanent : firewalld->runtime;
     char command[SETUP_FIREWALL_COMMAND_BYTES];
     struct setup_zone zone;
-    const struct rule_set set = {
-        .settings = settings, .list = list, .listing = listing, .zone = &zone, .command = command};
+    struct rule_set set = *common;
 
+    set.listing = listing;
+    set.zone = &zone;
+    set.command = command;
     while (setup_zone_next(&listing, &zone)) {
         struct strbuf text = strbuf_from_buffer(command, sizeof(command));
 
         if (setup_zone_has_value(&zone, "target", "ACCEPT") ||
-            !setup_firewalld_is_zone_used(firewalld, zone.name, settings))
+            !setup_firewalld_is_zone_used(firewalld, zone.name, set.settings))
             continue;
         strbuf_add(&text, is_permanent ? "firewall-cmd --permanent" : "firewall-cmd");
         if (strcmp(zone.name, firewalld->default_zone) != 0)
@@ -406,8 +412,8 @@ static void find_blocked_clients(struct setup_firewall *firewall,
     }
 }
 
-static void inspect_firewalld(struct setup_firewall *firewall, const struct settings *settings,
-                              const struct requirements *list, const struct client_ports *ports)
+static void inspect_firewalld(struct setup_firewall *firewall, const struct rule_set *common,
+                              const struct client_ports *ports)
 {
     CLEANUP(setup_firewalld_fini) struct setup_firewalld firewalld = {.runtime = NULL};
 
@@ -415,17 +421,19 @@ static void inspect_firewalld(struct setup_firewall *firewall, const struct sett
         return;
     firewall->name = "firewalld";
     /* A rule is added twice, because a reload would discard other programs' runtime rules. */
-    add_firewalld_commands(firewall, &firewalld, false, settings, list);
-    add_firewalld_commands(firewall, &firewalld, true, settings, list);
-    find_blocked_clients(firewall, &firewalld, settings, ports);
+    add_firewalld_commands(firewall, &firewalld, false, common);
+    add_firewalld_commands(firewall, &firewalld, true, common);
+    find_blocked_clients(firewall, &firewalld, common->settings, ports);
 }
 
 void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
-                            enum setup_firewall_scope scope, struct setup_firewall *ret_firewall)
+                            enum setup_firewall_scope scope, const char *own_rules,
+                            struct setup_firewall *ret_firewall)
 {
     const struct requirement *registry = requirements_find_port(list, REQUIREMENT_SERVICE_REGISTRY);
     const uint16_t issuer_port = requirements_get_port(list, REQUIREMENT_SERVICE_LOGIN);
     struct client_ports ports = {.registry = "0/tcp"};
+    struct rule_set set = {.settings = settings, .list = list, .own_rules = own_rules};
     char rules[RULES_BYTES];
 
     if (registry)
@@ -438,11 +446,12 @@ void setup_firewall_inspect(const struct settings *settings, const struct requir
         strstr(rules, "Status: active") &&
         setup_command_query(rules, sizeof(rules), "ufw show added")) {
         ret_firewall->name = "ufw";
-        add_ufw_commands(ret_firewall, rules, settings, list);
+        set.listing = rules;
+        add_ufw_commands(ret_firewall, &set);
         ret_firewall->admits_only_registry =
             issuer_port != 0 && has_rule(rules, ports.registry) && !has_rule(rules, ports.issuer);
     } else {
-        inspect_firewalld(ret_firewall, settings, list, &ports);
+        inspect_firewalld(ret_firewall, &set, &ports);
     }
 }
 

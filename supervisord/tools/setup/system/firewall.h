@@ -48,9 +48,10 @@ struct setup_firewall {
     struct setup_firewall_rule rules[SETUP_FIREWALL_RULES_MAX];
 };
 
-/* Compares the firewall's rules with those that `list` needs. */
+/* Compares the firewall's rules with those that `list` needs. For `own_rules`, see filter.h. */
 void setup_firewall_inspect(const struct settings *settings, const struct requirements *list,
-                            enum setup_firewall_scope scope, struct setup_firewall *ret_firewall);
+                            enum setup_firewall_scope scope, const char *own_rules,
+                            struct setup_firewall *ret_firewall);
 
 /* Prints one indented line per missing rule. `prefix` is "sudo " or "". */
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out);

@@ -245,6 +245,22 @@ static const char *take_own_rule(char **rest)
     return NULL;
 }
 
+void setup_firewall_record_inspect(const struct settings *settings, const struct requirements *list,
+                                   enum setup_firewall_scope scope,
+                                   struct setup_firewall *ret_firewall)
+{
+    char text[RECORD_BYTES], own_rules[RECORD_BYTES];
+    struct strbuf buf = strbuf_from_buffer(own_rules, sizeof(own_rules));
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        char *rest = file_read_start(paths[i], text, sizeof(text)) > 0 ? text : NULL;
+
+        for (const char *command; (command = take_own_rule(&rest));)
+            strbuf_format(&buf, "%s\n", command);
+    }
+    setup_firewall_inspect(settings, list, scope, own_rules, ret_firewall);
+}
+
 void setup_firewall_record_print_removal(FILE *out)
 {
     const char *heading = "  delete the firewall rules that setup has added with these commands:\n";

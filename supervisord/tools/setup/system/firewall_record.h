@@ -18,6 +18,11 @@
 #define SETUP_FIREWALL_RECORD_UFW       ADMIN_LOCAL_DIR "/ufw-rules"
 #define SETUP_FIREWALL_RECORD_FIREWALLD ADMIN_LOCAL_DIR "/firewalld-rules"
 
+/* Calls setup_firewall_inspect() with the rules that regha has added. */
+void setup_firewall_record_inspect(const struct settings *settings, const struct requirements *list,
+                                   enum setup_firewall_scope scope,
+                                   struct setup_firewall *ret_firewall);
+
 /* Adds all missing rules, at the operator's request. */
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err);
 
