@@ -199,6 +199,7 @@ def test_forced_rules_close_a_node_without_its_updater_at_once(cluster):
     second.run("rm", "/run/no-update")
     assert command.wait(COMMAND_S) == 0
     cluster.wait_statuses(403, 403)
+    assert "all nodes respond with 503" in cluster.set_rules(LOCATION, "--force", "--dry-run")
     remove_rules(cluster)
 
 
@@ -218,7 +219,8 @@ def test_rules_that_stop_applying_cause_a_warning(cluster):
 def test_deleted_interface_is_reported_while_it_is_served(cluster):
     cluster.set_web({"index.html": b"deleted"})
     (tags,) = cluster.shared.glob("registry/**/web-interface/_manifests/tags")
-    shutil.rmtree(tags)
+    for tag in list(tags.iterdir()):
+        tag.rename(tags / f"other-{tag.name}")
     wait_for_health(cluster.nodes[0], "regha/web-interface was deleted")
     assert cluster.get(cluster.nodes[0], "/").body == b"deleted"
     cluster.set_web({"index.html": b"deleted"})
@@ -315,3 +317,13 @@ def test_firewall_admits_only_nodes_behind_the_rules(cluster):
     assert "ufw allow 443/tcp" in plan, plan
     for port in (5000, 5002):
         assert f"from {second.address} to any port {port}" in plan and f"allow {port}" not in plan, plan
+
+    def plan_after(change):
+        return first.run("sh", "-ec", f"{{ {change}; }} >/dev/null; {script}", seconds=COMMAND_S).stdout
+
+    restriction = "allow from 10.1.0.0/16 to any port 5000"
+    assert "ufw allow 443/tcp" not in plan_after(f"ufw {restriction}")
+    remove_rules(cluster)
+    own = f"ufw allow from {second.address} to any port 5000 proto tcp"
+    assert "ufw allow 5000/tcp" not in plan_after(f"ufw delete {restriction}; {own}")
+    assert "ufw allow 5000/tcp" in plan_after(f"mkdir -p /etc/regha/local; echo + {own} >/etc/regha/local/ufw-rules")

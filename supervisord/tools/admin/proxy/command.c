@@ -86,6 +86,8 @@ static int wait_for_nodes(const struct admin_proxy_config *config, const char *s
 
 /* Rules. The text "" stands for none. */
 
+#define FORCE_WARNING "all nodes respond with 503 until their nginx has loaded the new rules"
+
 struct rules_change {
     const char *from; /* Unless it is NULL, only these rules are replaced. */
     const char *to;
@@ -103,7 +105,7 @@ static int commit_rules(struct admin_target *target, const void *argument, struc
     if (rules->needs_all_nodes && unreachable)
         return err_set(
             err, EPERM,
-            "node %s is unreachable, and would keep its former rules until it returns; --force overrides this",
+            "node %s is unreachable, and would keep its former rules until it returns; --force overrides this, but " FORCE_WARNING,
             unreachable);
     if (rules->from && (!current || strcmp(current->data, rules->from) != 0))
         return err_set(err, EPERM, "another command has changed the rules");
@@ -199,6 +201,8 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
 
     if (r == 0 && path)
         r = read_rules(path, &file, &rules.to, err);
+    if (r == 0 && rules.is_forced)
+        fputs("Warning: with --force, " FORCE_WARNING "\n", call->out);
     if (r == 0)
         r = run_change(call, &config, commit_rules, &rules, err);
     if (r < 0)

@@ -223,14 +223,22 @@ static int download(const struct admin_proxy_config *config, const char *digest,
     return send_request(config, &request, err);
 }
 
+/* Reads the tags, because a request for the manifest would cause a pull notification. */
 bool admin_image_is_deleted(const struct admin_proxy_config *config, const char *digest)
 {
-    struct request request = {
-        .method = "GET", .header = "Accept: " OCI_TYPE "manifest.v1+json", .expected_status = 200};
+    CLEANUP(file_free) struct file tags = {.bytes = NULL};
+    struct request request = {.method = "GET", .path = "tags/list", .expected_status = 200};
+    char quoted_tag[TAG_LENGTH + sizeof("\"\"")];
     struct err ignored_err;
 
-    snprintf(request.path, sizeof(request.path), "manifests/%.*s", TAG_LENGTH, digest);
-    return send_request(config, &request, &ignored_err) == -ENOENT;
+    request.response = open_memstream(&tags.bytes, &tags.length_bytes);
+    if (!request.response)
+        return false;
+    const int r = send_request(config, &request, &ignored_err);
+    if (fclose(request.response) != 0)
+        return false;
+    snprintf(quoted_tag, sizeof(quoted_tag), "\"%.*s\"", TAG_LENGTH, digest);
+    return r == -ENOENT || (r == 0 && !strstr(tags.bytes, quoted_tag));
 }
 
 int admin_image_pull(const struct admin_proxy_config *config, const char *digest,
