@@ -45,24 +45,31 @@ static int set_and_commit(struct admin_target *target, const void *settings, str
     return r;
 }
 
-/* Release 0.4.0 ignores the account, and passes a profile even to a certbot that rejects it. */
+/*
+ * Release 0.4.0 ignores the account, and passes a profile even to a certbot that rejects it. Once the
+ * cluster has either, a node that is down must not cause its loss.
+ */
 static int set_supported_settings(struct admin_target *target, const void *argument,
                                   struct err *err)
 {
     struct admin_certbot_settings settings = *(const struct admin_certbot_settings *)argument;
     char *preferred = settings.parameters.values[ADMIN_CERTBOT_PREFERRED_PROFILE];
     char *required = settings.parameters.values[ADMIN_CERTBOT_REQUIRED_PROFILE];
-    const bool needs_new_release = settings.account || preferred[0] != '\0' || required[0] != '\0';
+    const struct admin_file *config = admin_certbot_get_config(target);
+    const bool had_profile = config && strstr(config->data, "-profile =");
+    const bool adds_profile = !had_profile && (preferred[0] != '\0' || required[0] != '\0');
+    const bool adds_account = settings.account && !admin_certbot_get_account(target);
 
-    if (needs_new_release && admin_daemon_is_running(target->settings) &&
+    if ((adds_account || adds_profile) && admin_daemon_is_running(target->settings) &&
         !admin_daemon_are_nodes_at_least(target->settings, "0.5.0")) {
         fputs(
-            "Warning: the ACME account and the profile are not copied, because a node is down or runs a\n"
+            "Warning: a first ACME account or profile is not copied, because a node is down or runs a\n"
             "release before 0.5.0. Repeat this command once all nodes run this release.\n",
             target->change->call->out);
-        settings.account = NULL;
-        preferred[0] = '\0';
-        required[0] = '\0';
+        if (adds_account)
+            settings.account = NULL;
+        if (adds_profile)
+            preferred[0] = required[0] = '\0';
     }
     return set_and_commit(target, &settings, err);
 }
