@@ -23,8 +23,16 @@ FAULTS = (
     "systemctl kill -s KILL regha-net reghad; nft flush ruleset",
     "systemctl restart regha-net reghad; nft flush ruleset",
     "systemctl stop regha-net; nft flush ruleset; systemctl start regha-net",
-    "systemctl stop reghad; systemctl start reghad",
 )
+
+
+def stop_and_start(node):
+    def time_of(unit, event):
+        return int(node.shell(f"systemctl show --value -p {event}TimestampMonotonic {unit}"))
+
+    node.shell("systemctl stop reghad; touch -d '1 hour ago' /run/regha/requirements")
+    assert 0 < time_of("regha-launcher", "InactiveEnter") < time_of("regha-net", "ActiveExit")
+    assert node.shell("systemctl start reghad; find /run/regha/requirements -mmin -10"), "the report counts as stale"
 
 
 def test_denied_client_never_connects(open_cluster):
@@ -66,6 +74,8 @@ def test_denied_client_never_connects(open_cluster):
             for fault in FAULTS:
                 wait_settled()
                 node.shell(fault)
+            wait_settled()
+            stop_and_start(node)
             wait_settled()
             node.shut_down()
             node.power_on()
