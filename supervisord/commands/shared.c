@@ -333,6 +333,8 @@ int command_shared_run(struct command_call *call)
         return answer(call, has_outdated_files(replication->world, argument));
     if (strcmp(action, "filter-pending") == 0)
         return answer(call, filter_link_is_pending(replication->world));
+    if (strcmp(action, "filter-failed") == 0)
+        return answer(call, filter_link_has_failed(replication->world));
     if (strcmp(action, "waiting") == 0)
         return answer(call, bundle_publish_is_waiting_for_nodes(replication->world));
     if (strcmp(action, "new") == 0)

@@ -55,8 +55,13 @@ static struct net_filter_listener parse_listener(const char *listen_address)
 /* The digest of the files with which the launcher starts the next process. */
 static const char *get_next_digest(const struct world_registry *registry)
 {
-    return registry->bundle.digest[0] != '\0' ? registry->bundle.digest
-                                              : registry->status.local_config_digest;
+    const struct registry_status *status = &registry->status;
+
+    if (registry->bundle.digest[0] != '\0')
+        return registry->bundle.digest;
+    /* While the local files are unreadable, the launcher reuses those of the running process. */
+    return status->config_read_error[0] == '\0' ? status->local_config_digest
+                                                : status->running_config_digest;
 }
 
 /* The settings follow a bundle only after the restart, when its ports are already open. */
@@ -114,6 +119,9 @@ static void plan_registry(const struct world *world, struct world_registry *regi
         settings_find_router(world->settings, settings->router_name);
 
     filter_plan_begin(world->settings, settings, router ? &router->params : NULL, ret_filter);
+    for (size_t i = 0; i < world->node_count; i++)
+        if (!world->nodes[i]->is_local)
+            filter_plan_admit_peer(ret_filter, &world->nodes[i]->status);
     read_bundle_listeners(registry);
     for (size_t i = 0; i < ARRAY_SIZE(registry->filter.bundle_listeners); i++)
         filter_plan_add_listener(ret_filter, registry->filter.bundle_listeners[i]);
@@ -208,8 +216,7 @@ static void update_registry(const struct filter_link *link, struct world_registr
     }
     if (filter->unconfirmed_since.ns == 0)
         filter->unconfirmed_since = now;
-    if (link->is_rejected ||
-        monotime_since(filter->unconfirmed_since, now) >= CONFIRMATION_TIMEOUT_NS)
+    if (monotime_since(filter->unconfirmed_since, now) >= CONFIRMATION_TIMEOUT_NS)
         filter->failure = describe_failure(link);
     else
         filter->is_pending = true;
@@ -237,6 +244,10 @@ void filter_link_reconcile(struct core *core, struct monotime now)
     const bool has_proxy =
         first && (first->settings.has_node_proxy || proxy_gate_is_proxy_started());
 
+    /* The confirmation outlasts a removed list, because nginx demands it until its next reload. */
+    if (first && first->settings.allowed_networks.is_set &&
+        !filter_plan_has_port(&link->desired, NODE_PROXY_PORT))
+        proxy_gate_set_filtered(false);
     update_desired(link, world, has_proxy, now);
     for (size_t i = 0; i < world->registry_count; i++) {
         struct world_registry *registry = world->registries[i];
@@ -276,6 +287,14 @@ bool filter_link_is_pending(const struct world *world)
 {
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->filter.is_pending)
+            return true;
+    return false;
+}
+
+bool filter_link_has_failed(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->filter.failure)
             return true;
     return false;
 }

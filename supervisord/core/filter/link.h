@@ -18,5 +18,6 @@ void filter_link_free(struct core *core);
 void filter_link_reconcile(struct core *core, struct monotime now);
 void filter_link_handle_status(struct core *core, struct channel_message *message);
 bool filter_link_is_pending(const struct world *world); /* For any registry. */
+bool filter_link_has_failed(const struct world *world); /* For any registry. */
 
 #endif

@@ -35,6 +35,24 @@ void filter_plan_begin(const struct settings *settings, const struct settings_re
             admit_host(ret_filter, &settings->nodes[i].addresses[j]);
 }
 
+/* Skips a covered address, so that heartbeats change the rules only if that is necessary. */
+static void admit_reported_host(struct net_filter_desired_state *filter, const struct address *host)
+{
+    for (size_t i = 0; i < filter->source_count; i++)
+        if (address_network_contains(&filter->sources[i], host))
+            return;
+    if (!address_is_link_local(host)) /* Any host on another link may have the same one. */
+        admit_host(filter, host);
+}
+
+void filter_plan_admit_peer(struct net_filter_desired_state *filter, const struct peer_status *peer)
+{
+    for (size_t i = 0; i < peer->advert_source_count; i++)
+        admit_reported_host(filter, &peer->advert_source_addresses[i]);
+    for (size_t i = 0; i < peer->lb_port_count; i++)
+        admit_reported_host(filter, &peer->lb_ports[i].address);
+}
+
 static bool has_listener(const struct net_filter_desired_state *filter,
                          const struct net_filter_listener *listener)
 {
@@ -92,6 +110,16 @@ void filter_plan_retain(struct net_filter_list *list, const struct net_filter_li
         if (!is_configured(settings, old->name) && list->count < NET_FILTER_REGISTRIES_MAX)
             list->items[list->count++] = *old;
     }
+}
+
+bool filter_plan_has_port(const struct net_filter_list *list, uint16_t port)
+{
+    const struct net_filter_listener wildcard = {.port = port};
+
+    for (size_t i = 0; i < list->count; i++)
+        if (has_listener(&list->items[i], &wildcard))
+            return true;
+    return false;
 }
 
 static bool is_filter_equal(const struct net_filter_desired_state *a,

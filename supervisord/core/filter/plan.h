@@ -7,6 +7,7 @@
 #ifndef SUPERVISORD_CORE_FILTER_PLAN_H
 #define SUPERVISORD_CORE_FILTER_PLAN_H
 
+#include "supervisord/cluster/peer_status.h"
 #include "supervisord/settings/model/model.h"
 #include "vrrp/net/message.h"
 
@@ -14,6 +15,10 @@
 void filter_plan_begin(const struct settings *settings, const struct settings_registry *registry,
                        const struct vrrp_params *router,
                        struct net_filter_desired_state *ret_filter);
+
+/* Admits the peer's addresses in the VIPs' networks, which regha.conf need not list. */
+void filter_plan_admit_peer(struct net_filter_desired_state *filter,
+                            const struct peer_status *peer);
 
 /* Ignores port 0, a loopback address and a duplicate. */
 void filter_plan_add_listener(struct net_filter_desired_state *filter,
@@ -26,6 +31,7 @@ void filter_plan_add_listener(struct net_filter_desired_state *filter,
 void filter_plan_retain(struct net_filter_list *list, const struct net_filter_list *former,
                         const struct settings *settings);
 
+bool filter_plan_has_port(const struct net_filter_list *list, uint16_t port);
 bool filter_plan_is_equal(const struct net_filter_list *a, const struct net_filter_list *b);
 
 #endif

@@ -82,6 +82,16 @@ def restart(node, process):
     node.wait_pid(process, 30, other_than=node.kill(process)[1])
 
 
+def occupy_table(node):
+    """Lasts until the returned descriptor is closed."""
+    reader, writer = os.pipe()
+    node.spawn("nft", "-i", stdin=reader)
+    os.close(reader)
+    os.write(writer, b"add table inet regha_filter { flags owner; }\n")
+    wait_for("a table that regha cannot replace", lambda: "regha_filter" in tables(node), 30)
+    return writer
+
+
 def test_only_listed_clients_connect(cluster):
     node = cluster.wait_primary(30)
     with cluster.denying(PORT, DEBUG_PORT):
@@ -144,17 +154,26 @@ def test_node_without_the_rules_does_not_serve(cluster):
     with cluster.denying(PORT):
         node.kill("regha-net", signal.SIGSTOP)
         node.run("nft", "delete", "table", "inet", "regha_filter")
-        reader, writer = os.pipe()
-        node.spawn("nft", "-i", stdin=reader)
-        os.close(reader)
-        os.write(writer, b"add table inet regha_filter { flags owner; }\n")
-        wait_for("a table that regha cannot replace", lambda: "regha_filter" in tables(node), 30)
+        writer = occupy_table(node)
         restart(node, "regha-net")
         wait_for("the issue", lambda: "client-filter-missing" in node.health_codes(), 30, 0.2)
         wait_for("the registry to stop", lambda: not node.registry_pid(), 30, 0.2)
         cluster.wait_primary(60, other_than=node)
         os.close(writer)
         cluster.wait_admitted(CLIENT, PORT)
+
+
+@pytest.mark.long
+def test_list_that_the_kernel_rejects_is_undone(cluster):
+    node = cluster.nodes[0]
+    cluster.set_list(None)
+    wait_for("the removal", lambda: not tables(node), 30, 0.2)
+    writer = occupy_table(node)
+    write_list(node, LIST)
+    assert "allowed_networks did not take effect" in run(node, "apply", status=1)
+    cluster.wait_admitted(DENIED, PORT)
+    os.close(writer)
+    cluster.set_list(LIST)
 
 
 @pytest.mark.long

@@ -69,6 +69,23 @@ static void empty_list_admits_nodes_but_not_their_subnet(void **unused)
     assert_memory_equal(filter.sources, expected, sizeof(expected));
 }
 
+static void reported_addresses_of_a_peer_are_admitted(void **unused)
+{
+    const struct address expected[] = {parse("10.0.0.0/24"), parse("10.1.0.12"), parse("fd00::12")};
+    const struct peer_status peer = {
+        .advert_source_count = 3,
+        .advert_source_addresses = {parse("10.0.0.12"), parse("fe80::12"), expected[1]},
+        .lb_port_count = 3,
+        .lb_ports = {{.address = expected[1]}, {.address = expected[2]}},
+    };
+    struct net_filter_desired_state filter = {.source_count = 1, .sources = {expected[0]}};
+
+    (void)unused;
+    filter_plan_admit_peer(&filter, &peer);
+    assert_int_equal(filter.source_count, ARRAY_SIZE(expected));
+    assert_memory_equal(filter.sources, expected, sizeof(expected));
+}
+
 static void wildcards_cover_both_families(void **unused)
 {
     static const char *const hosts[] = {
@@ -125,6 +142,7 @@ int main(void)
         cmocka_unit_test(list_omits_covered_networks),
         cmocka_unit_test(bad_network_is_named),
         cmocka_unit_test(empty_list_admits_nodes_but_not_their_subnet),
+        cmocka_unit_test(reported_addresses_of_a_peer_are_admitted),
         cmocka_unit_test(wildcards_cover_both_families),
         cmocka_unit_test(former_ports_are_retained_but_not_former_sources),
         cmocka_unit_test(largest_filter_fits_into_a_message),

@@ -59,11 +59,20 @@ static void write_jump(FILE *out, const struct address *destination, uint16_t po
     fprintf(out, " tcp dport %u jump check_%zu\n", port, index);
 }
 
+/* If the listener is bound to one VIP, its port on another VIP can belong to another service. */
+static bool may_receive_from(const struct net_filter_desired_state *filter,
+                             const struct net_filter_listener *listener, const struct address *vip)
+{
+    return address_is_same(&listener->address, vip) ||
+           !address_find(filter->vips, filter->vip_count, &listener->address);
+}
+
 static void write_vip_jumps(FILE *out, const struct net_filter_desired_state *filter, size_t index)
 {
     for (size_t i = 0; i < filter->vip_count; i++)
         for (size_t j = 0; j < filter->listener_count; j++)
-            write_jump(out, &filter->vips[i], filter->listeners[j].port, index);
+            if (may_receive_from(filter, &filter->listeners[j], &filter->vips[i]))
+                write_jump(out, &filter->vips[i], filter->listeners[j].port, index);
 }
 
 static void write_listener_jumps(FILE *out, const struct net_filter_desired_state *filter,

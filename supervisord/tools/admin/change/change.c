@@ -359,6 +359,21 @@ static int check_cluster(struct admin_change *change, struct err *err)
     return r < 0 ? r : err_set(err, EAGAIN, "the cluster's configuration has just been replaced");
 }
 
+/* Only for `apply`: a promotion, which also sets the list, must work with a node down. */
+static int check_narrowed_networks(const struct admin_change *change,
+                                   const struct settings *settings, struct err *err)
+{
+    const char *unreachable = admin_change_find_unreachable_node(change);
+
+    if (!unreachable || !change->has_local_edits || change->call->is_forced ||
+        !admin_networks_are_narrowed(settings, change->settings))
+        return 0;
+    return err_set(
+        err, EPERM,
+        "node %s is unreachable, and would keep its former allowed_networks until it returns; --force overrides this",
+        unreachable);
+}
+
 static int commit_shared(struct admin_change *change, const struct settings *settings,
                          struct err *err)
 {
@@ -385,6 +400,8 @@ static int commit_shared(struct admin_change *change, const struct settings *set
         r = admin_commit_force(&commit, err);
     } else {
         r = check_cluster(change, err);
+        if (r == 0)
+            r = check_narrowed_networks(change, settings, err);
         if (r == 0)
             r = admin_commit_check(&commit, err);
         if (r == 0 && !call->is_dry_run)

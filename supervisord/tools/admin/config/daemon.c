@@ -142,16 +142,34 @@ static int reload(const struct settings *settings, bool have_secrets_changed, st
                                 settings_applied_has_edits() ? "bundle admin reload" : "reload");
 }
 
-int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
+static bool has_filter_failed(const struct settings *settings)
 {
-    const int r = reload(settings, have_secrets_changed, err);
+    return admin_daemon_is_true(settings, "bundle admin filter-failed");
+}
+
+static bool wait_for_filter(const struct settings *settings)
+{
     const struct monotime deadline = monotime_add(monotime_now(), FILTER_TIMEOUT_NS);
 
-    /* A change of allowed_networks must be in effect when the command returns. */
-    while (r == 0 && settings_has_allowed_networks(settings) &&
-           !monotime_is_deadline_reached(deadline, monotime_now()) &&
-           admin_daemon_is_true(settings, "bundle admin filter-pending"))
+    while (admin_daemon_is_true(settings, "bundle admin filter-pending")) {
+        if (monotime_is_deadline_reached(deadline, monotime_now()))
+            return false;
         admin_daemon_pause();
+    }
+    return !has_filter_failed(settings);
+}
+
+int admin_daemon_reload(const struct settings *settings, bool have_secrets_changed, struct err *err)
+{
+    /* An earlier failure has stopped the registry, and must not block other changes or an undo. */
+    const bool needs_filter =
+        settings_has_allowed_networks(settings) && !has_filter_failed(settings);
+    const int r = reload(settings, have_secrets_changed, err);
+
+    if (r == 0 && needs_filter && !wait_for_filter(settings))
+        return err_set(
+            err, EIO,
+            "allowed_networks did not take effect; see journalctl -u regha-net -u reghad");
     return r;
 }
 

@@ -32,6 +32,29 @@ int admin_networks_edit(char **text, size_t registry_index, const struct allowed
     return settings_edit_set(text, path, value, err);
 }
 
+static bool is_narrower(const struct allowed_networks *list, const struct allowed_networks *former)
+{
+    if (!list->is_set)
+        return false;
+    for (size_t i = 0; i < former->count; i++)
+        if (!allowed_networks_covers(list, &former->networks[i]))
+            return true;
+    return !former->is_set;
+}
+
+bool admin_networks_are_narrowed(const struct settings *settings, const struct settings *former)
+{
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        for (size_t j = 0; j < former->registry_count; j++)
+            if (strcmp(registry->params.name, former->registries[j].params.name) == 0 &&
+                is_narrower(&registry->allowed_networks, &former->registries[j].allowed_networks))
+                return true;
+    }
+    return false;
+}
+
 int admin_networks_check_nodes(const struct settings *settings, struct err *err)
 {
     char node[SETTINGS_NAME_BYTES];

@@ -18,6 +18,9 @@ void admin_networks_format_value(const struct allowed_networks *list,
 int admin_networks_edit(char **text, size_t registry_index, const struct allowed_networks *list,
                         struct err *err);
 
+/* Whether a registry of `former` gets its first list, or loses a network. */
+bool admin_networks_are_narrowed(const struct settings *settings, const struct settings *former);
+
 /*
  * Fails unless every node supports the key. admin_change_commit() calls this for a cluster's first
  * list; call it earlier to fail before other work.
