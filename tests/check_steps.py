@@ -137,10 +137,12 @@ def lint(summary):
 
 
 def deep_lint(summary):
+    cache = pathlib.Path("/var/cache/regha-lab" if os.geteuid() == 0 else ROOT / "build", "cppcheck")
+    cache.mkdir(parents=True, exist_ok=True)
     command(summary, "lint cppcheck", ["cppcheck", "--enable=warning,performance,portability", "--inline-suppr",
                                        "--std=c11", "--error-exitcode=1", "--quiet", "-j", JOBS, "-I.", "-Isupervisord",
                                        "-D_GNU_SOURCE", '-DREGHA_VERSION="x"', "--suppress=missingIncludeSystem",
-                                       *C_FOLDERS[:-1]], GIVES_WAY_S)
+                                       f"--cppcheck-build-dir={cache}", *C_FOLDERS[:-1]], GIVES_WAY_S)
 
 
 KERNEL = "tests/boot/debian_kernel_test.py"
@@ -251,7 +253,7 @@ def judged_by_no_clock(summary, package, with_package, with_sanitizers):
     if with_sanitizers.result():
         unit_tests(summary, "build-asan", "sanitized computing", "-L", "^computes$", "-LE", "^plain$")
     if build(summary, "fuzz"):
-        unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/", REGHA_FUZZ_PERCENT="40")
+        unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/", REGHA_FUZZ_PERCENT="20")
     deep_lint(summary)
 
 

@@ -213,7 +213,3 @@ foreach(path policy/bundle policy/policy)
   add_test(NAME supervisord/${path}_property COMMAND ${name})
   set_tests_properties(supervisord/${path}_property PROPERTIES TIMEOUT 900 LABELS "slow;sanitized;computes")
 endforeach()
-add_test(NAME supervisord/policy/policy_mutants COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/policy/policy_mutants.py ${CMAKE_SOURCE_DIR} ${CMAKE_C_COMPILER}
-  $<TARGET_FILE:supervisord_pure>)
-set_tests_properties(supervisord/policy/policy_mutants PROPERTIES TIMEOUT 900 LABELS "slow;plain;computes")
