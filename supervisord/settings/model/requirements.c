@@ -150,7 +150,8 @@ static void add_client_ports(struct requirements *list, const struct settings *s
     if (!uses_proxy && config->adoption.port != config->port)
         add_port(list, REQUIREMENT_SERVICE_CUTOVER, config->adoption.port, ON_EVERY_NODE,
                  "the registry after the cutover");
-    if (config->adoption.port == 0 || config->adoption.port == config->port)
+    if (config->adoption.port == 0 || config->adoption.port == config->port ||
+        (config->adoption.uses_node_proxy && config->has_node_proxy))
         return;
     for (size_t i = 0; i < list->count; i++)
         list->items[i].is_for_cutover |= list->items[i].port == config->adoption.port;

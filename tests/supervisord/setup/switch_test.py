@@ -23,6 +23,15 @@ TOKEN_AUTH = """auth:
     issuer: login
     rootcertbundle: /etc/ssl/own.crt
 """
+FIREWALL_CMD = """#!/bin/sh
+echo public
+[ "$1" = --get-default-zone ] || echo '  target: default
+
+work
+  target: default
+  sources: 198.51.100.0/24
+  ports: 5000/tcp 9652/tcp 9652/udp'
+"""
 APR1_USER = "carol:$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0\n"
 PROXY = f"{NODE}:8443"
 PROXY_PROGRAM = os.path.join(os.path.dirname(os.path.abspath(__file__)), "front_proxy.py")
@@ -162,7 +171,7 @@ def a_firewall_keeps_its_restrictions(node):
     line = node.line(f"--open-firewall --allow-from 198.51.100.0/24 --nodes {NODE},192.0.2.12")
     node.shell("ufw allow from 198.51.100.0/24; ufw allow to 224.0.0.18; ufw --force enable")
     plan = node.ctl(f"{line} --dry-run 2>/dev/null")
-    assert "ufw allow from 192.0.2.12 to any port 5000" in plan and "allow 5000/tcp" not in plan, plan
+    assert "ufw allow from 192.0.2.12 to any port 5000" in plan and "  ufw allow 5000/tcp" not in plan, plan
     node.stop_old()
     node.shell("ufw allow from 203.0.113.1 to any port 5000")
     before = rules()
@@ -171,9 +180,47 @@ def a_firewall_keeps_its_restrictions(node):
     assert f"-d {ADDRESS} -j RETURN" in rules()
     replacement = "deny from 192.0.2.12 to any port 9652"
     node.shell(f"ufw {replacement}")
-    assert "delete the firewall rules" in node.ctl("reset --yes --force")
+    node.shell("ln -s /bin/false sbin/ufw")
+    assert "repeat the reset later" in node.ctl("reset --yes --force")
+    node.shell("rm sbin/ufw")
+    assert "delete the firewall rules" in node.ctl("reset --yes")
+    assert "Nothing to reset" in node.ctl("reset --yes")
     assert replacement in rules() and rules().replace(f"ufw {replacement}\n", "") == before
-    node.shell("ufw disable")
+    node.shell("ufw --force reset")
+
+
+def the_old_port_opens_at_the_cutover(node):
+    def is_open():
+        node.ctl("setup --check-node")
+        return "allow 5000/tcp" in node.shell("ufw show added")
+
+    node.start_old()
+    node.shell("touch /run/test/starts-regha; ufw allow from 198.51.100.0/24; ufw --force enable")
+    line = node.line("--open-firewall --allow-from 198.51.100.0/24,203.0.113.0/24")
+    assert "# at the cutover: ufw allow 5000/tcp" in node.ctl(line)
+    assert not is_open()
+    node.stop_old()
+    assert not is_open()
+    node.ctl(node.line("--cutover"))
+    assert is_open()
+    node.shell("ufw delete allow 5000/tcp")
+    assert not is_open()
+    node.shell("ufw --force reset")
+
+
+def a_source_zone_keeps_its_ports_private(node):
+    systemctl = node.read("sbin/systemctl")
+    node.write("sbin/systemctl", systemctl.replace("*firewalld* | ", ""))
+    node.write("sbin/firewall-cmd", FIREWALL_CMD)
+    node.shell("chmod +x sbin/firewall-cmd")
+    node.ctl(f"setup --yes --shared-config --vip {ADDRESS} --nodes {NODE},192.0.2.12 --directory /var/lib/images")
+    for options in ("", "--prepare"):
+        plan = node.ctl(f"setup {options} --yes --open-firewall --dry-run 2>/dev/null")
+        for port, protocol in ((5000, "tcp"), (9652, "tcp"), (9652, "udp")):
+            assert f"address=192.0.2.12 port port={port} protocol={protocol}" in plan, plan
+            assert f"--add-port={port}" not in plan, plan
+    node.write("sbin/systemctl", systemctl)
+    node.shell("rm sbin/firewall-cmd")
 
 
 def the_plan_names_what_would_stop_working(node):
@@ -426,6 +473,7 @@ CASES = (
     only_images_that_are_known_to_be_broken_are_skipped,
     links_that_hide_images_are_refused,
     a_firewall_keeps_its_restrictions,
+    a_source_zone_keeps_its_ports_private,
     the_plan_names_what_would_stop_working,
     probes_cause_no_notifications,
     probes_cause_no_notifications_in_version_3,
@@ -435,6 +483,7 @@ CASES = (
     a_kept_proxy_must_reach_the_cluster_with_its_login,
 )
 LONG_CASES = (
+    the_old_port_opens_at_the_cutover,
     a_proxy_that_still_has_the_port_stops_nothing,
     a_kept_proxy_leaves_the_registry_its_tls_and_login,
     a_kept_proxy_can_be_retired,

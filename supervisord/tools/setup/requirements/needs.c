@@ -95,7 +95,9 @@ int setup_needs_derive(struct setup_needs *needs, const struct settings *setting
     if (!parsed)
         return err_set(err, ENOMEM, "out of memory");
     const int r = parse_registries(files, parsed, &input, err);
-    parsed->configs[0].has_node_proxy |= needs->expects_node_proxy;
+    /* An adoption gets its proxy only at the cutover. */
+    if (!parsed->configs[0].adoption.uses_node_proxy)
+        parsed->configs[0].has_node_proxy |= needs->expects_node_proxy;
     if (parsed->storage.driver == REGISTRY_STORAGE_FILESYSTEM)
         input.image_directory = parsed->storage.directory;
     if (needs->is_installed)

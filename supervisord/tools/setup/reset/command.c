@@ -178,6 +178,20 @@ static void report(const struct setup_reset *reset, bool is_beside_old_registry,
                                json_object_new_string(reset->metadata_target));
 }
 
+/* An earlier reset could not delete these rules. */
+static int remove_firewall_rules(const struct setup_options *options, struct admin_call *call,
+                                 struct err *err)
+{
+    puts(options->dry_run ? "Reset would:" : "Reset will:");
+    setup_firewall_record_print_removal(stdout);
+    if (!options->dry_run && !options->assume_yes && !setup_prompt_confirm("\nDelete them?", false))
+        return err_set(err, ECANCELED, "nothing was changed");
+    call->is_changed = true;
+    if (!options->dry_run)
+        setup_firewall_record_remove();
+    return 0;
+}
+
 int setup_reset_command_run(const struct setup_options *options, struct admin_call *call,
                             struct err *err)
 {
@@ -192,6 +206,8 @@ int setup_reset_command_run(const struct setup_options *options, struct admin_ca
     if (!reset.has_config && !setup_reset_has_orphaned_registry() &&
         reset.garage_directory[0] == '\0' && access(PROCESS_DRAFT_PATH, F_OK) < 0 &&
         access(SETUP_CONFIG_CLUSTER_KEY_PATH, F_OK) < 0) {
+        if (setup_firewall_record_exists())
+            return remove_firewall_rules(options, call, err);
         puts("Nothing to reset: this machine is not set up.");
         return 0;
     }

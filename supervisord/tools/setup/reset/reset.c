@@ -203,18 +203,12 @@ static int move_path(const struct setup_reset *reset, const char *path, struct e
     return 0;
 }
 
-static bool has_firewall_record(void)
-{
-    return access(SETUP_FIREWALL_RECORD_UFW, F_OK) == 0 ||
-           access(SETUP_FIREWALL_RECORD_FIREWALLD, F_OK) == 0;
-}
-
 /* regha.conf is left for the end. A corrected draft keeps its firewall rules, and their record. */
 static bool should_stay(const char *path)
 {
     return strcmp(path, ADMIN_REGHA_CONF) == 0 || strcmp(path, SETUP_FIREWALL_RECORD_UFW) == 0 ||
            strcmp(path, SETUP_FIREWALL_RECORD_FIREWALLD) == 0 ||
-           (strcmp(path, ADMIN_LOCAL_DIR) == 0 && has_firewall_record());
+           (strcmp(path, ADMIN_LOCAL_DIR) == 0 && setup_firewall_record_exists());
 }
 
 /* The directory itself stays, because it may be a mount point. */

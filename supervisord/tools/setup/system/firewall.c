@@ -52,7 +52,7 @@ static bool is_missing(const struct setup_firewall_rule *rule)
 
 static bool is_kept_closed(const struct setup_firewall_rule *rule)
 {
-    return !rule->is_present && rule->is_withheld && !rule->is_partly_open;
+    return !rule->is_present && rule->is_withheld && !rule->is_partly_open && !rule->is_deferred;
 }
 
 static void add_rule(struct setup_firewall *firewall, const struct setup_firewall_rule *rule)
@@ -127,9 +127,19 @@ find_port_rule(const struct rule_set *set, const struct requirement *item, const
     return rule;
 }
 
+static bool has_own_port_rule(const struct rule_set *set, const struct requirement *item,
+                              const char *protocol)
+{
+    char options[SETUP_FIREWALL_COMMAND_BYTES], range[PORT_BYTES];
+
+    strbuf_format_message(options, sizeof(options), "--zone=%s --add-port=%s/%s", set->zone->name,
+                          format_range(item, '-', range), protocol);
+    return set->own_rules && has_rule(set->own_rules, options);
+}
+
 /* A zone with sources is firewalld's other way to admit only some clients. */
 static bool is_open_in_source_zone(const struct rule_set *set, const struct requirement *item,
-                                   enum setup_firewall_scope scope)
+                                   const char *protocol, enum setup_firewall_scope scope)
 {
     struct setup_zone zone;
     const struct rule_set other = {
@@ -139,9 +149,9 @@ static bool is_open_in_source_zone(const struct rule_set *set, const struct requ
     for (const char *listing = set->listing; set->zone && setup_zone_next(&listing, &zone);) {
         const char *sources = setup_zone_get_values(&zone, "sources");
 
-        if (!setup_zone_next_word(&sources, source))
+        if (!setup_zone_next_word(&sources, source) || has_own_port_rule(&other, item, protocol))
             continue;
-        const struct setup_filter_result result = evaluate(&other, item, "tcp", NULL);
+        const struct setup_filter_result result = evaluate(&other, item, protocol, NULL);
         if (result.is_open || result.is_partly_open ||
             (scope == SETUP_FIREWALL_UNSEEN && setup_zone_has_value(&zone, "target", "ACCEPT")))
             return true;
@@ -160,7 +170,7 @@ static bool is_registry_restricted(const struct rule_set *set, enum setup_firewa
     const struct setup_filter_result result = evaluate(set, item, "tcp", NULL);
     if (result.is_denied || result.is_open)
         return result.is_denied;
-    return result.is_partly_open || is_open_in_source_zone(set, item, scope) ||
+    return result.is_partly_open || is_open_in_source_zone(set, item, "tcp", scope) ||
            (scope == SETUP_FIREWALL_UNSEEN && result.is_doubtful);
 }
 
@@ -186,8 +196,11 @@ static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall
 }
 
 static void open_port_to_nodes(struct setup_firewall *firewall, const struct rule_set *set,
-                               const struct requirement *item)
+                               const struct requirement *item, const char *protocol)
 {
+    /* A rule such as `ufw limit` may admit the nodes, so health must not demand another one. */
+    const bool is_optional = firewall->scope == SETUP_FIREWALL_UNSEEN && !item->is_behind_proxy &&
+                             evaluate(set, item, protocol, NULL).is_partly_open;
     char host[ADDRESS_TEXT_BYTES], range[PORT_BYTES];
 
     format_range(item, set->zone ? '-' : ':', range);
@@ -199,19 +212,21 @@ static void open_port_to_nodes(struct setup_firewall *firewall, const struct rul
             continue;
         address_format_host(address, host);
         if (!set->zone)
-            rule = find_ufw_rule(
-                set->listing, SETUP_FIREWALL_NODE_RULE " %s to any port %s proto tcp", host, range);
+            rule =
+                find_ufw_rule(set->listing, SETUP_FIREWALL_NODE_RULE " %s to any port %s proto %s",
+                              host, range, protocol);
         else if (strbuf_format_exact(
                      rule.command, sizeof(rule.command),
                      "%s --add-rich-rule='rule family=ipv%d " SETUP_FIREWALL_RICH_SOURCE
-                     "%s port port=%s protocol=tcp accept'",
-                     set->command, address->family == AF_INET6 ? 6 : 4, host, range) < 0)
+                     "%s port port=%s protocol=%s accept'",
+                     set->command, address->family == AF_INET6 ? 6 : 4, host, range, protocol) < 0)
             continue;
-        add_node_rule(firewall, &rule, evaluate(set, item, "tcp", address));
+        rule.is_partly_open = is_optional;
+        add_node_rule(firewall, &rule, evaluate(set, item, protocol, address));
     }
 }
 
-/* A port that a container publishes bypasses the firewall, so a rule for it admits no further client. */
+/* Also true for a container, because docker-proxy serves IPv6 clients from behind the firewall. */
 static bool would_expose_old_registry(const struct requirement *item)
 {
     struct port_owner owner;
@@ -219,32 +234,42 @@ static bool would_expose_old_registry(const struct requirement *item)
     if (!item->is_for_cutover || !port_owner_exists("", item->port))
         return false;
     port_owner_find("", item->port, &owner);
-    if (strcmp(owner.systemd_unit, requirements_get_unit_name(REQUIREMENT_UNIT_PROXY)) == 0)
-        return false;
-    return strcmp(owner.process_name, "docker-proxy") != 0 &&
-           strcmp(owner.process_name, "dockerd") != 0 && strcmp(owner.process_name, "conmon") != 0;
+    return strcmp(owner.systemd_unit, requirements_get_unit_name(REQUIREMENT_UNIT_PROXY)) != 0;
+}
+
+static void withhold_client_port(const struct rule_set *set, const struct requirement *item,
+                                 enum setup_firewall_scope scope, struct setup_firewall_rule *rule)
+{
+    rule->is_restricted |= is_registry_restricted(set, SETUP_FIREWALL_OFFERED);
+    rule->is_for_cutover = item->is_for_cutover;
+    rule->is_deferred =
+        !rule->is_present && !rule->is_restricted && would_expose_old_registry(item);
+    rule->is_withheld |= rule->is_deferred || is_registry_restricted(set, scope);
 }
 
 static void add_port_rule(struct setup_firewall *firewall, const struct rule_set *set,
                           const struct requirement *item, const char *protocol)
 {
     const struct setup_filter_result result = evaluate(set, item, protocol, NULL);
+    const bool has_source_zone =
+        is_open_in_source_zone(set, item, protocol, SETUP_FIREWALL_OFFERED);
     struct setup_firewall_rule rule = find_port_rule(set, item, protocol);
 
     rule.is_for_anyone = true;
     rule.is_partly_open = result.is_partly_open;
     rule.is_present |= result.is_open;
-    rule.is_withheld = result.is_partly_open || result.is_denied;
-    if (!requirements_is_only_for_nodes(item))
-        rule.is_withheld |=
-            is_registry_restricted(set, firewall->scope) || would_expose_old_registry(item);
-    if (!result.is_doubtful && !is_open_in_source_zone(set, item, SETUP_FIREWALL_UNSEEN))
+    rule.is_withheld = rule.is_restricted =
+        result.is_partly_open || result.is_denied || has_source_zone;
+    if (requirements_is_only_for_nodes(item))
+        rule.is_partly_open |= has_source_zone;
+    else
+        withhold_client_port(set, item, firewall->scope, &rule);
+    if (!result.is_doubtful && !is_open_in_source_zone(set, item, protocol, SETUP_FIREWALL_UNSEEN))
         find_precedent(set, &rule);
     add_rule(firewall, &rule);
     /* The nodes test each other's ports, and give up one that does not answer. */
-    if (rule.is_withheld && !rule.is_present && firewall->scope == SETUP_FIREWALL_OFFERED &&
-        item->service != REQUIREMENT_SERVICE_CHALLENGE)
-        open_port_to_nodes(firewall, set, item);
+    if (rule.is_withheld && !rule.is_present && item->service != REQUIREMENT_SERVICE_CHALLENGE)
+        open_port_to_nodes(firewall, set, item, protocol);
 }
 
 /* Most versions of ufw cannot match the VRRP protocol, so the rules match its addresses. */
@@ -344,7 +369,7 @@ static void add_zone_commands(struct setup_firewall *firewall, const struct rule
         if (item->kind != REQUIREMENT_PORT)
             continue;
         if (item->is_behind_proxy)
-            open_port_to_nodes(firewall, set, item);
+            open_port_to_nodes(firewall, set, item, "tcp");
         else
             add_port_rule(firewall, set, item, "tcp");
         if (item->service == REQUIREMENT_SERVICE_CLUSTER)
@@ -460,6 +485,9 @@ void setup_firewall_print(const struct setup_firewall *firewall, const char *pre
     for (size_t i = 0; i < firewall->rule_count; i++)
         if (is_missing(&firewall->rules[i]))
             fprintf(out, "    %s%s\n", prefix, firewall->rules[i].command);
+    for (size_t i = 0; i < firewall->rule_count; i++)
+        if (firewall->rules[i].is_deferred)
+            fprintf(out, "    # at the cutover: %s%s\n", prefix, firewall->rules[i].command);
 }
 
 void setup_firewall_warn(const struct setup_firewall *firewall, const char *prefix)
@@ -490,8 +518,9 @@ int setup_firewall_add(struct setup_firewall *firewall, struct setup_firewall_ru
 
     if (r < 0)
         return err_set(err, -r, "%s: %s", rule->command, err->text);
+    firewall->missing_count -= is_missing(rule);
+    firewall->closed_count -= is_kept_closed(rule);
     rule->is_present = true;
-    firewall->missing_count--;
     return 0;
 }
 

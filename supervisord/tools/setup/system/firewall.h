@@ -28,6 +28,9 @@ struct setup_firewall_rule {
     bool is_present;
     bool is_verbatim; /* ufw has it without a comment or a further condition. */
     bool is_withheld;
+    bool is_restricted;  /* The operator's rules withhold it in every scope. */
+    bool is_for_cutover; /* The cluster does not have the port yet. */
+    bool is_deferred;    /* Withheld only because the old registry has the port. */
     bool is_partly_open; /* The operator has opened the port to some clients. */
     bool is_for_anyone;
     /*
@@ -53,7 +56,7 @@ void setup_firewall_inspect(const struct settings *settings, const struct requir
                             enum setup_firewall_scope scope, const char *own_rules,
                             struct setup_firewall *ret_firewall);
 
-/* Prints one indented line per missing rule. `prefix` is "sudo " or "". */
+/* Prints one indented line per missing or deferred rule. `prefix` is "sudo " or "". */
 void setup_firewall_print(const struct setup_firewall *firewall, const char *prefix, FILE *out);
 void setup_firewall_warn(const struct setup_firewall *firewall, const char *prefix);
 

@@ -16,6 +16,7 @@
 #define MARK_OWN     '+'
 #define MARK_EARLIER '~'
 #define MARK_FOREIGN '='
+#define MARK_WAITING '>'
 
 struct record {
     int lock_fd; /* Setup and the periodic check can run at the same time. */
@@ -160,6 +161,25 @@ static bool may_add_unattended(struct record *record, const struct setup_firewal
     return is_own(record, REQUESTED) && (!rule->is_for_anyone || is_own(record, rule->precedent));
 }
 
+/* Returns MARK_OWN if the rule is to be added now, and '\0' if its line stays as it is. */
+static char choose_mark(struct record *record, const struct setup_firewall_rule *rule,
+                        bool is_requested)
+{
+    const char *line = find_line(record, rule->command);
+    const bool is_missing = !rule->is_present && !rule->is_withheld;
+
+    if (is_requested && is_missing)
+        return MARK_OWN;
+    if (is_requested && rule->is_deferred)
+        return MARK_WAITING;
+    if (!line)
+        return is_missing && may_add_unattended(record, rule) ? MARK_OWN : MARK_FOREIGN;
+    /* A free port does not suffice, because a failed cutover starts the old registry again. */
+    if (*line == MARK_WAITING && !rule->is_for_cutover)
+        return rule->is_present || rule->is_restricted ? MARK_FOREIGN : MARK_OWN;
+    return '\0';
+}
+
 static int add_rules(struct setup_firewall *firewall, bool is_requested, struct err *err)
 {
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
@@ -173,16 +193,14 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
         r = save_record(&record, err);
     for (size_t i = 0; r == 0 && i < firewall->rule_count; i++) {
         struct setup_firewall_rule *rule = &firewall->rules[i];
-        const bool is_new = !find_line(&record, rule->command);
-        const bool should_add = !rule->is_present && !rule->is_withheld &&
-                                (is_requested || (is_new && may_add_unattended(&record, rule)));
+        const char mark = choose_mark(&record, rule, is_requested);
 
-        if (!is_new && !should_add)
+        if (mark == '\0')
             continue;
-        if (should_add)
+        if (mark == MARK_OWN)
             r = setup_firewall_add(firewall, rule, err);
         if (r == 0)
-            r = set_mark(&record, rule->command, should_add ? MARK_OWN : MARK_FOREIGN, err);
+            r = set_mark(&record, rule->command, mark, err);
         if (r == 0)
             r = save_record(&record, err);
     }
@@ -277,6 +295,7 @@ void setup_firewall_record_print_removal(FILE *out)
 static void remove_rules(const char *path)
 {
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
+    struct record kept = {.path = path};
     char *rest = record.text;
     struct err err;
 
@@ -284,10 +303,23 @@ static void remove_rules(const char *path)
         fprintf(stderr, "Warning: the firewall keeps all rules: %s\n", err.text);
         return;
     }
-    for (const char *command; (command = take_own_rule(&rest));)
-        if (setup_firewall_delete(command, &err) < 0)
-            fprintf(stderr, "Warning: cannot undo `%s`: %s\n", command, err.text);
-    unlink(path);
+    for (const char *command; (command = take_own_rule(&rest));) {
+        if (setup_firewall_delete(command, &err) == 0)
+            continue;
+        fprintf(stderr, "Warning: cannot undo `%s`, so repeat the reset later: %s\n", command,
+                err.text);
+        (void)set_mark(&kept, command, MARK_OWN, &err); /* It has fitted before. */
+    }
+    if (kept.text[0] == '\0')
+        unlink(path);
+    else if (save_record(&kept, &err) < 0)
+        fprintf(stderr, "Warning: %s\n", err.text);
+}
+
+bool setup_firewall_record_exists(void)
+{
+    return access(SETUP_FIREWALL_RECORD_UFW, F_OK) == 0 ||
+           access(SETUP_FIREWALL_RECORD_FIREWALLD, F_OK) == 0;
 }
 
 void setup_firewall_record_remove(void)
@@ -302,7 +334,8 @@ int setup_firewall_record_check(const struct setup_firewall *firewall, struct er
     for (size_t i = 0; i < firewall->rule_count; i++) {
         const struct setup_firewall_rule *rule = &firewall->rules[i];
 
-        if (!rule->is_present && !rule->is_partly_open && has_record(firewall))
+        if (!rule->is_present && !rule->is_partly_open && !rule->is_deferred &&
+            has_record(firewall))
             return err_set(err, ENOENT, "the firewall lacks a rule: %s", rule->command);
     }
     return 0;

@@ -5,6 +5,7 @@
  * The record exists once the operator has let setup open the firewall. Each line is a mark and the
  * command of a rule: "+" if regha has added the rule, and "=" if it is the operator's concern. Only a
  * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
+ * The exception is ">": the operator has requested the rule, but it waits for an adoption's cutover.
  *
  * Rules in the form of 0.4.0 also begin a record. Such a record lacks the line "+ requested", and only follows
  * the node list. The operator may have typed those rules, so they have the mark "~", and outlast a reset.
@@ -23,6 +24,8 @@ void setup_firewall_record_inspect(const struct settings *settings, const struct
                                    enum setup_firewall_scope scope,
                                    struct setup_firewall *ret_firewall);
 
+bool setup_firewall_record_exists(void);
+
 /* Adds all missing rules, at the operator's request. */
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err);
 
@@ -35,7 +38,7 @@ int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *er
 int setup_firewall_record_prune(const struct setup_firewall *firewall,
                                 const struct settings *settings, struct err *err);
 
-/* Deletes the rules that regha has added, and the record. Warns about each rule that stays. */
+/* Deletes the rules that regha has added, and the record. A rule that stays keeps its line. */
 void setup_firewall_record_remove(void);
 void setup_firewall_record_print_removal(FILE *out);
 
