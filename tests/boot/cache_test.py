@@ -23,7 +23,8 @@ from traffic import in_namespace
 
 HUB = "registry-1.docker.io"  # /etc/hosts of each machine keeps this name within the test's network.
 IMAGE = "docker.io/library/app"
-CTR_PULL = "ctr images pull --hosts-dir /etc/containerd/certs.d --snapshotter native"
+# Unlike Kubernetes, ctr would also fetch the manifests of all other platforms.
+CTR_PULL = "ctr images pull --skip-metadata --hosts-dir /etc/containerd/certs.d"
 TAGS = "abcde"
 LIMIT_MIB = 12
 
@@ -109,6 +110,7 @@ def test_clients_need_only_the_printed_settings(cluster, hub, client):
     client.shell(f"docker pull {VIP}:5004/team/app:1")
     client.shell(f"{CTR_PULL} --user ci:{printed_password(printed)} {VIP}:5000/team/app:1")
     assert client.try_shell(f"{CTR_PULL} {VIP}:5000/team/app:1")[0] != 0
+    assert "team/app" in node.shell("reghactl images main")
     cluster.wait_healthy()
     for member in cluster.members:
         page = member.http_get("/")[1]
@@ -140,6 +142,8 @@ def test_limiting_and_silent_upstream(cluster, hub, client):
         figures["dropped, by digest"] = measure("@" + hub.publish("c"))
         figures["dropped, by tag"] = measure(":e")
         figures["dropped, docker by tag"] = measure(":e", "docker pull")
+        with concurrent.futures.ThreadPoolExecutor(9) as pool:
+            figures["dropped, in parallel"] = list(pool.map(measure, [":e"] * 9))
     finally:
         run(*nft, "delete table inet hub")
     assert figures["429"].startswith("pulled") and figures["dropped, by digest"].startswith("pulled")

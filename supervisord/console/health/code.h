@@ -193,7 +193,8 @@
          "reghactl show probes {detail}, then fix the named cause")                                \
     CODE(REGISTRY_LOGIN_LOST, "registry-login-lost",                                               \
          "auth in config.yml, then restore it, or set require_login = false in regha.conf")        \
-    CODE(REGISTRY_NO_LOGIN, "registry-no-login", "reghactl user add, which turns the login on")    \
+    CODE(REGISTRY_NO_LOGIN, "registry-no-login",                                                   \
+         "reghactl user add{detail}, which turns the login on")                                    \
     CODE(REGISTRY_LOGIN_NOT_ENFORCED, "registry-login-not-enforced",                               \
          "the registry's command in regha.conf; it must use the auth section of {detail}")         \
     CODE(CERTIFICATE_UNUSABLE, "certificate-unusable",                                             \

@@ -687,6 +687,22 @@ static void check_for_lost_login(struct health_report *report,
                                 settings->params.name);
 }
 
+static void check_for_missing_login(struct health_report *report,
+                                    const struct world_registry *registry)
+{
+    const char *name = registry->settings.params.name;
+
+    if (!registry->settings.is_open)
+        return;
+    health_report_set_current_object(report, "registry", name);
+    if (registry != world_find_default_registry(report->world))
+        health_report_set_hint_detail(report, " --registry %s", name);
+    health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_REGISTRY_NO_LOGIN,
+                            "registry \"%s\" requires no login, so anyone who reaches it can %s",
+                            name,
+                            registry->settings.is_pull_through_cache ? "pull" : "pull and push");
+}
+
 static void check_registry_health(struct health_report *report,
                                   const struct world_registry *registry)
 {
@@ -725,11 +741,7 @@ static void check_registry_health(struct health_report *report,
     check_client_view(report, registry);
     check_garbage_collection(report, registry);
     check_for_lost_login(report, registry);
-    if (registry->settings.is_open)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_REGISTRY_NO_LOGIN,
-            "registry \"%s\" requires no login, so anyone who reaches it can %s", name,
-            registry->settings.is_pull_through_cache ? "pull" : "pull and push");
+    check_for_missing_login(report, registry);
     check_registry_config(report, registry);
 }
 

@@ -156,7 +156,7 @@ static int create_saved_bucket(const struct admin_change *change,
 {
     struct admin_cache_place place;
     struct registry_config_info info;
-    struct registry_storage storage;
+    struct registry_storage storage = {.driver = REGISTRY_STORAGE_OTHER_DRIVER};
     int r = admin_cache_place_find(&change->files, change->settings, params->name, &place, err);
 
     if (r == 0)

@@ -120,11 +120,11 @@ static int format_config(const struct writer *writer, const struct admin_cache_p
 
 static void write_config(struct writer *writer, const struct admin_cache_place *place)
 {
-    CLEANUP(cleanup_free_string) char *yaml = strdup(config_template);
     char path[PATH_MAX];
 
     if (writer->result < 0)
         return;
+    CLEANUP(cleanup_free_string) char *yaml = strdup(config_template);
     writer->result =
         yaml ? format_config(writer, place, &yaml) : err_set(writer->err, ENOMEM, "out of memory");
     put_file(writer, "cache.yml", yaml, path);
@@ -255,12 +255,8 @@ static bool is_used_by_other_registry(const struct settings *settings,
 int admin_cache_files_remove(struct admin_change *change, const char *name, struct err *err)
 {
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
-    CLEANUP(cleanup_free_string)
-    char *text = strdup(admin_change_get(change, ADMIN_REGHA_CONF)->data);
     char path[PATH_MAX];
 
-    if (!text)
-        return err_set(err, ENOMEM, "out of memory");
     /* Only validated settings list the files that config.yml names. */
     int r = admin_stage_validate(&change->files, change->call->out, &settings, err);
     if (r < 0)
@@ -272,6 +268,11 @@ int admin_cache_files_remove(struct admin_change *change, const char *name, stru
     admin_change_remove(change, cache->params.config_path);
     snprintf(path, sizeof(path), ADMIN_CREDENTIALS_DIR "/" SETTINGS_PROBE_CREDENTIAL_FORMAT, name);
     admin_change_remove(change, path);
+
+    CLEANUP(cleanup_free_string)
+    char *text = strdup(admin_change_get(change, ADMIN_REGHA_CONF)->data);
+    if (!text)
+        return err_set(err, ENOMEM, "out of memory");
     snprintf(path, sizeof(path), "registries[%td]", cache - settings->registries);
     r = settings_edit_remove(&text, path, err);
     return r < 0 ? r : admin_change_put(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
