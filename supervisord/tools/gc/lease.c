@@ -111,7 +111,10 @@ static int renew(struct gc_run *gc_run)
     if (r == 0 && gc_run->has_gc_lock)
         r = allow_missing_lock(gc_run, store->driver->renew_lock(store));
     gc_run->next_renewal_at = monotime_add(start, RENEWAL_INTERVAL_NS);
-    return r < 0 || !gc_run->is_deleting ? r : extend_deletion_window(gc_run, start);
+    /* An eviction has no lock that could expire. */
+    if (r < 0 || !gc_run->is_deleting || gc_message_is_eviction(gc_run->job))
+        return r;
+    return extend_deletion_window(gc_run, start);
 }
 
 static int run_periodic_tasks(void *owner)
