@@ -320,7 +320,7 @@ class Reghad:
             consistent=False, remove_dangling=False, task="gc", deep=False, repair=False, confirm=False, scheduled=False,
             verify_rate=0, rules=(), delete="", cluster="c", single_copy=False, interrupted=0, restart=30,
             tags="", grace_for_uploads=False, remove_unreadable=False, keep_deleted=0, settle=0.1, keep_file="",
-            restore=None, pattern=""):
+            restore=None, pattern="", cache_limit=0, halve=False):
         dry_run = dry_run or (task in ("images", "usage", "verify") and not repair)
         spans = [int(seconds * 1e9) for seconds in (untagged, grace, closed, settle)]
         job = struct.pack("<4qI3?q", *spans, rate, dry_run, readonly, peers, restart * 10**9) + text("n1") + text(cluster)
@@ -328,11 +328,13 @@ class Reghad:
                            verify_rate, len(rules)) + text(f"{delete}:{tags}" if tags else delete)
         more += struct.pack("<?Q", single_copy, interrupted)
         newer = struct.pack("<2?q", grace_for_uploads, remove_unreadable, int(keep_deleted * 1e9)) + text(keep_file)
-        if restore or pattern:
+        if restore or pattern or cache_limit:
             restore = restore or Restore()
             newer += b"".join(map(text, restore[:3])) + struct.pack("<q", restore.run)
-        if pattern:
+        if pattern or cache_limit:
             newer += text(pattern)
+        if cache_limit:
+            newer += struct.pack("<?QB", False, cache_limit, 2 if halve else 0)
         if any(newer):  # otherwise omitted, so that the regha-gc of 40a66469 accepts the job too
             more += newer
         if any(more):  # otherwise omitted, so that the regha-gc of 1039469 accepts the job too

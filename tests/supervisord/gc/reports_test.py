@@ -282,4 +282,37 @@ class Usage(Case):
         self.assertIn("pull-through", self.run_job("gc").report.reason)
 
 
+class Eviction(Case):
+    def start_cache(self, root):
+        if not real.is_installed("garage") or not real.find_registry(3):
+            self.skipTest("needs Garage and Distribution 3")
+        self.upstream = self.start_registry("upstream")
+        self.store = self.enterContext(real.stores_of("garage"))(root)
+        proxy = f"proxy: {{remoteurl: 'http://127.0.0.1:{self.upstream.port}', ttl: 0s}}\n"
+        self.cache = self.enterContext(real.Registry(3, self.store.yaml, self.directory, proxy))
+        self.config = self.cache.config
+
+    def size(self):
+        return sum(size for key, (_, size) in self.store.objects().items() if key.startswith("blobs/"))
+
+    def shrinks_to(self, size, **job):
+        report = self.run_job("gc", grace=1e-9, **job).report
+        self.assertEqual((report.reason, self.store.objects().get("regha/gc-lock")), ("", None))
+        return self.size() <= size
+
+    def test_cache_in_a_bucket_returns_below_its_limit(self):
+        self.start_cache("/regha-cache-hub")
+        for tag in "123456":
+            self.upstream.image("team/app", tag)
+            self.assertEqual(self.cache.missing("team/app", tag), [])
+        limit = self.size() // 3
+        # The storage's clock counts seconds, and the images of the current one stay.
+        real.wait_for("the limit", lambda: self.shrinks_to(limit, cache_limit=limit), 60)
+        self.assertEqual(self.cache.missing("team/app", "1"), [])
+        real.wait_for("an empty cache", lambda: self.shrinks_to(0, cache_limit=2**30, halve=True), 60)
+        self.assertEqual(self.store.objects(), {})
+        self.config.write_text(self.config.read_text().replace("/regha-cache-hub", "/private"))
+        self.assertIn("regha-cache-NAME", self.run_job("gc", cache_limit=1).report.reason)
+
+
 suite.main()

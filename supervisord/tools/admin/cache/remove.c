@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/cache/contents.h"
 #include "supervisord/tools/admin/cache/files.h"
+#include "supervisord/tools/admin/garage/files.h"
 
 static int confirm(const struct admin_call *call, const char *name, struct err *err)
 {
@@ -69,6 +70,8 @@ static int remove_cache(struct admin_change *change, const char *name, struct er
     struct admin_cache_place place = {.has_own_bucket = false};
     int r = find_place(change, name, &place, err);
 
+    if (place.has_own_bucket)
+        admin_garage_files_load(change);
     if (r == 0)
         r = cache ? unconfigure(change, cache, &place, err)
                   : admin_cache_contents_exist(change, &place, err);
