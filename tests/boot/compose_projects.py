@@ -107,6 +107,7 @@ class Project(OldRegistry):
     def surroundings(self):
         """What the way back must restore."""
         files = {path: value for path, value in self.config_checksums().items() if not path.startswith(self.storage)}
+        files.pop(f"{COMPOSE_FILE}~", None)  # The printed `mv --backup` keeps the operator's later edits.
         return files | {
             "containers": sorted(self.node.shell("docker ps --all --format '{{.Names}} {{.State}}'").splitlines()),
             "unit": self.node.show("app", "ActiveState", "UnitFileState", "DropInPaths"),

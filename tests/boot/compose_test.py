@@ -8,10 +8,12 @@ import pytest
 from compose_bed import RECOVERY_TIMEOUT_S, ComposeBed
 from compose_projects import ALL_USERS, PROJECTS, Alone, BehindApache, BehindNginx, Proxied, StartedByUnit
 from dialogue import WithTranscript, converse
-from nspawn_machine import wait_for
+from nspawn_machine import run, wait_for
 from old_registries import CERTIFICATE, KEY, USERS
+from operate import blocks
 from recommended import DIRECTORY, NAME, VIP
 from rights import ALLOWED, DENIED
+from run import ROOT
 
 pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 400
@@ -72,11 +74,24 @@ def check_cluster(bed, moment):
 
 
 def go_back(bed, text):
-    bed.on_all(lambda node: node.shell("reghactl reset --yes --force"))
+    """The manual's procedure, with the commands that adopt has printed."""
+    refuse_pushes, list_tags, stop_regha, copy = blocks("Go back", "sh", ROOT / "man/regha-install.7.md")
+    bed.on_all(lambda node: node.shell(refuse_pushes))
+    bed.old.node.shell(list_tags + stop_regha)
     bed.old.node.shell(re.search("start the old registry:\n\n(.*?)\n\n", text, re.S)[1])
     if bed.old.backend:
         bed.old.set_backend(type(bed.old).backend)
     bed.point_name_at(bed.old.front.address)
+    bed.wait_serving()
+    if isinstance(bed.old, Proxied):
+        namespace, cluster, old = bed.old.node.name, find_backend(text), NAME
+    else:
+        namespace, cluster, old = bed.lan.name, f"{VIP}:{bed.old.port}", f"{bed.old.node.address}:{bed.old.port}"
+    script = f"""mount --bind {bed.old.node.path("/etc/hosts")} /etc/hosts; cd {bed.old.node.path("/root")}
+        export REGISTRY_AUTH_FILE=auth.json; CLUSTER={cluster} OLD={old}
+        for host in $CLUSTER $OLD; do skopeo login --tls-verify=false -u alice -p '{USERS["alice"]}' $host; done
+        {copy}"""
+    run("ip", "netns", "exec", namespace, "env", "-i", "PATH=/usr/bin", "sh", "-ec", script, seconds=ADOPT_TIMEOUT_S)
 
 
 @pytest.mark.parametrize("project", PROJECTS)
@@ -105,7 +120,9 @@ def test_one_command_replaces_the_registry(project):
 
         with bed.watch_rights("on the way back"):
             go_back(bed, text)
-        bed.check_service("after the way back")
+            bed.on_all(lambda node: node.shell("reghactl reset --yes --force"))
+        bed.check_service("after the way back and a reset")
+        load.verify()
         assert bed.old.is_running() and bed.old.surroundings() == surroundings
         return figure
 
@@ -139,14 +156,13 @@ def test_forgotten_backend_leaves_the_old_registry_serving():
         return load.verify()
 
 
-def test_wrong_backend_resumes_the_old_registry():
+def test_failed_check_resumes_the_old_registry():
     """With a relay, adopt can check the proxy only after the stop. The second cutover uses only that relay."""
     with ComposeBed(BehindNginx, names=["n1"]) as bed:
         surroundings, load = bed.start().old.surroundings(), bed.start_load()
-        assert adopt_by_script(bed, KEEP_PROXY)[0] == 0
-        bed.old.set_backend(f"{VIP}:5999")
+        bed.old.set_backend(f"{BehindNginx.backend}; proxy_hide_header X-Regha-Adoption")
         status, text = adopt_by_script(bed, f"{KEEP_PROXY} --cutover")
-        assert status == 1 and "502" in text and bed.old.is_running()
+        assert status == 1 and "was started again" in text and bed.old.is_running()
         bed.old.set_backend(BehindNginx.backend)
         bed.check_service("after the failed cutover")
         assert bed.old.surroundings() == surroundings
