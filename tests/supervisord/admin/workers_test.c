@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdio.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -30,6 +32,33 @@ static int64_t time_wait(enum admin_workers_goal goal, const char *text)
            admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
         now = monotime_add(now, 200 * NS_PER_MS);
     return now.ns / NS_PER_S;
+}
+
+static bool is_only_offload_left(int queue_length, int error_count, const char *sets)
+{
+    struct admin_workers workers;
+    char text[1024];
+
+    snprintf(text, sizeof(text),
+             "[" IDLE_WORKERS ", {'name': 'multipart_upload sync', 'queueLength': %d,"
+             "'consecutiveErrors': %d, 'state': {'throttled': {'durationSecs': 57.6}},"
+             "'lastError': {'message': 'Could not reach quorum of 4 (sets=%s). 0 of 4'}}]",
+             queue_length, error_count, sets);
+    struct json_object *list = json_tokener_parse(text);
+    assert_true(admin_reader_read_workers(list, &workers));
+    json_object_put(list);
+    assert_true(workers.has_stuck_offload != workers.has_other_sync_work);
+    return workers.has_stuck_offload;
+}
+
+/* Garage 2.5 reported the first values after a node was lost just after another one had joined. */
+static void test_a_stuck_offload_differs_from_an_unfinished_sync(void **unused)
+{
+    (void)unused;
+    assert_true(is_only_offload_left(8, 21, "None"));
+    assert_false(is_only_offload_left(8, 7, "None"));
+    assert_false(is_only_offload_left(8, 21, "Some(2)"));
+    assert_false(is_only_offload_left(256, 300, "None"));
 }
 
 static void test_an_earlier_scan_does_not_count(void **unused)
@@ -217,6 +246,7 @@ int main(void)
         cmocka_unit_test(test_a_block_can_be_queued_for_the_time_of_its_deletion),
         cmocka_unit_test(test_a_cleared_queue_misleads_nobody),
         cmocka_unit_test(test_a_batch_that_is_being_written_is_awaited),
+        cmocka_unit_test(test_a_stuck_offload_differs_from_an_unfinished_sync),
         cmocka_unit_test(test_an_earlier_scan_does_not_count),
         cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
         cmocka_unit_test(test_a_throttled_worker_is_busy),

@@ -201,6 +201,7 @@ int admin_api_get_status(const struct admin_api *api, const char *bucket,
     if (!admin_reader_read_status(status, ret_status))
         return err_set(err, EPROTO, "Garage's status is malformed, or a zone has an unusual name");
     struct json_object *versions = admin_reader_get(history, "versions");
+    ret_status->is_acknowledged = admin_reader_get_number(history, "minAck") == ret_status->version;
     ret_status->is_moving = false;
     for (size_t i = 0; i < admin_reader_count(versions); i++)
         ret_status->is_moving |=

@@ -56,6 +56,7 @@ struct admin_layout_server {
 struct admin_layout_status {
     uint64_t version;
     bool is_moving; /* An earlier layout is still in use, because the metadata is being copied. */
+    bool is_acknowledged; /* All servers write with the current layout. */
     uint64_t stored_bytes;
     char own_id[ADMIN_LAYOUT_ID_BYTES];
     size_t server_count;

@@ -111,6 +111,23 @@ static int list_workers(const struct admin_resync *resync, const struct admin_la
     return r;
 }
 
+bool admin_resync_is_only_offload_left(const struct admin_resync *resync)
+{
+    const struct selection selection = select_roles(resync->status, NULL);
+    bool is_stuck = false;
+
+    for (size_t i = 0; i < selection.count; i++) {
+        struct admin_workers workers = {.has_stuck_offload = false};
+        struct err ignored_err;
+
+        if (list_workers(resync, selection.roles[i], &workers, &ignored_err) < 0 ||
+            workers.has_other_sync_work)
+            return false;
+        is_stuck |= workers.has_stuck_offload;
+    }
+    return is_stuck;
+}
+
 static int retry_failed_blocks(const struct admin_resync *resync,
                                const struct admin_layout_role *role, struct err *err)
 {

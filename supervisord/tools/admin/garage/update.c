@@ -25,6 +25,8 @@
 /* Garage exchanges its peers every 15 s, and their status every 10 s. */
 #define DISCOVERY_NS         (27 * NS_PER_S)
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
+/* A failing worker pauses for up to a minute, and notices a new layout only then. */
+#define WORKER_NOTICE_NS (2 * NS_PER_MINUTE)
 
 _Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
 
@@ -39,6 +41,8 @@ struct update {
     struct admin_layout_step step;
     struct err announced;
     struct monotime started_at, announced_at;
+    uint64_t acknowledged_version;
+    struct monotime acknowledged_at;
 };
 
 /* Catches up with the cluster if that is possible. A stale record cannot be committed. */
@@ -138,14 +142,28 @@ static int finish(struct update *update, struct err *err)
     return r < 0 ? r : commit_record(update, &record, err);
 }
 
-/* In a recovery the former layout has no quorum, so Garage would never finish with it. */
-static int skip_dead_servers(const struct update *update, struct err *err)
+static bool is_only_offload_left(struct update *update)
 {
+    const struct admin_resync resync = {.api = &update->files.api, .status = &update->status};
+
+    if (!update->status.is_acknowledged)
+        return false;
+    if (update->acknowledged_version != update->status.version) {
+        update->acknowledged_version = update->status.version;
+        update->acknowledged_at = monotime_now();
+    }
+    return monotime_since(update->acknowledged_at, monotime_now()) > WORKER_NOTICE_NS &&
+           admin_resync_is_only_offload_left(&resync);
+}
+
+/* In a recovery the former layout has no quorum, so Garage would never finish with it. */
+static int skip_dead_servers(struct update *update, struct err *err)
+{
+    const bool ends_sync = update->files.record.is_recovery || is_only_offload_left(update);
     char body[64];
 
     snprintf(body, sizeof(body), "{\"version\":%llu,\"allowMissingData\":%s}",
-             (unsigned long long)update->status.version,
-             update->files.record.is_recovery ? "true" : "false");
+             (unsigned long long)update->status.version, ends_sync ? "true" : "false");
     return admin_api_call(&update->files.api, "ClusterLayoutSkipDeadNodes", body, NULL, err);
 }
 
