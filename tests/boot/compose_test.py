@@ -194,7 +194,8 @@ def test_forgotten_preparation_causes_no_outage():
 @pytest.mark.parametrize("project", [Alone, StartedByUnit])
 def test_script_cannot_lose_a_packet_filter_unnoticed(project):
     with ComposeBed(project, names=["n1"]) as bed:
-        status, text = adopt_by_script(bed.start(), "--compose --cutover" + ("" if project.login else " --open"))
+        access = f"--public-name {NAME}" if project.login else "--open"
+        status, text = adopt_by_script(bed.start(), f"--compose --cutover {access}")
         assert status != 0 and ALLOWED in text and "--allow-from" in text
         bed.check_service("after the refusal")
 
