@@ -360,7 +360,7 @@ static bool has_new_files(const struct agreement *agreement)
            report->current_version.generation > agreement->generation_before_change;
 }
 
-/* `has_any_new_files` is false if only regha.conf has changed, which concerns each private registry. */
+/* `has_any_new_files` omits auxiliary caches. A change of regha.conf concerns each private registry. */
 static bool must_wait_for(const struct agreement *agreement, bool has_any_new_files)
 {
     if (!bundle_exemption_may_apply(agreement))
@@ -407,7 +407,8 @@ void bundle_shared_write_outcome(const struct bundle_replication *replication, F
     bool has_any_new_files = false;
 
     for (size_t i = 0; i < world->registry_count; i++)
-        has_any_new_files |= has_new_files(world->registries[i]->bundle_consensus);
+        if (!world->registries[i]->settings.cache.is_auxiliary)
+            has_any_new_files |= has_new_files(world->registries[i]->bundle_consensus);
     for (size_t i = 0; i < world->registry_count; i++) {
         const struct agreement *agreement = world->registries[i]->bundle_consensus;
 

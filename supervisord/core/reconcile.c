@@ -520,7 +520,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .lacks_filter = registry->filter.failure != NULL,
         .must_stop_for_handover =
-            router->handover.must_stop_registries && !registry->settings.cache.is_auxiliary,
+            router->handover.must_stop_registries && !registry->settings.cache.is_ignored_by_router,
         .must_stop_for_space = space_watch_must_stop_cache(registry),
         .is_draining_connections = lb_ports_find_draining_port(&core->world, registry),
         .previous_should_run = registry->should_run,
@@ -714,7 +714,7 @@ static void evaluate_router(struct core *core, struct world_router *router, stru
 
         if (!world_sync_group_has_registry(router, registry))
             continue;
-        if (registry->settings.cache.is_auxiliary)
+        if (registry->settings.cache.is_ignored_by_router)
             supervise_auxiliary_cache(core, registry, &failover_inputs, now);
         update_registry_should_run(core, registry, now);
         start_options_track_cache_use(registry);

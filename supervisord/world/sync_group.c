@@ -35,7 +35,7 @@ bool world_sync_group_needs_registry(const struct world_router *group_leader,
                                      const struct world_registry *registry)
 {
     return world_sync_group_has_registry(group_leader, registry) &&
-           !registry->settings.cache.is_auxiliary;
+           !registry->settings.cache.is_ignored_by_router;
 }
 
 bool world_sync_group_may_preempt(const struct world *world,

@@ -163,7 +163,7 @@ bool lb_outliers_affect_router(const struct world_lb_port *lb_port,
                                const struct world_router *router)
 {
     return lb_port->router->group_leader == router->group_leader &&
-           !(lb_port->registry && lb_port->registry->settings.cache.is_auxiliary);
+           !(lb_port->registry && lb_port->registry->settings.cache.is_ignored_by_router);
 }
 
 bool lb_outliers_is_outlier(const struct world *world, const struct world_router *router,

@@ -64,22 +64,12 @@ static bool has_private_registry(const struct settings *settings, const char *ro
     return false;
 }
 
-/* Returns false if the operator has listed the probe, which then stays. */
-static bool drop_required_probe(const struct settings *settings, struct settings_router *router,
-                                const char *name)
+static bool is_probe_required(const struct settings_router *router, const char *name)
 {
-    for (size_t i = 0; i < router->required_probe_count; i++) {
-        if (strcmp(router->required_probes[i], name) != 0)
-            continue;
-        if (value_origin_is_set_in_file(settings->origins, router->required_probes))
-            return false;
-        router->required_probe_count--;
-        memmove(&router->required_probes[i], &router->required_probes[i + 1],
-                (router->required_probe_count - i) * PROBE_NAME_BYTES);
-        memset(router->required_probes[router->required_probe_count], 0, PROBE_NAME_BYTES);
-        break;
-    }
-    return true;
+    for (size_t i = 0; i < router->required_probe_count; i++)
+        if (strcmp(router->required_probes[i], name) == 0)
+            return true;
+    return false;
 }
 
 void settings_cache_mark_auxiliary(struct settings *settings)
@@ -88,9 +78,12 @@ void settings_cache_mark_auxiliary(struct settings *settings)
         struct settings_registry *registry = &settings->registries[i];
         struct settings_router *router = settings_find_router(settings, registry->router_name);
 
-        if (router && registry->is_pull_through_cache &&
-            has_private_registry(settings, registry->router_name))
-            registry->cache.is_auxiliary =
-                drop_required_probe(settings, router, registry->readiness_probe);
+        if (!router || !registry->is_pull_through_cache ||
+            !has_private_registry(settings, registry->router_name))
+            continue;
+        registry->cache.is_auxiliary = true;
+        registry->cache.is_ignored_by_router =
+            settings_cache_is_managed(&registry->cache) &&
+            !is_probe_required(router, registry->readiness_probe);
     }
 }

@@ -183,6 +183,7 @@ def test_handwritten_cache_without_upstream_blocks_nothing(cluster, plain_upstre
     run(node, "apply")
     wait_for("the cache", lambda: cluster.answers(url), 60, 0.3)
     plain_upstream.pull(cluster.getter(url), "1")
+    assert re.search("requires = [^;]*old-read", node.ctl("show", "config").stdout), "the cache has lost its failover"
     wait_for_upstream(node)
     with plain_upstream.refusing():
         wait_for("the outage", lambda: "upstream-unreachable" in node.health_codes(), 90, 0.5)
