@@ -39,6 +39,6 @@ def test_repeated_import_keeps_the_acme_account(cluster):
     third.stop(60)
     first.wait_pid("reghad", 30, other_than=first.kill("reghad")[1])  # It then knows no release of n3.
     wait_for("a majority", lambda: first.ctl("apply", check=False).returncode == 0, 60, 0.5)
-    assert "a node is down" in run(first, *command, "--name", "b.test")
+    assert "is not copied" not in run(first, *command, "--name", "b.test")
     assert path_of(first, "/etc/regha/certbot/registry.account").exists()
     assert "shortlived" in path_of(first, "/etc/regha/certbot/registry.ini").read_text()

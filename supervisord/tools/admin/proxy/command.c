@@ -13,6 +13,7 @@
 #include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/admin/nodes/states.h"
 #include "supervisord/tools/admin/proxy/image.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/proxy/tree.h"
@@ -21,11 +22,6 @@
 #define LOCAL_RULES_BYTES_MAX ((size_t)16 * 1024 * 1024)
 /* Leaves time to undo a change before a node stops serving. */
 #define WAIT_NS (PROXY_GATE_GRACE_S / 2 * NS_PER_S)
-
-static bool are_all_nodes_ready(const struct admin_proxy_config *config)
-{
-    return admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0");
-}
 
 static int begin(const struct admin_call *call, struct admin_proxy_config *config, struct err *err)
 {
@@ -45,7 +41,7 @@ static int begin(const struct admin_call *call, struct admin_proxy_config *confi
     if (settings_is_local_node_witness(config->state->settings))
         return err_set(err, EPERM, "a witness has no proxy: run this command on another node");
     /* --force is for an unreachable node. A reachable one with 0.4.0 rejects the change itself. */
-    if (!call->is_forced && !are_all_nodes_ready(config))
+    if (!call->is_forced && !admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0"))
         return err_set(
             err, EPERM,
             "a node is unreachable or runs a release before 0.5.0; see reghactl show cluster");
@@ -82,6 +78,20 @@ static int wait_for_nodes(const struct admin_proxy_config *config, const char *s
         (void)err_set(err, ETIMEDOUT, "timed out waiting for%s", reply + strcspn(reply, " "));
     }
     return -ETIMEDOUT;
+}
+
+static int check_all_reachable(const struct settings *settings, struct err *err)
+{
+    struct admin_node_state states[SETTINGS_NODES_MAX];
+
+    if (settings->node_count <= 1)
+        return 0;
+    int r = admin_states_query(settings, states, err);
+    for (size_t i = 0; r == 0 && i < settings->node_count; i++)
+        if (!states[i].is_reachable)
+            r = err_set(err, EIO, "node %s became unreachable during the change",
+                        settings->nodes[i].name);
+    return r;
 }
 
 /* Rules. The text "" stands for none. */
@@ -215,8 +225,8 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
         return 0;
     r = wait_for_nodes(&config, "rules", rules.to, err);
     /* That wait skips unreachable nodes. */
-    if (r == 0 && rules.needs_all_nodes && !are_all_nodes_ready(&config))
-        r = err_set(err, EIO, "a node became unreachable during the change");
+    if (r == 0 && rules.needs_all_nodes)
+        r = check_all_reachable(config.state->settings, err);
     if (r < 0 && rules.needs_all_nodes && call->is_changed)
         return undo_rules(call, &config, rules.to, err);
     if (r < 0)
