@@ -299,7 +299,9 @@ int setup_plan_build(struct setup_plan *plan, bool has_bucket, struct err *err)
         !has_bucket || (changes_storage && !plan->changes_directory && !plan->changes_layout);
     plan->lowers_port_limit =
         plan->registry.port != 0 && get_lowest_port(&plan->registry) < read_port_limit();
-    setup_firewall_record_inspect(plan->settings, &plan->needs.list, SETUP_FIREWALL_OFFERED,
+    setup_firewall_record_inspect(plan->settings, &plan->needs.list,
+                                  plan->options->opens_firewall ? SETUP_FIREWALL_REQUESTED
+                                                                : SETUP_FIREWALL_OFFERED,
                                   &plan->firewall);
     plan->opens_firewall = plan->options->opens_firewall && plan->firewall.missing_count > 0;
     plan->creates_shared_config =

@@ -190,7 +190,8 @@ static void find_precedent(const struct rule_set *set, struct setup_firewall_rul
 static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
                           struct setup_filter_result result)
 {
-    rule->is_present |= result.is_open;
+    if (firewall->scope != SETUP_FIREWALL_REQUESTED)
+        rule->is_present |= result.is_open;
     rule->is_withheld = result.is_denied;
     add_rule(firewall, rule);
 }
@@ -222,7 +223,9 @@ static void open_port_to_nodes(struct setup_firewall *firewall, const struct rul
                      set->command, address->family == AF_INET6 ? 6 : 4, host, range, protocol) < 0)
             continue;
         rule.is_partly_open = is_optional;
-        add_node_rule(firewall, &rule, evaluate(set, item, protocol, address));
+        const struct setup_filter_result result = evaluate(set, item, protocol, address);
+        rule.is_present |= result.is_open;
+        add_node_rule(firewall, &rule, result);
     }
 }
 

@@ -21,6 +21,8 @@
 enum setup_firewall_scope {
     SETUP_FIREWALL_OFFERED, /* Not for a port that the operator has restricted, except for nodes. */
     SETUP_FIREWALL_UNSEEN,  /* Nor if a rule for all ports seems to select the clients. */
+    /* Like OFFERED, but the nodes get their rules even if a wider one admits them for now. */
+    SETUP_FIREWALL_REQUESTED,
 };
 
 struct setup_firewall_rule {
