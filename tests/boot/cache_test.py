@@ -133,6 +133,8 @@ def test_limiting_and_silent_upstream(cluster, hub, client):
         status, output = client.try_shell(f"{command} {IMAGE}{reference}")
         return f"{'failed' if status else 'pulled'} in {time.monotonic() - start:.1f} s {output[-200:] * bool(status)}"
 
+    hub.publish("e")
+    assert measure(":e").startswith("pulled")
     hub.status = 429
     figures = {"429": measure(":a")}
     hub.status = None
