@@ -142,6 +142,7 @@ def deep_lint(summary):
     command(summary, "lint cppcheck", ["cppcheck", "--enable=warning,performance,portability", "--inline-suppr",
                                        "--std=c11", "--error-exitcode=1", "--quiet", "-j", JOBS, "-I.", "-Isupervisord",
                                        "-D_GNU_SOURCE", '-DREGHA_VERSION="x"', "--suppress=missingIncludeSystem",
+                                       "--suppress=ctuuninitvar",  # It takes a stored output pointer for a read.
                                        f"--cppcheck-build-dir={cache}", *C_FOLDERS[:-1]], GIVES_WAY_S)
 
 
