@@ -34,7 +34,7 @@ static int64_t time_wait(enum admin_workers_goal goal, const char *text)
     return now.ns / NS_PER_S;
 }
 
-static bool is_only_offload_left(int queue_length, int error_count, const char *sets)
+static struct admin_workers_sync read_sync(int queue_length, int error_count, const char *sets)
 {
     struct admin_workers workers;
     char text[1024];
@@ -47,18 +47,20 @@ static bool is_only_offload_left(int queue_length, int error_count, const char *
     struct json_object *list = json_tokener_parse(text);
     assert_true(admin_reader_read_workers(list, &workers));
     json_object_put(list);
-    assert_true(workers.has_stuck_offload != workers.has_other_sync_work);
-    return workers.has_stuck_offload;
+    return workers.sync;
 }
 
 /* Garage 2.5 reported the first values after a node was lost just after another one had joined. */
 static void test_a_stuck_offload_differs_from_an_unfinished_sync(void **unused)
 {
     (void)unused;
-    assert_true(is_only_offload_left(8, 21, "None"));
-    assert_false(is_only_offload_left(8, 7, "None"));
-    assert_false(is_only_offload_left(8, 21, "Some(2)"));
-    assert_false(is_only_offload_left(256, 300, "None"));
+    const struct admin_workers_sync stuck = read_sync(8, 21, "None");
+
+    assert_int_equal(stuck.stuck_count, 8);
+    assert_false(stuck.has_other_work || stuck.has_other_failure);
+    assert_true(read_sync(8, 7, "None").has_other_work);
+    assert_true(read_sync(8, 21, "Some(2)").has_other_failure);
+    assert_true(read_sync(256, 300, "None").has_other_work);
 }
 
 static void test_an_earlier_scan_does_not_count(void **unused)

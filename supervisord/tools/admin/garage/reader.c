@@ -164,15 +164,19 @@ static bool is_table_worker(const char *name, const char *job)
  * A worker moves a failed partition to the end of its queue, so this count means that all have failed.
  * A full queue may have inherited the count. Only an offload reports a quorum without sets.
  */
-static bool is_stuck_in_offload(struct json_object *worker)
+static void read_busy_sync_worker(struct json_object *worker, struct admin_workers_sync *sync)
 {
     const uint64_t partition_count = 256;
     const uint64_t queue_length = admin_reader_get_number(worker, "queueLength");
     const char *error = admin_reader_get_text(admin_reader_get(worker, "lastError"), "message");
+    const uint64_t error_count = admin_reader_get_number(worker, "consecutiveErrors");
 
-    return queue_length > 0 && queue_length < partition_count &&
-           admin_reader_get_number(worker, "consecutiveErrors") >= queue_length &&
-           strstr(error, "(sets=None)");
+    if (error_count > 0 && !strstr(error, "(sets=None)"))
+        sync->has_other_failure = true;
+    else if (queue_length > 0 && queue_length < partition_count && error_count >= queue_length)
+        sync->stuck_count = MAX(sync->stuck_count, queue_length);
+    else
+        sync->has_other_work = true;
 }
 
 bool admin_reader_read_workers(struct json_object *list, struct admin_workers *ret_workers)
@@ -188,12 +192,8 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
         const uint64_t queue_length = admin_reader_get_number(worker, "queueLength");
         const uint64_t error_count = admin_reader_get_number(worker, "persistentErrors");
 
-        if (strcmp(name + strcspn(name, " "), " sync") == 0 && strcmp(state, "idle") != 0) {
-            if (is_stuck_in_offload(worker))
-                ret_workers->has_stuck_offload = true;
-            else
-                ret_workers->has_other_sync_work = true;
-        }
+        if (strcmp(name + strcspn(name, " "), " sync") == 0 && strcmp(state, "idle") != 0)
+            read_busy_sync_worker(worker, &ret_workers->sync);
         if (is_table_worker(name, "Merkle")) {
             ret_workers->is_hashing |= queue_length > 0;
             ret_workers->has_hashing_failed |=

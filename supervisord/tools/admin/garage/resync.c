@@ -111,21 +111,23 @@ static int list_workers(const struct admin_resync *resync, const struct admin_la
     return r;
 }
 
-bool admin_resync_is_only_offload_left(const struct admin_resync *resync)
+struct admin_workers_sync admin_resync_get_sync_state(const struct admin_resync *resync)
 {
-    const struct selection selection = select_roles(resync->status, NULL);
-    bool is_stuck = false;
+    struct admin_workers_sync all = {.stuck_count = 0};
 
-    for (size_t i = 0; i < selection.count; i++) {
-        struct admin_workers workers = {.has_stuck_offload = false};
+    for (size_t i = 0; i < resync->status->server_count; i++) {
+        const struct admin_layout_server *server = &resync->status->servers[i];
+        struct admin_workers workers = {.is_syncing = false};
         struct err ignored_err;
 
-        if (list_workers(resync, selection.roles[i], &workers, &ignored_err) < 0 ||
-            workers.has_other_sync_work)
-            return false;
-        is_stuck |= workers.has_stuck_offload;
+        if (server->role.node[0] == '\0' && !(server->is_draining && server->is_up))
+            continue;
+        const int r = list_workers(resync, &server->role, &workers, &ignored_err);
+        all.has_other_failure |= r < 0 || workers.sync.has_other_failure;
+        all.has_other_work |= workers.sync.has_other_work;
+        all.stuck_count = MAX(all.stuck_count, workers.sync.stuck_count);
     }
-    return is_stuck;
+    return all;
 }
 
 static int retry_failed_blocks(const struct admin_resync *resync,

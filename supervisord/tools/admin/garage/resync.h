@@ -27,11 +27,8 @@ struct admin_resync {
 /* Involves all servers, because a server only sends metadata and never requests any. */
 int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err);
 
-/*
- * Whether the servers have copied all metadata, and only fail to offload entries of a layout that has
- * ended. An offload needs every server, so a dead one would block the current change for ever.
- */
-bool admin_resync_is_only_offload_left(const struct admin_resync *resync);
+/* Combines the servers that have a role with those that are leaving and still run. */
+struct admin_workers_sync admin_resync_get_sync_state(const struct admin_resync *resync);
 
 /* Collects the input of admin_workers_choose_method() from this node's server. */
 int admin_resync_describe_server(const struct admin_resync *resync,

@@ -25,8 +25,7 @@
 /* Garage exchanges its peers every 15 s, and their status every 10 s. */
 #define DISCOVERY_NS         (27 * NS_PER_S)
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
-/* A failing worker pauses for up to a minute, and notices a new layout only then. */
-#define WORKER_NOTICE_NS (2 * NS_PER_MINUTE)
+#define WORKER_PAUSE_NS      NS_PER_MINUTE /* The longest pause of a worker after a failure. */
 
 _Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
 
@@ -41,8 +40,8 @@ struct update {
     struct admin_layout_step step;
     struct err announced;
     struct monotime started_at, announced_at;
-    uint64_t acknowledged_version;
-    struct monotime acknowledged_at;
+    uint64_t watched_version;
+    struct monotime watched_since; /* Since then, only offloads have failed with that layout. */
 };
 
 /* Catches up with the cluster if that is possible. A stale record cannot be committed. */
@@ -142,18 +141,24 @@ static int finish(struct update *update, struct err *err)
     return r < 0 ? r : commit_record(update, &record, err);
 }
 
+/*
+ * An offload needs every server, so a dead one would block the change for ever. A worker shows only its
+ * last error, so this waits until it has noticed the layout and tried each partition again.
+ */
 static bool is_only_offload_left(struct update *update)
 {
     const struct admin_resync resync = {.api = &update->files.api, .status = &update->status};
 
     if (!update->status.is_acknowledged)
         return false;
-    if (update->acknowledged_version != update->status.version) {
-        update->acknowledged_version = update->status.version;
-        update->acknowledged_at = monotime_now();
+    const struct admin_workers_sync sync = admin_resync_get_sync_state(&resync);
+    if (sync.has_other_failure || update->watched_version != update->status.version) {
+        update->watched_version = update->status.version;
+        update->watched_since = monotime_now();
     }
-    return monotime_since(update->acknowledged_at, monotime_now()) > WORKER_NOTICE_NS &&
-           admin_resync_is_only_offload_left(&resync);
+    const int64_t needed_ns = ((int64_t)sync.stuck_count + 2) * WORKER_PAUSE_NS;
+    return sync.stuck_count > 0 && !sync.has_other_work &&
+           monotime_since(update->watched_since, monotime_now()) > needed_ns;
 }
 
 /* In a recovery the former layout has no quorum, so Garage would never finish with it. */

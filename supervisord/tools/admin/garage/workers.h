@@ -13,13 +13,19 @@
 /* Garage keeps a block for this long after it has lost its last reference. */
 #define ADMIN_WORKERS_DELETION_DELAY_NS (610 * NS_PER_S)
 
+/* Covers all tables. A server offloads the entries that it stores in no live layout. */
+struct admin_workers_sync {
+    uint64_t
+        stuck_count; /* The longest queue in which all partitions fail, the last in an offload. */
+    bool has_other_work;
+    bool has_other_failure;
+};
+
 struct admin_workers {
     bool is_hashing;         /* A sync would overlook entries that are not in a Merkle tree yet. */
     bool has_hashing_failed; /* As on a full disk. The worker then pauses for up to a minute. */
     bool is_syncing;
-    /* These two cover all tables. A server offloads the entries that it stores in no live layout. */
-    bool has_stuck_offload;
-    bool has_other_sync_work;
+    struct admin_workers_sync sync;
     bool is_scanning;      /* A block repair has not yet queued all blocks. */
     uint64_t last_scan_id; /* 0 if there was none. A repair is listed only after its first step. */
     bool is_queueing;      /* A batch of blocks is being written to the queue. */
