@@ -398,7 +398,7 @@ def a_kept_proxy_can_be_retired(node):
 
 def only_the_operator_changes_the_networks(node):
     node.start_old(OPEN_CONFIG)
-    assert "Until the cutover, only the nodes" in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
+    assert "Until the cutover, only the nodes" not in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
     node.shell("touch /run/test/starts-regha")
     assert "admits every address" in node.ctl(node.line("--open --port 5010"))
     node.set_networks('"192.0.2.7"')

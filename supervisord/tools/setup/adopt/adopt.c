@@ -255,7 +255,9 @@ static bool is_old_port_open(const struct setup_adoption *adoption)
 {
     const struct setup_source *source = &adoption->source;
 
-    return source->process && !source->has_unknown_proxy && !source->losses.first &&
+    if (!source->process)
+        return true;
+    return !source->has_unknown_proxy && !setup_losses_has(&source->losses, SETUP_LOSS_RULE) &&
            source->port == adoption->access.port &&
            (!adoption->record.dropped_rules ||
             json_object_object_length(adoption->record.dropped_rules) == 0);
