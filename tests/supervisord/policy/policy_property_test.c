@@ -63,12 +63,14 @@ enum action {
     LAUNCHER,
     UNREADABLE,
     OPERATOR_STOP, /* An operator keeps the node's registry stopped. */
+    NO_FILTER,
     ACTION_COUNT,
 };
 
 static const char *const action_names[ACTION_COUNT] = {
-    "pass", "writes", "reads", "stall",  "cut",     "other",    "disk",     "broken",     "crash",
-    "mode", "force",  "pause", "silent", "gateway", "handover", "launcher", "unreadable", "told"};
+    "pass",     "writes",   "reads",      "stall", "cut",      "other",  "disk",
+    "broken",   "crash",    "mode",       "force", "pause",    "silent", "gateway",
+    "handover", "launcher", "unreadable", "told",  "no filter"};
 
 struct step {
     enum action action;
@@ -156,7 +158,7 @@ struct node {
     /* When the node's own storage server recovers, slightly after the outage ends. */
     struct monotime recovers_at;
     bool is_cut, other_fails, disk_fails, is_broken, crashes, is_silent, launcher_is_down,
-        is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed;
+        is_unreadable, stopped_by_operator, is_paused, is_forced, is_imposed, lacks_filter;
     enum failover_node_mode mode;
     enum probe_health gateway;
     enum handover_involvement handover;
@@ -389,6 +391,7 @@ static struct failover_inputs make_inputs(struct model *model, size_t self)
         .registries = {{.recovery_attempts = &node->past,
                         .is_state_known = !node->launcher_is_down,
                         .is_config_unreadable = node->is_unreadable,
+                        .lacks_filter = node->lacks_filter,
                         .state = node->registry,
                         .started_at = node->started,
                         .start_timeout_ns = START_TIMEOUT_NS,
@@ -765,6 +768,9 @@ static void apply_step(struct model *model, struct node *node, const struct step
         break;
     case UNREADABLE:
         node->is_unreadable = enable;
+        break;
+    case NO_FILTER:
+        node->lacks_filter = enable;
         break;
     case OPERATOR_STOP:
         node->stopped_by_operator = enable;
