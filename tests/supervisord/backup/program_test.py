@@ -777,6 +777,8 @@ class Checks(Case):
 
 
 def without_rebuild_keys(files):
+    """Also omits the node's own record of the snapshot that the rebuild has chosen."""
+    files = {path: data for path, data in files.items() if path != REGHA_CONF.parent / "local/rebuild-pending"}
     return files | {REGHA_CONF: re.sub(rb"\s*rebuild_\w+ = [^;]*;", b"", files[REGHA_CONF])}
 
 
