@@ -107,7 +107,7 @@ static int set_route_to_bucket(struct registry_storage *storage, struct err *err
     return r;
 }
 
-/* Release 0.3.0 ignored the proxy variables and forcepathstyle. Its route applies if only that one works. */
+/* Release 0.3.0 ignored the proxy variables and forcepathstyle. Its route is the fallback. */
 static int choose_route(struct backup_location *location, struct err *err)
 {
     struct s3_config *s3 = &location->storage.s3, direct = *s3;

@@ -34,7 +34,7 @@ int net_filter_set(struct net_filter *filter, const struct net_filter_list *list
 /* Returns the owned table's socket, which the filter keeps, or -1 if there is no such table. */
 int net_filter_get_owner_fd(const struct net_filter *filter);
 
-/* Removes the plain table, for a node on which regha has stopped. */
+/* Removes the table that has no owner. Call this only after regha has stopped. */
 int net_filter_remove_leftover(struct err *err);
 
 #endif

@@ -32,7 +32,7 @@ bool setup_starter_starts_project(const char *properties, const char *directory,
 /* Whether a script of the project, of cron or of a unit starts the project with -f. */
 bool setup_starter_script_selects_files(const char *directory);
 
-/* Like setup_starter_plan_stop(), for a container that `unit` starts. */
+/* Plans the stop of a container that the systemd unit `unit` starts. */
 int setup_starter_plan_stop_with_unit(const struct setup_process *process, const char *unit,
                                       struct setup_stop *stop, struct err *err);
 
