@@ -21,8 +21,8 @@ UPSTREAM_CONFIG = "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}
 pytestmark = pytest.mark.long
 
 
-def recipe(heading, language):
-    return guide.blocks(heading, language, "10.0.0.")
+def recipe(heading, language, page=guide.PAGE):
+    return guide.blocks(heading, language, "10.0.0.", page)
 
 
 @pytest.fixture(scope="module")
@@ -149,11 +149,11 @@ class TestWildcard(AllClients):
         node, upstream = cluster.members[0], f"{SERVER_ADDRESS}:5000"
         server.write("/run/upstream.yml", UPSTREAM_CONFIG)
         server.start_daemon("docker-registry serve /run/upstream.yml", f"curl -f {upstream}/v2/")
-        config, entry = recipe("Beside private images", "text")
+        config, entry = recipe("Beside private images", "text", guide.LEGACY)
         node.write("/etc/docker/registry/cache.yml", config.replace("https://registry-1.docker.io", f"http://{upstream}"))
         text = node.read(REGHA_CONF).replace("vrid =", 'requires = ("registry-read"); vrid =')
         node.write(REGHA_CONF, re.sub(r"(?ms)^(registries = \(.*?\})\s*\);", rf"\1, {entry} );", text))
-        (preparation,) = recipe("Beside private images", "sh")
+        (preparation,) = recipe("Beside private images", "sh", guide.LEGACY)
         cluster.on_all(lambda member: member.shell(preparation))
         node.shell("reghactl apply")
         cluster.wait_healthy()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recipes of regha-install(7) for a mirror and for a move between stores, run as printed."""
+"""The recipes of the guides for a mirror and for a move between stores, run as printed."""
 import os
 import signal
 
@@ -45,11 +45,11 @@ def test_mirror():
         lab.client.spawn("/usr/bin/docker-registry", "serve", lab.shared / "upstream.yml")
         wait_for("the upstream", lambda: nodes[0].http("GET", 5000, "/v2/", host=CLIENT), 30)
         images.push(lab.client, image, f"{CLIENT}:5000")
-        config, regha = guide.blocks("Without shared storage", "text")
+        config, regha = guide.blocks("Without shared storage", "text", page=guide.LEGACY)
         require("https://registry-1.docker.io" in config, "the guide names another upstream")
         nodes[0].write(CONFIG_YML, config.replace("https://registry-1.docker.io", f"http://{CLIENT}:5000"))
         nodes[0].write(REGHA_CONF, regha)
-        shell(nodes[0], guide.blocks("Without shared storage")[0] + "cp /run/regha/join /media/join")
+        shell(nodes[0], guide.blocks("Without shared storage", page=guide.LEGACY)[0] + "cp /run/regha/join /media/join")
         shell(nodes[1], "reghactl setup --yes --join /media/join")
         for node in nodes:
             shell(node, "install -d -o docker-registry /var/lib/docker-registry")  # as Debian's package does

@@ -5,6 +5,7 @@ import re
 import textwrap
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "man/regha-install.7.md"
+LEGACY = PAGE.with_name("regha-legacy.7.md")
 
 
 def blocks(heading, language="sh", network="192.0.2.", page=PAGE):
