@@ -75,7 +75,7 @@ def check_cluster(bed, moment):
 
 def go_back(bed, text):
     """The manual's procedure, with the commands that adopt has printed."""
-    refuse_pushes, list_tags, stop_regha, copy = blocks("Go back", "sh", ROOT / "man/regha-install.7.md")
+    refuse_pushes, list_tags, stop_regha, copy = blocks("Go back", "sh", ROOT / "man/regha-adopt.7.md")
     bed.on_all(lambda node: node.shell(refuse_pushes))
     bed.old.node.shell(list_tags + stop_regha)
     bed.old.node.shell(re.search("start the old registry:\n\n(.*?)\n\n", text, re.S)[1])

@@ -61,7 +61,7 @@ def garage_version(node):
 
 def test_settings_are_those_for_an_existing_garage(cluster):
     """The scenarios in tests/lab/storage run with the guide's settings."""
-    (settings,) = guide.blocks("An existing Garage", "text")
+    (settings,) = guide.blocks("An existing Garage", "text", page=guide.STORAGE)
     generated = cluster.nodes["n2"].read("/etc/garage.toml").splitlines()
     assert [line for line in settings.splitlines() if line not in generated and "bootstrap_peers" not in line] == []
 

@@ -164,7 +164,7 @@ class TestInterruptions:
         return check_cluster(bed, bed.load)
 
     def test_the_manuals_way_back_keeps_the_new_pushes(self, bed, tmp_path):
-        refuse_pushes, list_tags, stop_regha, copy = blocks("Go back", "sh", ROOT / "man/regha-install.7.md")
+        refuse_pushes, list_tags, stop_regha, copy = blocks("Go back", "sh", ROOT / "man/regha-adopt.7.md")
         old = bed.old.node
         for node in bed.members:
             node.shell(refuse_pushes)

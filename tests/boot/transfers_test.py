@@ -42,7 +42,7 @@ def set_up(cluster):
 
 @pytest.mark.long
 def test_upgrade_restarts_and_reboot(package, monkeypatch):
-    # By default MinIO itself closes the connection of a pull that is this slow; see regha-install(7).
+    # By default MinIO itself closes the connection of a pull that is this slow; see regha-storage(7).
     monkeypatch.setattr("minio_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
     with Cluster(package) as cluster:
         set_up(cluster)

@@ -11,7 +11,7 @@ import pathlib
 import re
 import sys
 
-PAGES = ("man/regha-install.7.md", "man/regha-operate.7.md", "man/regha-recover.7.md")
+PAGES = ("man/regha-install.7.md", "man/regha-storage.7.md", "man/regha-operate.7.md", "man/regha-recover.7.md")
 # A section is about the storage if its heading or its chapter's matches.
 STORAGE_HEADING = re.compile(r"stor(e|age)|garage|minio|ceph|\bs3\b|nfs|space|back up|outage|repair|copy|site", re.I)
 READERS = ("blocks", "follow", "guide")

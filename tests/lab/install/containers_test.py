@@ -129,7 +129,7 @@ class Example:
 
     def start_containers(self):
         first, last = self.hosts[0], self.hosts[-1]
-        settings = guide.blocks("MinIO and Silo", "text")[0]
+        settings = guide.blocks("MinIO and Silo", "text", page=guide.STORAGE)[0]
         settings = settings.replace("=registry", f"={minio.USER}").replace("a-long-secret-key", minio.PASSWORD)
         setup = self.setup
         if first is last:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The storage procedures of regha-operate(7) and regha-install(7), run as printed."""
+"""The storage procedures of regha-operate(7) and regha-storage(7), run as printed."""
 import os
 import pty
 import re
@@ -45,16 +45,16 @@ def test_replace_a_garage_node(cluster):
     n3.replace_disks()
     n3.power_on()
     cluster.install_server(n3)
-    status = inline("Replace a Garage server", "garage status", OPERATE)
+    status = inline("Replace a Garage server", "garage status")
     old_id = wait_for("a failed node", lambda: re.search(r"FAILED NODES.*\n.*\n(\w+)", n1.shell(status)), 180, 1)[1]
-    n1.shell(guide.blocks("Replace a Garage server", page=OPERATE)[0], NEW_ID=cluster.ids["n3"], OLD_ID=old_id)
+    n1.shell(guide.blocks("Replace a Garage server", page=guide.STORAGE)[0], NEW_ID=cluster.ids["n3"], OLD_ID=old_id)
     for node in cluster.nodes:
         cluster.run_with_ids(node, cluster.set_peers)
         wait_for(f"Garage on {node.name}", lambda: cluster.is_store_ready(node), 120, 0.2)
     cluster.join(n3, n2.shell(guide.blocks("Replace a node", page=OPERATE)[0]))
     n1.shell(inline("Replace a node", "reghactl wait", OPERATE))
     wait_durable(cluster)
-    repair, workers, errors = (inline("Replace a Garage server", f"garage {word}", OPERATE)
+    repair, workers, errors = (inline("Replace a Garage server", f"garage {word}")
                                for word in ("repair", "worker", "block"))
     n3.shell(repair)
     wait_for("the blocks on the new node", lambda: re.search("Done.*Block repair", output := n3.shell(workers))
@@ -166,7 +166,7 @@ def test_other_s3_storage(current_cluster):
                          lab.ram / "s3", environment={**minio.ENVIRONMENT, "MINIO_SITE_REGION": "eu-central-1"})
         wait_for("the store", lambda: node.run("curl", "-sf", "https://s3.example.org/minio/health/cluster",
                                                check=False).returncode == 0, 90, 0.2)
-        answer_prompts(node, guide.blocks("Other S3 storage")[0], {
+        answer_prompts(node, guide.blocks("Other S3 storage", page=guide.STORAGE)[0], {
             "Addresses of": node.address, "Address that": VIP, "Access key": minio.USER, "secret key": minio.PASSWORD,
             "TLS": "n", "login": "n", "these changes": "y"})
         node.start()

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The code blocks of regha-install(7), so that tests run them as printed."""
+"""The code blocks of the guides, by default regha-install(7), so that tests run them as printed."""
 import pathlib
 import re
 import textwrap
 
 PAGE = pathlib.Path(__file__).resolve().parents[3] / "man/regha-install.7.md"
+STORAGE = PAGE.with_name("regha-storage.7.md")
 LEGACY = PAGE.with_name("regha-legacy.7.md")
 
 

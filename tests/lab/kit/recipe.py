@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Clusters that are installed with the recipes of regha-install(7), on disks that lose unflushed writes."""
+"""Clusters that are installed with the recipes of regha-storage(7), on disks that lose unflushed writes."""
 import fcntl
 import os
 import re
@@ -32,7 +32,7 @@ if [ "$1" != stop ]; then
     echo $! >/run/garage.pid
 fi
 """
-# A Garage that its operator has installed. {settings} stands for those of regha-install(7).
+# A Garage that its operator has installed. {settings} stands for those of regha-storage(7).
 INSTALL_SERVER = """useradd --system garage
 install -m 640 -g garage /dev/stdin /etc/garage.toml <<EOF
 metadata_dir = "/var/lib/garage/meta"
@@ -77,11 +77,11 @@ sync
 
 def garage_scripts():
     """The scripts for each node, then for one node, and then for each node again."""
-    settings = re.sub("bootstrap_peers.*\n", "", guide.blocks("An existing Garage", "text")[0])
+    settings = re.sub("bootstrap_peers.*\n", "", guide.blocks("An existing Garage", "text", page=guide.STORAGE)[0])
     return INSTALL_SERVER.format(settings=settings), CREATE_BUCKET, SET_PEERS
 
 
-def inline(heading, start, page=guide.PAGE):
+def inline(heading, start, page=guide.STORAGE):
     """The first code span after `heading` that begins with `start`."""
     text = re.split(rf"^#+ {re.escape(heading)}\n", page.read_text(), flags=re.M)[1].partition("\n##")[0]
     return " ".join(re.search(rf"`({re.escape(start)}[^`]*)`", text)[1].split())
@@ -262,7 +262,7 @@ class MinioRecipe(RecipeCluster):
     store_path = "/srv/minio"
 
     def install_store(self):
-        settings = guide.blocks("MinIO and Silo", "text")[0]
+        settings = guide.blocks("MinIO and Silo", "text", page=guide.STORAGE)[0]
         for node in self.nodes:
             node.write("/etc/default/minio", settings, 0o600)
             node.shell("sync -f /etc")

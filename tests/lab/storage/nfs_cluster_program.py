@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs in the emulator: two nodes on a real NFS server, set up as in regha-install(7), go through STEPS in order.
+"""Runs in the emulator: two nodes on a real NFS server, set up as in regha-storage(7), go through STEPS in order.
 
 usage: nfs_cluster_program.py VERSION PUSHES   Prints one JSON object per step, and stops at the first failure.
 """
@@ -18,8 +18,8 @@ from node import Node
 from push_client import PushClient, digest, manifest
 
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
-EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text")
-MOUNT_COMMANDS, SETUP_COMMAND = guide.blocks("Shared directory")
+EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text", page=guide.STORAGE)
+MOUNT_COMMANDS, SETUP_COMMAND = guide.blocks("Shared directory", page=guide.STORAGE)
 SETUP_COMMAND = SETUP_COMMAND.replace(" --recommended", "")  # The clients here have neither TLS nor a login.
 DOCUMENTED = FSTAB_LINE.split()[3]
 JOIN_COMMAND = "reghactl setup --yes --join /media/join"

@@ -216,7 +216,7 @@ def test_minio_as_recommended(cluster, repeat, file_system):
 @on(MinioRecipe)
 def test_minio_without_dirsync_loses_pushes(cluster):
     damage, _ = run_rounds(cluster, alternating(4), settle_s=30)
-    assert damage, "regha-install(7) need not ask for dirsync"
+    assert damage, "regha-storage(7) need not ask for dirsync"
 
 
 @pytest.mark.long
