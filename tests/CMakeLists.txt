@@ -30,6 +30,7 @@ if(NOT REGHA_SANITIZE) # Sanitizers add variables to every object.
 endif()
 regha_lint(man man.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/man)
 regha_lint(troubleshoot troubleshoot.py ${CMAKE_SOURCE_DIR})
+regha_lint(citations citations.py ${CMAKE_SOURCE_DIR})
 regha_lint(storage_guide storage_guide.py ${CMAKE_SOURCE_DIR})
 regha_lint(manual_options manual_options.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/bin)
 regha_lint(commands commands.py ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/bin)

@@ -40,7 +40,7 @@ struct nfs_mount {
 
 /* Takes the source and the remedy. */
 #define NFS_UNSAFE_FORMAT                                                                          \
-    "the NFS mount of %.64s has unsafe options: %s; see \"Shared directory\" in regha-install(7)"
+    "the NFS mount of %.64s has unsafe options: %s; see \"Shared directory\" in regha-storage(7)"
 
 struct nfs_remedy {
     char text[96]; /* For example "set lookupcache=none and remove nocto,soft". */

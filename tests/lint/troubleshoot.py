@@ -12,7 +12,6 @@ PAGE = "man/regha-troubleshoot.7.md"
 RULES = "etc/prometheus/alerts.yml"
 SOURCES = "supervisord/console/health"
 STRING = r'"(?:\\.|[^"\\])*"'
-TOKEN = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|{STRING}(?:\s*{STRING})*|\w+|\S", re.S)
 TABLE = f"{SOURCES}/code.h"
 # The start of a part of a hint that only names a place to look.
 PLACE = re.compile(r"reghactl show|journalctl|systemctl status|ip |see |the |that |this |regha[\w.-]*\(")
@@ -20,11 +19,6 @@ PLACE = re.compile(r"reghactl show|journalctl|systemctl status|ip |see |the |tha
 
 def string_value(token):
     return "".join(part[1:-1] for part in re.findall(STRING, token)).replace('\\"', '"')
-
-
-def read_strings(root):
-    tokens = (token for path in (root / SOURCES).glob("*.c") for token in TOKEN.findall(path.read_text()))
-    return {string_value(token) for token in tokens if token.startswith('"')}
 
 
 def read_codes(root):
@@ -53,15 +47,6 @@ def check_codes(page, rows):
     yield from (f"{PAGE}: {TABLE} has no code {code}" for code in entries)
 
 
-def check_hints(root, strings):
-    """A hint such as 'FIREWALL in regha-install(7)' must name the start of a heading of that page."""
-    for text in sorted(strings):
-        for capitals, quoted, name, number in re.findall(r'(?:([A-Z][A-Z ]+)|"([^"]+)") in (regha[\w.-]*)\((\d)\)', text):
-            target = root / f"man/{name}.{number}.md"
-            if not target.exists() or f"# {capitals or quoted}" not in target.read_text():
-                yield f'{SOURCES}: {name}({number}) has no heading "{capitals or quoted}"'
-
-
 def check_alerts(page, rules):
     entries = set(re.findall(r"^### (\w+)$", section(page, "ALERTS"), re.M))
     parts = re.split(r"- alert: (\w+)\n", rules)
@@ -76,8 +61,7 @@ def check_alerts(page, rules):
 def main(root):
     page = (root / PAGE).read_text()
     rows = read_codes(root)
-    findings = [*check_codes(page, rows), *check_hints(root, read_strings(root) | {hint for _, _, hint in rows}),
-                *check_alerts(page, (root / RULES).read_text())]
+    findings = [*check_codes(page, rows), *check_alerts(page, (root / RULES).read_text())]
     print("\n".join(findings) or f"{len(rows)} health codes have an entry")
     return 1 if findings else 0
 

@@ -41,7 +41,7 @@ static void check_copies(const struct garage_server *server, size_t node_count,
                   copies == 1 ? "loses images" : "stops pushes");
     strbuf_format(remedy,
                   "Garage cannot change that setting, so move the images to a new Garage with "
-                  "replication_factor = %zu; see regha-install(7)",
+                  "replication_factor = %zu; see regha-storage(7)",
                   possible_copies);
 }
 

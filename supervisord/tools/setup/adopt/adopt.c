@@ -155,7 +155,7 @@ static void guide_name_change(const struct setup_task *task,
 
     if (record->proxy.url[0] != '\0') {
         puts(
-            "\nLeave DNS as it is. The proxy has no failover; see \"Retire the proxy\" in regha-install(7).\n"
+            "\nLeave DNS as it is. The proxy has no failover; see \"Retire the proxy\" in regha-adopt(7).\n"
             "Next: check the cluster with `reghactl show health`.");
         return;
     }

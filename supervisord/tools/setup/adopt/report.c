@@ -102,7 +102,7 @@ static void print_neighbors(const struct setup_adoption *adoption, FILE *out)
     if (adoption->record.compose.relay == SETUP_COMPOSE_RELAY_NONE)
         fputs(
             "  One that uses its name, such as a web interface, stops working or starting until you give it\n"
-            "  the clients' URL; see \"Compose\" in regha-install(7).\n",
+            "  the clients' URL; see \"Compose\" in regha-adopt(7).\n",
             out);
     else if (has_same_protocol)
         fputs("  They keep its name and port, through the relay.\n", out);
@@ -262,7 +262,7 @@ void setup_adopt_report_way_back(const struct setup_adopt_record *record)
 {
     puts(
         "The old storage is unchanged. To return to the old registry and keep all new pushes, follow\n"
-        "\"Go back\" in regha-install(7).");
+        "\"Go back\" in regha-adopt(7).");
     if (record->stop.manual_steps[0] != '\0')
         printf("You must then undo your own steps:\n%s", record->stop.manual_steps);
     if (strstr(record->stop.manual_steps, "Compose"))

@@ -17,7 +17,7 @@
 #define FILE_BYTES_MAX (1024 * 1024)
 #define BACKUP_SUFFIX  ".before-regha"
 #define TRIAL_SUFFIX   ".regha-trial"
-#define HEADING        "# `reghactl adopt` has replaced the registry; see regha-install(7).\n"
+#define HEADING        "# `reghactl adopt` has replaced the registry; see regha-adopt(7).\n"
 #define LIST_VARIABLE  "COMPOSE_FILE="
 #define LIST_END       "/compose.regha.yml"
 
