@@ -8,12 +8,11 @@ import pytest
 from lab_kit import guide, registry
 from package import make_self_contained
 from recommended import garage_package
-from run import ROOT
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 
 BUNDLED_GARAGE, NATIVE_GARAGE = "/usr/lib/regha/garage", "/usr/bin/garage"
-TO_SELF_CONTAINED, TO_NATIVE = guide.blocks("Change the kind of package", page=ROOT / "man/regha-operate.7.md")
+TO_SELF_CONTAINED, TO_NATIVE = guide.blocks("Change the kind of package")
 
 
 @pytest.fixture(scope="module")

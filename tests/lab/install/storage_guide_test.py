@@ -71,8 +71,8 @@ def test_replace_a_garage_node(cluster):
     without=("data_fsync", "metadata_fsync", "metadata_auto", "bootstrap_peers"), engine="sqlite"), fresh=True)
 def test_make_garage_durable(cluster):
     images = push_images(cluster, "before")
-    edit, convert = guide.blocks("Make Garage durable", page=OPERATE)
-    maint, ready, wait, verify = (inline("Make Garage durable", start, OPERATE) for start in (
+    edit, convert = guide.blocks("Make Garage durable", page=guide.STORAGE)
+    maint, ready, wait, verify = (inline("Make Garage durable", start) for start in (
         "reghactl maint", "reghactl ready", "reghactl wait", "reghactl verify"))
     for node in cluster.nodes:
         node.shell(f"{wait}\n{maint}\n{edit}{convert}")

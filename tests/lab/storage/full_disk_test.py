@@ -210,7 +210,7 @@ def push_until_refused(cluster, client):
 
 
 def run_procedure(node):
-    for block in guide.blocks("Recover from a full disk", page=guide.PAGE.with_name("regha-operate.7.md")):
+    for block in guide.blocks("Recover from a full disk", page=guide.PAGE.with_name("regha-recover.7.md")):
         for line in block.splitlines():
             done = node.run("sh", "-c", line, check=False, seconds=300)
             # The exit status of `show health` is the node's health.

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Web interfaces in Chromium, behind nginx as regha-operate(7) sets it up. Usage, as root: BIN [TEST]."""
+"""Web interfaces in Chromium, behind nginx as the manual sets it up. Usage, as root: BIN [TEST]."""
 
 import contextlib
 import functools
@@ -26,7 +26,7 @@ NAME = "registry.example.org"
 ORIGIN = f"https://{NAME}"
 NGINX = engines.UNPACKED / "usr/sbin/nginx"
 WEB_ROOT = "/run/www"  # Replaces /var/www/regha, which is not private to the test.
-(HEADERS,) = guide.blocks("Allow a page of another origin", "yaml", page=web_interface.MANUAL)
+(HEADERS,) = guide.blocks("Allow a page of another origin", "yaml")
 (SERVER_BLOCK,) = guide.blocks("Reverse proxy", "nginx")
 
 
