@@ -276,7 +276,7 @@
          "reghactl usage, then delete images and run reghactl gc{free}, or enlarge the disk")      \
     CODE(STORAGE_FULL, "storage-full",                                                             \
          "reghactl usage, then run reghactl gc{free} --delete-tag REPOSITORY:TAG, or enlarge the " \
-         "disk; see \"Recover from a full disk\" in regha-operate(7)")                             \
+         "disk; see \"Recover from a full disk\" in regha-recover(7)")                             \
     CODE(STORAGE_SPACE_UNKNOWN, "storage-space-unknown",                                           \
          "list the store's directories in store.disks of regha.conf, and let the user regha "      \
          "search their parents (chmod o+x)")                                                       \
@@ -310,7 +310,7 @@
          "journalctl -k, then repair the disk or reduce its load")                                 \
     CODE(STORAGE_DISK_EXHAUSTED, "storage-disk-exhausted",                                         \
          "df, then remove other files or enlarge the disk; if you cannot, see \"Recover from a "   \
-         "full disk\" in regha-operate(7)")                                                        \
+         "full disk\" in regha-recover(7)")                                                        \
     CODE(STORAGE_SERVER_STALE, "storage-server-stale",                                             \
          "reghactl wait 1h redundant; start any storage server that is down")                      \
     CODE(STORAGE_DISK_UNTESTED, "storage-disk-untested",                                           \

@@ -73,7 +73,7 @@ static void check_settings(enum check_garage_topic topic, const struct garage_se
     strbuf_add(problem, problems[topic]);
     strbuf_format(remedy,
                   " at the top of %s, and restart Garage; see \"Make Garage durable\" in "
-                  "regha-operate(7)",
+                  "regha-storage(7)",
                   server->config_path);
 }
 
