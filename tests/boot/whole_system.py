@@ -16,12 +16,16 @@ import sys
 import tempfile
 import time
 
+from operate import REGHA_CONF
 from package import make_package
 from production import ProductionCluster
 from recommended import RecommendedCluster
 from system import backups, checker, report, rounds
+from system.cache import Cache
 from system.history import History
 from system.runner import WRITER_PAUSE_S, Runner
+
+SUBNET = "10.0.0.0/24"
 
 
 def parse_options():
@@ -36,7 +40,9 @@ def parse_options():
     )
     parser.add_argument("--pause", type=float, default=WRITER_PAUSE_S, metavar="SECONDS", help="between two pushes")
     parser.add_argument(
-        "--production", action="store_true", help="use the production cluster, from REGHA_PACKAGE or the last commit"
+        "--production",
+        action="store_true",
+        help="use the production cluster with a cache and allowed_networks, from REGHA_PACKAGE or the last commit",
     )
     parser.add_argument("--out", type=pathlib.Path, metavar="DIRECTORY", help="save the history and the journals")
     parser.add_argument("--check", type=pathlib.Path, metavar="FILE", help="only check a saved history")
@@ -58,9 +64,19 @@ def open_cluster(stack, options):
     return ProductionCluster(pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)))
 
 
+def admit_only_the_subnet(cluster):
+    key = f'allowed_networks = ( "{SUBNET}" );'
+    cluster.members[0].shell(rf"sed -i 's|\bconfig = |{key} &|' {REGHA_CONF}; reghactl apply")
+
+
 def record(options):
     with contextlib.ExitStack() as stack, open_cluster(stack, options) as cluster:
-        runner = Runner(cluster.create(), options.seed, options.pause)
+        cluster.create()
+        cache = None
+        if options.production:
+            admit_only_the_subnet(cluster)
+            cache = cluster.enter_context(Cache(cluster))
+        runner = Runner(cluster, options.seed, options.pause, cache)
         try:
             runner.run(select_rounds(options))
         finally:

@@ -19,7 +19,7 @@ import collections
 import itertools
 import typing
 
-from system.history import Event
+from system.history import CORRUPT, Event
 from system.model import Model
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
@@ -89,6 +89,15 @@ def check_lists(history, model, periods):
                 yield Violation("returned", listing, f"{key} is listed")
 
 
+def check_cache(history):
+    """The upstream never fails, so an evicted image must come back."""
+    for pull in history.select("cache"):
+        if pull.value == CORRUPT:
+            yield Violation("wrong-value", pull, f"the cache's {pull.detail}")
+        elif pull.error and pull.name == "final":
+            yield Violation("lost", pull, f"the cache's {pull.key} is unreadable: {pull.error}")
+
+
 def check_errors(history, periods):
     for event in history.events:
         if event.status == 401:
@@ -154,6 +163,7 @@ def find_violations(history, gap_limit_s):
     return [
         *check_reads(history, model, periods),
         *check_lists(history, model, periods),
+        *check_cache(history),
         *check_errors(history, periods),
         *check_disk_notices(history),
         *check_verification(history, model),

@@ -4,7 +4,7 @@
 import unittest
 
 from system.checker import find_violations, outage_limit_under_load
-from system.history import USER_EXISTS, Event, History
+from system.history import CORRUPT, USER_EXISTS, Event, History
 
 
 def write(second, key, value, **fields):
@@ -33,6 +33,11 @@ class CheckerTest(unittest.TestCase):
     def test_health_names_a_failed_disk_in_time(self):
         assert rules(Event("notice", start=10, end=39)) == []
         assert rules(Event("notice", start=10, end=41)) == ["disk-unnamed"]
+
+    def test_a_cache_may_fail_for_a_time_but_serves_only_the_upstream_content(self):
+        assert rules(Event("cache", "pull", "v1", error="timeout"), Event("cache", "final", "v1")) == []
+        assert rules(Event("cache", "final", "v1", error="timeout")) == ["lost"]
+        assert rules(Event("cache", "pull", "v1", CORRUPT)) == ["wrong-value"]
 
     def test_a_tag_does_not_go_back(self):
         writes = write(0, "a:1", "x"), write(5, "a:1", "y")

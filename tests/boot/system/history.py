@@ -9,6 +9,7 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     read      pull, probe, login, final  register     the value that the client saw
     read      snapshot                   register     the value in a snapshot, with the times of its command
     list      list                       repository   its tags
+    cache     pull, final                tag          CORRUPT if the content differs from the upstream's
     idle      connection                              a small request, after which the connection stays open
     command   gc, apply...               node         for a backup, the snapshot
     restore   restore                    snapshot

@@ -25,8 +25,8 @@ WRITER_PAUSE_S = 2
 
 
 class Runner:
-    def __init__(self, cluster, seed, pause_s=WRITER_PAUSE_S):
-        self.pause_s = pause_s
+    def __init__(self, cluster, seed, pause_s=WRITER_PAUSE_S, cache=None):
+        self.pause_s, self.cache = pause_s, cache
         self.cluster, self.seed, self.history = cluster, seed, History()
         self.clients = Clients(cluster.client.using(timeout_s=20), self.history)
 
@@ -50,7 +50,9 @@ class Runner:
             future.result()
 
     def _load(self):
+        cache_readers = [(self.cache.reader(self.history, random.Random(self.seed)), 3)] if self.cache else []
         return self._in_background(
+            *cache_readers,
             (self.clients.writer(random.Random(f"{self.seed} web"), "web"), self.pause_s),
             (self.clients.writer(random.Random(f"{self.seed} api"), "api"), self.pause_s),
             (self.clients.reader(random.Random(self.seed)), self.pause_s / 2),
@@ -127,6 +129,8 @@ class Runner:
         commands.run_script(self.clients, node, "end-schedule", script)
         wait_for("a complete collection", lambda: commands.collect(self.clients, node), RECOVERY_TIMEOUT_S, 5)
         self.clients.read_everything()
+        if self.cache:
+            self.cache.read_everything(self.history)
         commands.verify(self.clients, node)
         backups.read_snapshots(self.cluster, self.history, self.clients.images)
 
@@ -135,6 +139,8 @@ class Runner:
         self.cluster.configure_gc(GC_SETTINGS)
         wait_for("the first image", lambda: self.clients.push("push", PROBE_KEY, make_image("probe")).value, 120, 1)
         backups.set_up(self.cluster)
+        if self.cache:
+            self.cache.add()
         with self._in_background((monitors.watch_removals(self.cluster, self.history), 0.2)):
             with self._load():
                 has_recovered = all(self._play(step) for step in rounds)
