@@ -6,8 +6,11 @@ import sys
 from check_run import ROOT, Aside, run
 
 # The statements of a list run one after the other.
-MAIN_GO_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
-GO_BUILDS = (*MAIN_GO_BUILDS, ("tests/lab/kit", "import minio; minio.find()"))
+GARAGE = (("tests/lab/kit", "import garage; garage.prepare()"),)
+MAIN_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
+BUILDS = (*MAIN_BUILDS,
+          ("tests/lab/kit", "import minio; minio.find()"),
+          ("tests/boot", "import package; package.released_package(package.LATEST_RELEASE)"))
 MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
@@ -31,9 +34,8 @@ def use_compiler_cache():
 
 
 def start(is_full):
-    statement = f"import garage; garage.prepare({'crate' if is_full else 'unoptimized'!r})"
-    garage = Aside("Garage", lambda summary: run_all(summary, [("tests/lab/kit", statement)]))
-    go_builds, downloads = (GO_BUILDS, DOWNLOADS) if is_full else (MAIN_GO_BUILDS, MAIN_DOWNLOADS)
-    # Garage takes longest, and its last crates compile one at a time. Go uses the processors that they leave.
-    return [garage, Aside("Go builds", lambda summary: run_all(summary, go_builds), niceness=0 if is_full else 19),
+    garage = Aside("Garage", lambda summary: run_all(summary, GARAGE))
+    builds, downloads = (BUILDS, DOWNLOADS) if is_full else (MAIN_BUILDS, MAIN_DOWNLOADS)
+    # Garage takes longest, and its last crates compile one at a time. The other builds use what they leave.
+    return [garage, Aside("other builds", lambda summary: run_all(summary, builds), niceness=0 if is_full else 19),
             Aside("downloads", lambda summary: run_all(summary, downloads))]

@@ -16,6 +16,7 @@ DEFAULT_S = 25
 HEAVY_S = {
     "boot/package": 320,
     "boot/system": 230,
+    "boot/rolling_upgrade": 200,
     "boot/own_garage": 170,
     "lab/gc/gc": 150,
     "boot/units": 120,

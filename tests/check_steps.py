@@ -148,6 +148,7 @@ def deep_lint(summary):
 
 KERNEL = "tests/boot/debian_kernel_test.py"
 PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
+UPGRADE = "tests/boot/rolling_upgrade_test.py"
 MAIN_SCENARIOS = ("boot/system", "boot/operate")
 SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_input_test.py")
 
@@ -158,15 +159,16 @@ def build_package(summary, package):
 
 
 def packaged(**environment):
-    """One process runs them, because they change the same cached system."""
-    return check_pytest.job(PACKAGED[0], 1800, *PACKAGED[1:], "-m", "not long", **environment)
+    """The scenarios that install this commit's package. One process runs those that change the same cached system."""
+    return [check_pytest.job(PACKAGED[0], 1800, *PACKAGED[1:], "-m", "not long", **environment),
+            check_pytest.job(UPGRADE, 1800, "-m", "not long", **environment)]
 
 
 def boot():
     """Machines with a real systemd."""
     return [("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
             *(check_pytest.job(path, 900, "-m", "not long")
-              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, *PACKAGED))]
+              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, UPGRADE, *PACKAGED))]
 
 
 def debian_kernel():
@@ -270,8 +272,8 @@ def whole(summary, package):
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
         installed, sanitized = packaged(REGHA_PACKAGE=str(package)), sanitized_lab()
-        builds = {installed[0]: with_package} | {name: with_sanitizers for name, _ in sanitized}
-        run_in_lanes(summary, longest_first([*boot(), installed, *lab(), *distribution_lab(), *sanitized]), builds)
+        builds = {name: with_package for name, _ in installed} | {name: with_sanitizers for name, _ in sanitized}
+        run_in_lanes(summary, longest_first([*boot(), *installed, *lab(), *distribution_lab(), *sanitized]), builds)
     else:
         summary.skip("lab and boot", "needs root")
     with summary.timed("wait for build-asan"):
@@ -293,7 +295,7 @@ def main_scenarios(summary):
 
 def some(summary, word):
     """The scenarios with this word in their name, one after the other: somebody is looking for something."""
-    plain = [job for job in [*boot(), packaged(), *lab(), *distribution_lab()] if word in job[0]]
+    plain = [job for job in [*boot(), *packaged(), *lab(), *distribution_lab()] if word in job[0]]
     sanitized = [job for job in sanitized_lab() if word in job[0]]
     if not plain and not sanitized:
         summary.fail("--only", f"no scenario has {word} in its name")
@@ -306,6 +308,7 @@ def steps(summary, options):
     if not options.quick and not options.full:
         os.environ.setdefault("REGHA_GARAGE", "any")
     if options.full and os.geteuid() == 0:
+        os.environ.setdefault("REGHA_GARAGE", "crate")  # the one that ships
         check_prepare.use_compiler_cache()
     preparations = check_prepare.start(options.full) if needs_cache and os.geteuid() == 0 else []
     print("== build", flush=True)

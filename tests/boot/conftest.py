@@ -11,7 +11,7 @@ import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
 from lab_kit import garage
-from package import make_package
+from package import LATEST_RELEASE, SelfContained, make_package, make_self_contained, released_package
 from recommended import RecommendedCluster
 
 
@@ -28,10 +28,20 @@ def package(work):
 
 
 @pytest.fixture(scope="session")
-def former(work):
+def self_contained(request, work):
+    """The .deb and the .rpm in REGHA_RELEASE, a directory of etc/build-release, or else those made of `package`."""
+    if "REGHA_RELEASE" not in os.environ:
+        return make_self_contained(request.getfixturevalue("package"), work)
+    directory = pathlib.Path(os.environ["REGHA_RELEASE"]).resolve()
+    (deb,), (rpm,) = directory.glob("regha_*.deb"), directory.glob("regha-*.rpm")
+    return SelfContained(deb, rpm)
+
+
+@pytest.fixture(scope="session")
+def former():
     """The previous release. REGHA_FORMER names its package, its build directory or its commit."""
-    name = os.environ.get("REGHA_FORMER", "98571cfe")
-    return pathlib.Path(name).resolve() if os.path.exists(name) else make_package(work, name)
+    name = os.environ.get("REGHA_FORMER", LATEST_RELEASE)
+    return pathlib.Path(name).resolve() if os.path.exists(name) else released_package(name)
 
 
 @pytest.fixture(scope="session")

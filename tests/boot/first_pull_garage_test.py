@@ -18,8 +18,8 @@ import pytest
 import first_pull
 from first_pull import ADDRESSES, REGISTRY, USER
 from lab_kit import garage, guide
-from nspawn_machine import BASE, Lan, Machine, cached, fresh_root, in_root, run, wait_for, without_services
-from package import make_self_contained
+from nspawn_machine import Lan, Machine, in_root, run, wait_for
+from offline_root import offline_root
 from recommended import DIRECTORY
 from run import say
 
@@ -50,18 +50,6 @@ PROBES = f"""probes = (
     {{ name = "hosts-file"; type = "tcp"; url = "tcp://listed.test:9651"; }},
     {{ name = "host-module"; type = "tcp"; url = "tcp://localhost.localdomain:9651"; }} );
 """
-
-
-def offline_root(release, packages, debootstrap_options):
-    def fill(root):
-        run("cp", "-a", fresh_root(say, release, *debootstrap_options), root, seconds=600)
-        with without_services(root):
-            in_root(root, "apt-get", "update", "-q")
-            in_root(root, "apt-get", "install", "-qy", "--no-install-recommends", *packages)
-        in_root(root, "sh", "-ec", "apt-get clean; rm -r /var/lib/apt/lists/* /etc/apt/sources.list /etc/resolv.conf")
-        (root / "etc/machine-id").write_text("")
-
-    return cached(f"offline-{release}-{packages[0]}", [BASE, packages, *debootstrap_options], say, fill)
 
 
 def mapped_libraries(node):
@@ -98,10 +86,10 @@ class OfflineCluster:
         first_pull.add_user(node.root)
 
     @pytest.fixture(scope="class")
-    def cluster(self, package, work):
+    def cluster(self, self_contained):
         if not garage.find():
             pytest.skip(garage.MISSING)
-        file = getattr(make_self_contained(package, work), self.package_format)
+        file = getattr(self_contained, self.package_format)
         root = offline_root(self.release, (*self.host_packages, "libnss-myhostname"), self.debootstrap_options)
         with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(self.release, file) as cluster:
             lan = Lan(cluster.undo, first_pull.CLIENT)

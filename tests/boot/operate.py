@@ -3,6 +3,7 @@
 
 import contextlib
 import re
+import shutil
 import ssl
 import textwrap
 
@@ -83,6 +84,21 @@ def under_load(cluster):
 
 def running_version(node):
     return next(row["version"] for row in node.show_json("nodes") if row["self"])
+
+
+def install_in_turn(cluster, nodes, package):
+    """Upgrades or downgrades the nodes, the Active one last."""
+    for node in sorted(nodes, key=lambda node: node.has_vip()):
+        node.shell("reghactl wait 10m redundant")
+        # As NEWS.md advises, because the issuer of that release drops its open requests.
+        needs_drain = "0.4.0" in running_version(node)
+        if needs_drain:
+            node.shell("reghactl drain")
+        shutil.copy(package, node.path("/root/regha.deb"))
+        node.shell("apt-get install --allow-downgrades ./regha.deb; rm regha.deb")
+        if needs_drain:
+            node.shell("reghactl ready")
+        cluster.wait_healthy()
 
 
 def printed_password(output):

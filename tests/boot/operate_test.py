@@ -96,6 +96,7 @@ def test_add_limit_and_remove_a_user(cluster):
     assert login_statuses(cluster, CI_LOGIN) == {401}
 
 
+@pytest.mark.long
 def test_change_the_registry_version(cluster):
     """registry_upgrade_test.py has the packages, the refusals and the rollback."""
     follow("Return to Distribution 2.8", cluster.members[0])

@@ -12,12 +12,13 @@ import time
 import typing
 
 from asker import Asker, newer
-from lab_kit import registry
-from nspawn_machine import Machine, MachineError, in_root, run, wait_for, without_services
+from lab_kit import garage, registry
+from nspawn_machine import Machine, MachineError, cached, codename, in_root, run, wait_for, without_services
 from recommended import garage_package
 from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
 
+LATEST_RELEASE = garage.FORMER_COMMIT
 STATE = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/regha/credentials/puller",
          "/var/lib/regha/kept")
 
@@ -44,6 +45,17 @@ def make_package(folder, commit="HEAD"):
     say(f"   making the package of {commit}: some minutes")
     run("env", f"CCACHE_BASEDIR={tree}", "dpkg-buildpackage", "-b", cwd=tree, seconds=3000)
     return next(tree.parent.glob("regha_*.deb"))
+
+
+def released_package(commit: str) -> pathlib.Path:
+    """The native package of an earlier commit, which is built once."""
+    def fill(directory: pathlib.Path) -> None:
+        directory.mkdir()
+        with tempfile.TemporaryDirectory(prefix="regha-package-") as work:
+            shutil.move(make_package(work, commit), directory)
+
+    full_name = run("git", "-C", ROOT, "rev-parse", "--verify", f"{commit}^{{commit}}").strip()
+    return next(cached(f"regha-{full_name[:12]}-{codename()}", [full_name], lambda _: None, fill).glob("*.deb"))
 
 
 class SelfContained(typing.NamedTuple):

@@ -5,7 +5,7 @@ import contextlib
 import pytest
 
 from nspawn_machine import Machine
-from package import CASES, an_upgrade_from_a_former_package, make_build, make_package
+from package import CASES, an_upgrade_from_a_former_package, make_build, released_package
 from run import BUILD, REGISTRY, run_case, say
 
 
@@ -34,7 +34,7 @@ class TestThisBuild:
 class TestFormerCommits:
     @pytest.fixture(scope="class")
     def machine(self, work, package):
-        former_package = make_package(work, "21760ad")
+        former_package = released_package("21760ad")
         with booted(work, package, make_build(work, "536d5bb")) as machine:
             machine.former_package = former_package
             yield machine

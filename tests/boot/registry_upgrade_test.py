@@ -1,24 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The previous release's cluster moves to the self-contained package and Distribution 3, and back, under load."""
 
-import shutil
-
 import pytest
 
 import distribution
 from lab_kit import registry
 from nspawn_machine import wait_for
-from operate import follow, running_version, under_load, wait_for_registry_version
-from package import make_self_contained
+from operate import follow, install_in_turn, under_load, wait_for_registry_version
 from recommended import ADDRESSES, find_join_line
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 NOTE = "[registry-unmaintained]"
-
-
-@pytest.fixture(scope="module")
-def self_contained(package, work):
-    return make_self_contained(package, work).deb
 
 
 @pytest.fixture(scope="module")
@@ -45,24 +37,6 @@ def images_keep_their_digests(cluster, digests):
     assert {tag: client.pull("team/app", tag) for tag in digests} == digests
 
 
-def install(node, package):
-    shutil.copy(package, node.path("/root/regha.deb"))
-    node.shell("apt-get install --allow-downgrades ./regha.deb; rm regha.deb")
-
-
-def install_in_turn(cluster, nodes, package):
-    for node in sorted(nodes, key=lambda node: node.has_vip()):
-        node.shell("reghactl wait 10m redundant")
-        # As NEWS.md advises, because the issuer of that release drops its open requests.
-        needs_drain = "0.4.0" in running_version(node)
-        if needs_drain:
-            node.shell("reghactl drain")
-        install(node, package)
-        if needs_drain:
-            node.shell("reghactl ready")
-        cluster.wait_healthy()
-
-
 def registry_pids(cluster):
     return [node.shell("pidof docker-registry") for node in cluster.members]
 
@@ -70,7 +44,7 @@ def registry_pids(cluster):
 def test_older_nodes_reject_the_upgrade(cluster, self_contained):
     node = cluster.members[2]
     with under_load(cluster):
-        install_in_turn(cluster, [node], self_contained)
+        install_in_turn(cluster, [node], self_contained.deb)
         before = registry_pids(cluster)
         status, output = node.try_shell("reghactl registry upgrade")
     assert status == 1 and "rolled back" in output and "self-contained package" in output, output
@@ -79,7 +53,7 @@ def test_older_nodes_reject_the_upgrade(cluster, self_contained):
 
 def test_package_keeps_the_version(cluster, self_contained):
     with under_load(cluster):
-        install_in_turn(cluster, cluster.members[:2], self_contained)
+        install_in_turn(cluster, cluster.members[:2], self_contained.deb)
         for node in cluster.members:
             node.shell("apt-get -o APT::AutoRemove::SuggestsImportant=false autoremove --purge")
             assert node.path(registry.PROGRAMS[2]).exists()

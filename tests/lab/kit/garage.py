@@ -113,13 +113,13 @@ def require(build):
 
 def find_without_compiling():
     find_prebuilt = find_or_make if shutil.which("micromamba") else find_cached
-    return shutil.which("garage") or find_prebuilt("prebuilt") or find_cached("crate")
+    return find_cached("crate") or shutil.which("garage") or find_prebuilt("prebuilt")
 
 
-def prepare(build):
-    """Compiles Garage unless there is another one."""
-    if os.environ.get("REGHA_GARAGE", "") in ("", "any") and not find_without_compiling():
-        find_or_make(build)
+def prepare():
+    """Fetches or compiles the Garage that REGHA_GARAGE selects."""
+    if os.environ.get("REGHA_GARAGE") == "any" and not find_without_compiling():
+        find_or_make("unoptimized")
     if not find():
         raise LabError(MISSING)
 
@@ -153,7 +153,7 @@ def find_or_skip(name):
 
 def configuration(directory, address, copies, ports=(S3_PORT, RPC_PORT, ADMIN_PORT), mode="consistent", durable=False,
                   block_size="10MiB"):
-    """With `durable`, Garage has the settings of regha-install(7), which are slow unless `directory` is in memory."""
+    """With `durable`, Garage has the settings of regha-storage(7), which are slow unless `directory` is in memory."""
     listen = address if address == "127.0.0.1" else "0.0.0.0"
     database = f'{DURABLE}\nblock_size = "{block_size}"' if durable else 'db_engine = "sqlite"'
     return f"""\
