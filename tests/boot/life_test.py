@@ -11,10 +11,10 @@ import time
 
 import pytest
 
-from ledger import Ledger
 from nspawn_machine import wait_for
 from operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inline
 from production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, NEW_NAME, WEB_FILES, ProductionCluster
+from push_ledger import Ledger
 from recommended import ADDRESSES, FIRST_NODES, find_join_line
 from registry_client import StatusError, make_image
 from storage_steps import health
