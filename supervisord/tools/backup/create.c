@@ -101,7 +101,8 @@ static int check_for_loss(struct backup_job *job, const struct backup_loss_count
 
     if (job->is_confirmed || loss == BACKUP_LOSS_NONE)
         return 0;
-    if (loss == BACKUP_LOSS_EVERYTHING)
+    job->is_source_empty = loss == BACKUP_LOSS_EVERYTHING;
+    if (job->is_source_empty)
         return err_set(
             job->err, EPERM,
             "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
@@ -153,7 +154,8 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
     struct backup_loss_counts former = {.is_empty = false};
     int r = backup_job_open(job, BACKUP_SOURCE, source);
 
-    if (r == -ENOENT)
+    job->is_source_empty = r == -ENOENT;
+    if (job->is_source_empty)
         return err_set(job->err, ENOENT, "%s has no images; is its file system mounted?",
                        source->name);
     if (r == 0)

@@ -50,6 +50,7 @@ struct backup_job {
     bool expires_untagged;               /* gc removes untagged images from the source. */
     bool may_be_full[BACKUP_SIDE_COUNT]; /* The job goes on if a store has no space for the lock. */
 
+    bool is_source_empty;    /* The job has failed because the source has no image. */
     struct err loss_warning; /* Empty unless most images are gone. */
     struct store *stores[BACKUP_SIDE_COUNT];
     const struct backup_location *locations[BACKUP_SIDE_COUNT];

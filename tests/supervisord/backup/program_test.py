@@ -374,6 +374,24 @@ class Directories(Copies, Case):
             text += os.read(terminal, 4096)
         self.assertRegex(text.decode(), r"3\.\d MiB of 3\.\d MiB read, \d+ requests\r\033\[KSaved 1 tags")
 
+    def test_schedule_waits_for_the_first_image(self):
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))
+        report = pathlib.Path("/run/regha/backup-registry.report")
+        report.unlink(missing_ok=True)
+        self.assertIn("no images yet", admin("backup", "--if-due")["output"])
+        push(self.store, "v1")
+        shutil.rmtree(self.store.tree / "repositories")
+        self.assertIn("no images yet", admin("backup", "--if-due")["output"])
+        self.assertEqual(admin("backup", "list")["snapshots"], [])
+        self.assertFalse(report.exists(), "reghad would see a success or a failure")
+        self.refuses("has no images", "backup", status=6)
+        self.assertTrue(report.exists())
+
+        push(self.store, "v1")
+        self.redate(admin("backup", "--if-due")["snapshot"], "20200101T000000Z")
+        shutil.rmtree(self.store.tree / "repositories")
+        self.refuses("has no images", "backup", "--if-due", status=6)
+
     def test_schedule_writes_one_snapshot_per_interval(self):
         push(self.store, "v1")
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "8760h"))

@@ -245,6 +245,14 @@ static int back_up(struct admin_backup_task *task)
                                : write_snapshot(task, &archive);
         task->is_snapshot_incomplete = task->job.inventory.damaged_count > 0;
     }
+    /* Setup's schedule can precede the first image. reghad retries until the backup is overdue. */
+    task->awaits_first_image =
+        task->is_scheduled && task->job.is_source_empty && archive.count == 0;
+    if (task->awaits_first_image) {
+        admin_backup_task_print(task, "%s has no images yet, so the first backup waits",
+                                task->store.location.name);
+        return 0;
+    }
     task->findings.needs_other_node = r < 0 && r != -EPERM;
     if (r == 0 && archive.count > 0)
         r = maintain_archive(task, &archive, fingerprint);
@@ -263,10 +271,13 @@ static int back_up_and_report(struct admin_backup_task *task)
 
     task->findings = (struct backup_findings){.is_misdated = false};
     task->has_saved_snapshot = false;
+    task->awaits_first_image = false;
     const int r =
         is_second_site ? admin_site_update(task) : admin_backup_task_run(task, "backup", back_up);
     struct backup_report report = backup_report_load(registry->params.name, is_second_site);
 
+    if (task->awaits_first_image)
+        return r;
     /* After a timeout, the command that has the lock reports its own result. */
     if (task->call->is_dry_run || (r == -ETIMEDOUT && task->was_locked_out) ||
         (registry->backup.location[0] == '\0' && !task->is_scheduled && !is_second_site))

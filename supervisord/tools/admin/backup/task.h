@@ -46,8 +46,9 @@ struct admin_backup_task {
     /* A job that is repeated after an outage continues from these. */
     bool has_saved_snapshot, is_snapshot_incomplete;
     char restored_snapshot[BACKUP_ARCHIVE_NAME_BYTES];
-    bool had_mount_outage; /* It has made the last job fail. */
-    bool was_locked_out;   /* The last job has waited in vain for another command. */
+    bool had_mount_outage;   /* It has made the last job fail. */
+    bool awaits_first_image; /* A scheduled run has found neither an image nor a snapshot. */
+    bool was_locked_out;     /* The last job has waited in vain for another command. */
     unsigned progress_count;
     bool has_progress_line, has_printed_outage;
 };
