@@ -249,8 +249,10 @@ static int back_up(struct admin_backup_task *task)
     task->awaits_first_image =
         task->is_scheduled && task->job.is_source_empty && archive.count == 0;
     if (task->awaits_first_image) {
-        admin_backup_task_print(task, "%s has no images yet, so the first backup waits",
-                                task->store.location.name);
+        admin_backup_task_print(
+            task,
+            "%s has no images yet, so the first backup waits; if it should have some, check its mount and rootdirectory",
+            task->store.location.name);
         return 0;
     }
     task->findings.needs_other_node = r < 0 && r != -EPERM;
