@@ -5,6 +5,7 @@ import sys
 
 from check_run import ROOT, Aside, run
 
+TIMEOUT_S = 4 * 3600  # A slow machine may compile Garage for hours, beside the other builds.
 # The statements of a list run one after the other.
 GARAGE = (("tests/lab/kit", "import garage; garage.prepare()"),)
 MAIN_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
@@ -23,7 +24,7 @@ def run_all(summary, statements):
     for directory, statement in statements:
         name = statement.partition("; ")[2]
         with summary.timed(name):
-            status, output = run([sys.executable, "-c", statement], 3600, PYTHONPATH=directory)
+            status, output = run([sys.executable, "-c", statement], TIMEOUT_S, PYTHONPATH=directory)
         summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
 
 

@@ -31,6 +31,8 @@ def package(work):
 def self_contained(request, work):
     """The .deb and the .rpm in REGHA_RELEASE, a directory of etc/build-release, or else those made of `package`."""
     if "REGHA_RELEASE" not in os.environ:
+        if not garage.find():
+            pytest.skip(garage.MISSING)
         return make_self_contained(request.getfixturevalue("package"), work)
     directory = pathlib.Path(os.environ["REGHA_RELEASE"]).resolve()
     (deb,), (rpm,) = directory.glob("regha_*.deb"), directory.glob("regha-*.rpm")

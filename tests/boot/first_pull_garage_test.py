@@ -17,7 +17,7 @@ import pytest
 
 import first_pull
 from first_pull import ADDRESSES, REGISTRY, USER
-from lab_kit import garage, guide
+from lab_kit import guide
 from nspawn_machine import Lan, Machine, in_root, run, wait_for
 from offline_root import offline_root
 from recommended import DIRECTORY
@@ -87,8 +87,6 @@ class OfflineCluster:
 
     @pytest.fixture(scope="class")
     def cluster(self, self_contained):
-        if not garage.find():
-            pytest.skip(garage.MISSING)
         file = getattr(self_contained, self.package_format)
         root = offline_root(self.release, (*self.host_packages, "libnss-myhostname"), self.debootstrap_options)
         with unittest.mock.patch.dict(first_pull.ANSWERS, ANSWERS), first_pull.unopened(self.release, file) as cluster:

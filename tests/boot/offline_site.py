@@ -87,7 +87,7 @@ def main():
     release = parser.parse_args().release
     if not list(release.glob("regha_*.deb")):
         parser.error(f"{release} has no regha_*.deb")
-    for number in (signal.SIGINT, signal.SIGTERM):
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     with contextlib.ExitStack() as stack, contextlib.suppress(KeyboardInterrupt):
         work = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="regha-site-")))

@@ -62,7 +62,8 @@ class Upstream(contextlib.ExitStack):
         server.upstream, server.socket = self, self.listen(self.address)
         server.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if self.tls:
-            server.socket = self.tls.wrap_socket(server.socket, server_side=True)
+            # A client that loses power during its handshake must not block the accepting thread.
+            server.socket = self.tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         self.callback(server.server_close)
         self.callback(server.shutdown)
