@@ -74,8 +74,13 @@ class Runner:
             wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
 
     def _wait_for_disk_notice(self, fault, victim, console):
+        pattern = f"{victim.node_name}.*storage disk"
+        if fault == "full_disk" and hasattr(victim, "metadata_disk"):
+            # Garage can still record deletions, so the disk has not failed.
+            pattern = f"storage is full on {victim.node_name}"
+
         def is_named():
-            return re.search(f"{victim.node_name}.*storage disk", console.output("reghactl", "show", "health")[1])
+            return re.search(pattern, console.output("reghactl", "show", "health")[1])
 
         with self.history.record("notice", fault, victim.node_name), contextlib.suppress(MachineError):
             wait_for("health to name the disk", is_named, SERVICE_TIMEOUT_S, 1)
