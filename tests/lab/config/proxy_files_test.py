@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`reghactl proxy rules` and `reghactl proxy web`, with a real nginx on two nodes."""
 
+import functools
 import io
 import os
 import shutil
@@ -24,18 +25,19 @@ PASSWORD = "chosen password"
 
 
 class ProxyCluster(SharedCluster):
-    def __init__(self, **options):
+    def __init__(self, nodes=("n1", "n2"), **options):
         engines.unpack("nginx", "nginx")
-        super().__init__(nodes=("n1", "n2"), **options)
+        super().__init__(nodes=nodes, **options)
 
     def start_and_wait(self):
-        first, second = self.nodes
+        first, *others = self.nodes
         run(first, "certificate", "install", "--own-ca")
         first.run(ADMIN, "user", "add", "admin", "--password-stdin", text_in=PASSWORD, seconds=COMMAND_S)
         run(first, "user", "enable-roles", "--node-proxy", "--force")
         first.run(ADMIN, "init")
         first.run("tar", "-cf", "/media/etc.tar", "/etc/regha", "/etc/docker")
-        second.run("tar", "-xf", "/media/etc.tar", "-C", "/")
+        for node in others:
+            node.run("tar", "-xf", "/media/etc.tar", "-C", "/")
         files = self.shared / "lib"
         files.mkdir()
         shutil.copy(ROOT / "etc/nginx/nginx.conf", files)
@@ -53,7 +55,7 @@ class ProxyCluster(SharedCluster):
         self.wait_in_sync()
         self.admin = TokenClient(self.client, f"https://{VIP}:443", f"admin:{PASSWORD}", first.etc / "regha/ca.crt")
         self.admin.realm = f"{self.admin.url}/auth/token"
-        self.wait_statuses(401, 401)
+        self.wait_statuses(*(401 for _ in self.nodes))
         return self.wait_primary(60)
 
     def get(self, node, path):
@@ -327,3 +329,17 @@ def test_firewall_admits_only_nodes_behind_the_rules(cluster):
     own = f"ufw allow from {second.address} to any port 5000 proto tcp"
     assert "ufw allow 5000/tcp" not in plan_after(f"ufw delete {restriction}; {own}")
     assert "ufw allow 5000/tcp" in plan_after(f"mkdir -p /etc/regha/local; echo + {own} >/etc/regha/local/ufw-rules")
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=functools.partial(ProxyCluster, nodes=("n1", "n2", "n3")), group="witness")
+def test_rules_do_not_need_a_witness(cluster):
+    first, _, witness = cluster.nodes
+    edit(first, REGHA_CONF, 'name = "n3";', 'name = "n3"; witness = true;')
+    run(first, "apply")
+    cluster.wait_in_sync()
+    wait_for("the witness to stop its registry", lambda: not witness.registry_pid(), 60, 0.3)
+    witness.stop(60)
+    wait_for("the loss", lambda: "unreachable" in first.ctl("show", "cluster", check=False).stdout, 60, 0.3)
+    cluster.set_rules(DENY)
+    assert [cluster.get(node, "/v2/").status for node in cluster.nodes[:2]] == [403, 403]

@@ -88,7 +88,7 @@ static int check_all_reachable(const struct settings *settings, struct err *err)
         return 0;
     int r = admin_states_query(settings, states, err);
     for (size_t i = 0; r == 0 && i < settings->node_count; i++)
-        if (!states[i].is_reachable)
+        if (!states[i].is_reachable && !settings->nodes[i].is_witness)
             r = err_set(err, EIO, "node %s became unreachable during the change",
                         settings->nodes[i].name);
     return r;
