@@ -186,3 +186,6 @@ def test_firewall_follows_the_cluster(cluster):
     assert "leaves these out" in shell(n2, "ufw deny 80/tcp; reghactl setup --prepare --yes --open-firewall", 1)
     assert "allow 80/tcp" not in shell(n2, "reghactl setup --yes --open-firewall >/dev/null 2>&1; ufw show added")
     shell(n2, "cd /etc/regha/local; rm ufw-rules; reghactl setup --yes --open-firewall; grep 9652 ufw-rules")
+
+    shell(n1, "ufw deny 9652")  # The subnet's rule comes first, and still admits the nodes.
+    assert "leaves these out" not in shell(n1, "reghactl setup --yes --open-firewall 2>&1")

@@ -190,7 +190,7 @@ static void find_precedent(const struct rule_set *set, struct setup_firewall_rul
 static void add_node_rule(struct setup_firewall *firewall, struct setup_firewall_rule *rule,
                           struct setup_filter_result result)
 {
-    if (firewall->scope != SETUP_FIREWALL_REQUESTED)
+    if (firewall->scope != SETUP_FIREWALL_REQUESTED || result.is_denied)
         rule->is_present |= result.is_open;
     rule->is_withheld = result.is_denied;
     add_rule(firewall, rule);
