@@ -4,6 +4,7 @@
 import json
 import re
 import tempfile
+import time
 
 import pytest
 
@@ -35,6 +36,11 @@ def wait_for_next_backup(node):
     wait_for("a scheduled backup", lambda: last_success(node) > previous, 90, 0.5)
 
 
+def is_last_backup_over(node):
+    """A success in the same second as a failure counts as the later result, and so does a run that still goes on."""
+    return 0 < last_success(node) < time.time() - 1 and node.show("regha-backup", "ActiveState") == "inactive"
+
+
 def reports_failure(node):
     return "backup-failed" in node.output("reghactl", "-j", "show", "health")[1]
 
@@ -46,6 +52,7 @@ def test_disk_of_the_store_is_refused(cluster):
 
 def test_failure_shows_on_all_nodes_until_any_succeeds(cluster):
     first, second, third = cluster.members
+    wait_for("the end of the first backups", lambda: all(map(is_last_backup_over, cluster.members)), 90, 0.5)
     status, output = first.try_shell("unshare -m sh -c 'mount -t tmpfs empty /srv/backup; reghactl backup'")
     assert status == 1 and "is its file system mounted?" in output
     wait_for("the failure on another node", lambda: reports_failure(second), 30, 0.5)
