@@ -55,8 +55,9 @@ def test_one_machine_grows_to_three(cluster):
     cluster.boot(*FIRST_NODES)
     (first,) = cluster.members = [cluster.nodes["n1"]]
     with contextlib.closing(Load(set_up(cluster, ["n1"]))) as load:
-        status, output = first.try_shell(f"script -qec 'reghactl node add n2 {ADDRESSES['n2']}' /dev/null")
-        assert status == 6 and "reghactl store move" in output, output
+        output = first.shell(f"script -qec 'reghactl node add n2 {ADDRESSES['n2']}' /dev/null")
+        assert "remove that node, and first run `reghactl store move`" in output, output
+        first.shell("reghactl node remove n2 --force")
         assert "reghactl node add" in first.shell(MOVE)
         for name in FIRST_NODES[1:]:
             cluster.paste_join_line(first.shell(f"reghactl node add {name} {ADDRESSES[name]}"), name)
