@@ -49,6 +49,7 @@ struct monitor {
     struct monotime disk_tested_at;        /* The start of the last finished test. */
     bool has_stored_work;                  /* The work in the disk's record was received. */
     struct admin_monitor_copies_task task; /* Of the running or the last `copies_job`. */
+    bool is_task_cancelled;                /* The monitor has killed that job as outdated. */
     struct monotime copies_started_at, retry_at;
     struct monotime recorded_deletion_at;
 };
@@ -331,8 +332,10 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
     if (is_fetch_by_clearing(monitor) || monitor->request.is_layout_pending)
         report->rescan_at = monotime_add(now, ADMIN_WORKERS_DELETION_DELAY_NS);
     if (child_job_is_busy(&monitor->copies_job)) {
-        if (is_copies_job_outdated(monitor, step))
+        if (is_copies_job_outdated(monitor, step)) {
+            monitor->is_task_cancelled = true;
             (void)kill(monitor->copies_job.pid, SIGKILL);
+        }
         return;
     }
     /* The disruption explains the failures, and a returning server must catch up at once. */
@@ -354,6 +357,7 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
         .is_scan_queued = report->progress.scan == REPLICA_SCAN_QUEUED,
         .may_be_cleared = report->rescan_at.ns != 0,
         .must_rescan = step == REPLICA_STEP_COUNT_ERRORS && is_rescan_due(report, now)};
+    monitor->is_task_cancelled = false;
     monitor->copies_started_at = now;
     monitor->output->counts.missing_block_count = report->progress.missing_block_count;
     monitor->output->counts.queue_length = UINT64_MAX;
@@ -378,8 +382,10 @@ static void record_failed_step(struct monitor *monitor, int status, struct monot
 {
     struct garage_monitor_report *report = &monitor->report;
 
-    report->catch_up_problem = status > 0 ? read_child_message(&monitor->output->copies_problem)
-                                          : (struct err){"the check was interrupted"};
+    if (status > 0)
+        report->catch_up_problem = read_child_message(&monitor->output->copies_problem);
+    else if (!monitor->is_task_cancelled)
+        report->catch_up_problem = (struct err){"the check was interrupted"};
     /* A step that could not begin has cost little. */
     if (status != EAGAIN)
         report->failed_step_count++;
