@@ -10,7 +10,7 @@
 #include "supervisord/tools/admin/garage/reader.h"
 #include "supervisord/world/gc.h"
 
-#define ROW_FORMAT "%-12s  %-32s  %-32s  %-14s  %s\n"
+#define ROW_FORMAT "%-12s  %-32s  %-36s  %-14s  %s\n"
 
 struct listing {
     struct json_object *gc_rows; /* Of `show gc`; NULL if reghad does not answer. */
