@@ -18,6 +18,8 @@ ip address add 192.0.2.1/24 dev eth0
 ip address add 172.17.0.1/16 dev docker0
 """
 IPV6 = "ip address add 2001:db8::1/64 dev eth0 nodad\n"
+ON_LOOPBACK = "ip link set lo up; ip address add 192.0.2.100/32 dev lo\n"
+ACTIVE_NODE = ON_LOOPBACK.replace("dev lo", "dev lo label lo:regha") + "ip address add 192.0.2.100/32 dev eth0\n"
 DOCKER = """iptables-restore <<END
 *raw
 -A PREROUTING -d 172.17.0.2 ! -i docker0 -j DROP
@@ -92,6 +94,11 @@ CASES = [
     (DOCKER_USER + "--dport 5000", "only 10.0.0.0/8", "DOCKER-USER"),
     (DOCKER_USER + "-m conntrack --ctorigdstport 443 --ctdir ORIGINAL", "only 10.0.0.0/8", "DOCKER-USER"),
     (DOCKER_USER + "--dport 443", "open", ""),
+    (ACTIVE_NODE + DOCKER, "open", ""),
+    (ACTIVE_NODE + nft("ip daddr 192.0.2.1 accept"), "open", ""),
+    (ON_LOOPBACK + DOCKER, "open", ""),
+    (ON_LOOPBACK + DOCKER_USER, "only 10.0.0.0/8", "DOCKER-USER"),
+    (ON_LOOPBACK + "iptables -A INPUT -i eth0 -d 192.0.2.100 ! -s 10.0.0.1 -j DROP", "doubt 10.0.0.1", "DROP"),
     (DOCKER + nft("jump outside", hook="prerouting priority -200"), "only 10.0.0.0/8", ""),
     (DOCKER + nft("ct status dnat accept", hook="forward priority 10"), "open", ""),
     (nft("tcp dport { 22, 443 } accept"), "open", ""),

@@ -14,6 +14,7 @@
 #define BUDGET_BYTES    (512 * 1024 * 1024)
 #define SLICE_DEPTH_MAX 8
 #define OMISSION        "...\n"
+#define VIP_LABEL       "lo:regha" /* See vrrp/net/lb/routes.c. */
 
 static const struct family {
     uint8_t number;
@@ -162,6 +163,34 @@ static bool is_exposed(const struct address *address, const char *interface, con
     return !is_container_bridge(interface);
 }
 
+/* Setup has added that address, so no client of the old registry uses it. */
+static bool is_vip(const struct ifaddrs *interfaces, const struct address *address)
+{
+    for (const struct ifaddrs *i = interfaces; i; i = i->ifa_next) {
+        if (!has_family(i, address->family) || strcmp(i->ifa_name, VIP_LABEL) != 0)
+            continue;
+        const struct address vip = convert_address(i->ifa_addr, address->family);
+        if (address_is_same(&vip, address))
+            return true;
+    }
+    return false;
+}
+
+/* A packet for an address of the loopback interface can arrive at any outer interface. */
+static unsigned walk_from_outside(struct inspection *inspection, struct setup_match_packet packet)
+{
+    unsigned outcomes = 0;
+
+    for (const struct ifaddrs *i = inspection->interfaces; i; i = i->ifa_next) {
+        packet.host.interface = i->ifa_name;
+        if (has_family(i, packet.source.family) && !(i->ifa_flags & IFF_LOOPBACK) &&
+            !is_container_bridge(i->ifa_name))
+            outcomes |= setup_walk_run(&inspection->walk, packet);
+    }
+    packet.host.interface = NULL;
+    return outcomes != 0 ? outcomes : setup_walk_run(&inspection->walk, packet);
+}
+
 /* Returns the outcomes at all exposed addresses together; 0 if there is none. */
 static unsigned walk_source(struct inspection *inspection, struct setup_match_networks *sources,
                             size_t index)
@@ -174,9 +203,12 @@ static unsigned walk_source(struct inspection *inspection, struct setup_match_ne
         if (!has_family(i, packet.source.family))
             continue;
         packet.host.address = convert_address(i->ifa_addr, packet.source.family);
-        packet.host.interface = i->ifa_flags & IFF_LOOPBACK ? NULL : i->ifa_name;
-        if (is_exposed(&packet.host.address, i->ifa_name, inspection->query->host))
-            outcomes |= setup_walk_run(&inspection->walk, packet);
+        packet.host.interface = i->ifa_name;
+        if (!is_exposed(&packet.host.address, i->ifa_name, inspection->query->host) ||
+            is_vip(inspection->interfaces, &packet.host.address))
+            continue;
+        outcomes |= i->ifa_flags & IFF_LOOPBACK ? walk_from_outside(inspection, packet)
+                                                : setup_walk_run(&inspection->walk, packet);
     }
     return outcomes;
 }
