@@ -97,6 +97,11 @@ static void test_rules_for_a_node(void **state)
     assert_result(NODE, "ufw allow from 10.0.0.12", "open;");
     assert_result(NODE, "ufw allow from 10.0.0.1\nufw allow 80/tcp", "");
     assert_result(NODE, "ufw deny from 10.0.0.0/24", "denied;");
+    assert_result(NODE, "ufw allow from 10.0.0.0/24\nufw deny 80", "open;denied;");
+    assert_result(NODE, "ufw deny 80\nufw allow from 10.0.0.0/24", "denied;");
+    assert_result(NODE, "ufw limit 80\nufw allow from 10.0.0.0/24", "open;denied;");
+    assert_result(NODE, "ufw deny in on eth1 to any port 80\nufw allow from 10.0.0.0/24",
+                  "open;denied;");
     assert_result(NODE,
                   RICH "source address=\"10.0.0.12\" port port=\"80\" protocol=\"tcp\" accept",
                   "open;");

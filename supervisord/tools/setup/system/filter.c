@@ -187,14 +187,17 @@ static void evaluate_for_node(const struct filter *filter, const struct address 
                               struct setup_filter_result *result)
 {
     struct address network;
+    bool denies = false;
 
     if (filter->source[0] == '\0') {
-        result->is_denied |= filter->denies && filter->ports[0] != '\0';
+        denies = filter->denies && filter->ports[0] != '\0';
     } else if (address_parse(filter->source, &network) == 0 &&
                address_network_contains(&network, node)) {
-        result->is_open |= filter->allows && !filter->has_condition;
-        result->is_denied |= filter->denies;
+        result->is_open |= filter->allows && !filter->has_condition && !result->is_blocked;
+        denies = filter->denies;
     }
+    result->is_denied |= denies;
+    result->is_blocked |= denies && !filter->allows && !filter->has_condition;
 }
 
 static void evaluate(struct filter *filter, const struct setup_filter_query *query,

@@ -28,6 +28,7 @@ struct setup_filter_result {
     bool is_open;        /* For a node, only a rule with a source counts. */
     bool is_partly_open; /* A rule for this port admits some of the traffic. */
     bool is_denied;      /* A rule for this port, or for this node, refuses some of it. */
+    bool is_blocked;     /* Only for a node: a rule refuses all of it, so no later one counts. */
     bool is_doubtful;    /* A rule for all ports, or for unknown ones, may apply. */
 };
 
