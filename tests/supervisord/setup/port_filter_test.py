@@ -19,6 +19,7 @@ ip address add 172.17.0.1/16 dev docker0
 """
 IPV6 = "ip address add 2001:db8::1/64 dev eth0 nodad\n"
 ON_LOOPBACK = "ip link set lo up; ip address add 192.0.2.100/32 dev lo\n"
+UNNUMBERED = "ip link add uplink up type veth peer vethpeer\n"
 ACTIVE_NODE = ON_LOOPBACK.replace("dev lo", "dev lo label lo:regha") + "ip address add 192.0.2.100/32 dev eth0\n"
 DOCKER = """iptables-restore <<END
 *raw
@@ -97,6 +98,7 @@ CASES = [
     (ACTIVE_NODE + DOCKER, "open", ""),
     (ACTIVE_NODE + nft("ip daddr 192.0.2.1 accept"), "open", ""),
     (ON_LOOPBACK + DOCKER, "open", ""),
+    (ON_LOOPBACK + UNNUMBERED + "iptables -A INPUT -i uplink ! -s 10.0.0.1 -j DROP", "doubt 10.0.0.1", "uplink"),
     (ON_LOOPBACK + DOCKER_USER, "only 10.0.0.0/8", "DOCKER-USER"),
     (ON_LOOPBACK + "iptables -A INPUT -i eth0 -d 192.0.2.100 ! -s 10.0.0.1 -j DROP", "doubt 10.0.0.1", "DROP"),
     (DOCKER + nft("jump outside", hook="prerouting priority -200"), "only 10.0.0.0/8", ""),

@@ -176,19 +176,18 @@ static bool is_vip(const struct ifaddrs *interfaces, const struct address *addre
     return false;
 }
 
-/* A packet for an address of the loopback interface can arrive at any outer interface. */
+/* A packet for an address of the loopback interface can arrive at any outer one, even if unnumbered. */
 static unsigned walk_from_outside(struct inspection *inspection, struct setup_match_packet packet)
 {
     unsigned outcomes = 0;
 
     for (const struct ifaddrs *i = inspection->interfaces; i; i = i->ifa_next) {
         packet.host.interface = i->ifa_name;
-        if (has_family(i, packet.source.family) && !(i->ifa_flags & IFF_LOOPBACK) &&
+        if ((i->ifa_flags & IFF_UP) && !(i->ifa_flags & IFF_LOOPBACK) &&
             !is_container_bridge(i->ifa_name))
             outcomes |= setup_walk_run(&inspection->walk, packet);
     }
-    packet.host.interface = NULL;
-    return outcomes != 0 ? outcomes : setup_walk_run(&inspection->walk, packet);
+    return outcomes;
 }
 
 /* Returns the outcomes at all exposed addresses together; 0 if there is none. */
