@@ -23,7 +23,7 @@ static atomic_bool *has_fetch_begun; /* Shared with the child processes. */
 static bool does_fetch_crash, has_caught_up;
 static struct err last_problem;
 
-/* The monitor opens only its lock. */
+/* Keeps the lock out of /run. */
 REPLACE(open);
 int __wrap_open(const char *path, int flags, ...)
 {

@@ -384,7 +384,7 @@ static void record_failed_step(struct monitor *monitor, int status, struct monot
 
     if (status > 0)
         report->catch_up_problem = read_child_message(&monitor->output->copies_problem);
-    else if (!monitor->is_task_cancelled)
+    else if (!monitor->is_task_cancelled || report->failed_step_count > 0)
         report->catch_up_problem = (struct err){"the check was interrupted"};
     /* A step that could not begin has cost little. */
     if (status != EAGAIN)
