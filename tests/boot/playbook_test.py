@@ -12,7 +12,7 @@ import pytest
 
 from lab_kit import registry
 from nspawn_machine import root_with, run
-from operate import running_version, under_load
+from operate import REGHA_CONF, running_version, under_load
 from package import make_self_contained
 from recommended import FIRST_NODES, Node, garage_package
 from run import ROOT, say
@@ -103,7 +103,7 @@ def test_newer_package_upgrades_node_by_node(open_cluster, former, package, tmp_
         if cluster.active() is not n1:
             n1.shell("reghactl switchover to n1")
         inventory = {"package": package, "password": cluster.client.login[1]}
-        versions = cluster.on_all(running_version)
+        versions, settings = cluster.on_all(running_version), n1.read(REGHA_CONF)
         assert all(run_playbook(cluster, tmp_path, "--check", **inventory))
         assert cluster.on_all(running_version) == versions
 
@@ -112,7 +112,7 @@ def test_newer_package_upgrades_node_by_node(open_cluster, former, package, tmp_
         assert set(cluster.on_all(running_version)) == {run("dpkg-deb", "--field", package, "Version").strip()}
         for earlier, later in ((n2, n3), (n3, n1)):
             assert earlier.path("/var/lib/dpkg/status").stat().st_ctime < later.path("/usr/sbin/reghad").stat().st_ctime
-        assert "[gc-unscheduled]" in n1.shell("reghactl show health")
+        assert n1.read(REGHA_CONF) == settings, "the upgrade has turned on new settings"
         assert run_playbook(cluster, tmp_path, **inventory) == [0, 0, 0]
     return f"{traffic.count} images pushed and pulled without a failure"
 
