@@ -69,15 +69,19 @@ def request_push_token(cluster):
         command.request("PUT", "manifests/none", 400, body=b"")
 
 
+def wake_and_rest(cluster):
+    count = count_write_probes(cluster)
+    request_push_token(cluster)
+    wait_for("a write probe after a new token", lambda: count_write_probes(cluster) > count, every=0.5)
+    wait_until_resting(cluster)
+
+
 def measure_probe_bytes(cluster):
     """What one write probe costs the busiest disk, including everything else that the node writes meanwhile."""
     wait_until_resting(cluster)
     before, first_count = cluster.on_all(written_bytes), count_write_probes(cluster)
     for _ in range(COST_SAMPLES):
-        count = count_write_probes(cluster)
-        request_push_token(cluster)
-        wait_for("a write probe after a new token", lambda: count_write_probes(cluster) > count, every=0.5)
-        wait_until_resting(cluster)
+        wake_and_rest(cluster)
     written = max(new - old for old, new in zip(before, cluster.on_all(written_bytes), strict=True))
     return written / (count_write_probes(cluster) - first_count)
 
@@ -104,8 +108,7 @@ def test_push_to_a_store_that_refuses_writes_wakes_the_probes(recommended):
 
     node = recommended.members[0]
     key = re.search(r"GK[0-9a-f]{24}", node.shell("garage key list"))[0]
-    request_push_token(recommended)
-    wait_until_resting(recommended)
+    wake_and_rest(recommended)
     node.shell(f"garage bucket deny --write --key {key} registry")
     started = time.monotonic()
     with pytest.raises(StatusError):
