@@ -382,6 +382,7 @@ static void record_failed_step(struct monitor *monitor, int status, struct monot
 {
     struct garage_monitor_report *report = &monitor->report;
 
+    /* One cancellation by the monitor is routine. After another failure, health needs a cause. */
     if (status > 0)
         report->catch_up_problem = read_child_message(&monitor->output->copies_problem);
     else if (!monitor->is_task_cancelled || report->failed_step_count > 0)
