@@ -30,6 +30,7 @@ from traffic import in_namespace
 PACKAGES = ("nginx", "openssl", "polkitd", "man-db", "less", "curl")
 DOCKER_ADDRESS, UPSTREAM_PORT = "10.0.0.201", 5000
 DISK_MIB = 8192
+ENDING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def add_disk(node, mount_point):
@@ -81,14 +82,21 @@ def open_site(stack, release, work):
     write_entry(work / "client", [*nsenter, "env", "-i", *environment])
 
 
+def interrupt_once(*_):
+    """A second signal would end the cleanup."""
+    for ending in ENDING_SIGNALS:
+        signal.signal(ending, lambda *_: None)
+    raise KeyboardInterrupt
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("release", type=pathlib.Path, help="the directory that etc/build-release has written")
     release = parser.parse_args().release
     if not list(release.glob("regha_*.deb")):
         parser.error(f"{release} has no regha_*.deb")
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    for number in ENDING_SIGNALS:
+        signal.signal(number, interrupt_once)
     with contextlib.ExitStack() as stack, contextlib.suppress(KeyboardInterrupt):
         work = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="regha-site-")))
         open_site(stack, release, work)
