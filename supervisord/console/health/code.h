@@ -49,8 +49,8 @@
     CODE(CLUSTER_UNFINISHED, "cluster-unfinished",                                                 \
          "reghactl setup prints a new join line, and corrects a wrong address")                    \
     CODE(STORE_UNFINISHED, "store-unfinished",                                                     \
-         "join the missing nodes (reghactl setup on the first node corrects them), or "            \
-         "run reghactl setup --yes on the node that is named")                                     \
+         "join the missing nodes (reghactl setup on the first node corrects them), or, if the "    \
+         "command has ended, run reghactl setup --yes on the node that is named")                  \
     CODE(ROTATION_UNFINISHED, "rotation-unfinished", "reghactl key rotate --resume")               \
     CODE(FIREWALL_HAS_REGHA_TABLES, "firewall-has-regha-tables",                                   \
          "sed -i '/^table [a-z0-9]* regha/,/^}/d' {detail}")                                       \
