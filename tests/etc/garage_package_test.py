@@ -24,6 +24,9 @@ GARAGE = """#!/bin/sh
 touch "$HAS_RUN"
 printf '{\\n  "info": {\\n    "version": "v2.3.1"\\n  }\\n}\\n'
 """
+LINKED = r"""#include <sodium.h>
+int main(void) { return sodium_init() < 0 || puts("    \"version\": \"v2.3.1\"") < 0; }
+"""
 STAND_INS = {
     "micromamba": """while [ "$1" != --prefix ]; do shift; done; mkdir -p "$2/bin" "$2/conda-meta"
         touch "$2/conda-meta/garage-2.json"; cp "$(dirname "$0")/download" "$2/bin/garage" """,
@@ -122,6 +125,26 @@ class GaragePackage(unittest.TestCase):
         self.assertRegex(done.stderr, message)
         self.assertEqual(list(self.output.iterdir()), [])
         self.assertFalse(self.has_run.exists(), "an unverified program has run")
+
+    def read_depends(self):
+        (package,) = self.output.iterdir()
+        return subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True)
+
+    @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "needs dpkg-dev")
+    def test_package_depends_on_the_libraries_of_the_program(self):
+        (self.inputs / "dpkg-shlibdeps").unlink()
+        self.machine["ARCHITECTURE"] = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+        subprocess.run(["cc", "-o", self.program, "-x", "c", "-", "-lsodium"], input=LINKED, text=True, check=True)
+        done = self.run_script(self.program, hashlib.sha256(self.program.read_bytes()).hexdigest())
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertIn("libsodium", self.read_depends())
+
+    def test_unknown_libraries_are_only_a_warning(self):
+        (self.inputs / "dpkg-shlibdeps").write_text("#!/bin/sh\nexit 127\n")
+        done = self.run_script(self.program, sha256(GARAGE))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("install them on each node", done.stderr)
+        self.assertEqual(self.read_depends(), "libc6, libgcc-s1\n")
 
     def test_package_has_only_the_program_and_its_license_notice(self):
         done = self.run_script(self.program, sha256(GARAGE).upper())
