@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The registries of the lab, and their configuration on the object store, as an operator would write it."""
+import contextlib
 import fcntl
 import hashlib
 import os
@@ -16,21 +17,26 @@ from machine import LabError
 PATH = "/etc/docker/registry/config.yml"
 PROGRAMS = {2: "/usr/bin/docker-registry", 3: "/usr/lib/regha/registry"}  # on a node, by major version
 PACKAGE_SCRIPT = ROOT / "etc/distribution-package"
+MAIN_PACKAGE = ROOT / "registry-launcher/registry"
 
 
 def cache_directory():
-    """Has the script's output, and the unpacked package in root/. Another pin or packaging gets another directory."""
-    scripts = PACKAGE_SCRIPT.read_bytes() + (ROOT / "etc/registry-user").read_bytes()
-    return golang.FOLDER / f"distribution-{hashlib.sha256(scripts).hexdigest()[:12]}"
+    """Has the script's output, and the unpacked package in root/. Any other input gets another directory."""
+    sources = sorted(path for path in MAIN_PACKAGE.glob("*.go") if not path.name.endswith("_test.go"))
+    inputs = b"".join(path.read_bytes() for path in (PACKAGE_SCRIPT, ROOT / "etc/registry-user", *sources))
+    return golang.FOLDER / f"distribution-{hashlib.sha256(inputs).hexdigest()[:12]}"
 
 
-def make_package(directory):
+def go_environment():
     go = golang.find()
     if not go:
         raise LabError("Distribution 3 needs Go, which is not in PATH and could not be downloaded")
+    return {**os.environ, "PATH": f"{os.path.dirname(go)}:{os.environ['PATH']}"}
+
+
+def make_package(directory):
     say("packaging Distribution 3: some minutes, once")
-    environment = {**os.environ, "PATH": f"{os.path.dirname(go)}:{os.environ['PATH']}"}
-    done = subprocess.run([PACKAGE_SCRIPT], cwd=directory, env=environment, capture_output=True, text=True)
+    done = subprocess.run([PACKAGE_SCRIPT], cwd=directory, env=go_environment(), capture_output=True, text=True)
     if done.returncode != 0:
         raise LabError(f"etc/distribution-package failed: {done.stderr.strip()[-400:]}")
     subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=directory, check=True)
@@ -54,6 +60,30 @@ def package():
     if not cache_directory().exists():
         fill_cache()
     return next(cache_directory().glob("*.deb"))
+
+
+@contextlib.contextmanager
+def source_tree():
+    """The package's source archive, unpacked."""
+    with tempfile.TemporaryDirectory(dir=golang.FOLDER) as tree:
+        subprocess.run(["tar", "-xf", next(package().parent.glob("*.tar.gz")), "--strip-components=1"], cwd=tree, check=True)
+        yield pathlib.Path(tree)
+
+
+def compile_tree(tree, *main_package):
+    subprocess.run(["sh", "build.sh", "program", *main_package], cwd=tree, env=go_environment(), check=True)
+    return tree / "program"
+
+
+def stock_program():
+    """Upstream's program with the same pins, which is built once."""
+    pins = package().name.split("_")[1].partition("+regha")[0]
+    path = golang.FOLDER / f"stock-distribution-{pins}/registry"
+    if not path.exists():
+        path.parent.mkdir(exist_ok=True)
+        with source_tree() as tree:
+            compile_tree(tree, "./cmd/registry").rename(path)
+    return str(path)
 
 
 def selected_version():

@@ -242,7 +242,7 @@ class S3Bucket(Store):
 class Registry(Server):
     """Distribution `version` without a blob cache. `storage` is the `yaml` of a store; `more` has other sections."""
 
-    def __init__(self, version, storage, directory, more=""):
+    def __init__(self, version, storage, directory, more="", program=None, **environment):
         super().__init__()
         storage = storage.removeprefix("version: 0.1\n")
         self.config = pathlib.Path(directory) / f"registry-{self.port}.yml"
@@ -250,8 +250,8 @@ class Registry(Server):
                                "  redirect:\n    disable: true\n  delete:\n    enabled: true\n"
                                "  maintenance:\n    uploadpurging:\n      enabled: false\n"
                                f"http:\n  addr: 127.0.0.1:{self.port}\n  secret: test\n{more}")
-        self.spawn([find_registry(version), "serve", self.config], {"OTEL_TRACES_EXPORTER": "none"}, self.config.with_suffix(".log"),
-                   lambda: self.request("GET", "/v2/").status == 200)
+        self.spawn([program or find_registry(version), "serve", self.config], {"OTEL_TRACES_EXPORTER": "none", **environment},
+                   self.config.with_suffix(".log"), lambda: self.request("GET", "/v2/").status == 200)
 
     def request(self, method, target, body=None, media_type="application/octet-stream", expect=None):
         response = send(self.port, method, target, body, {"Accept": ACCEPT, "Content-Type": media_type})

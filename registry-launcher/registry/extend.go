@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later OR Apache-2.0
+
+package main
+
+import (
+	"context"
+	"io"
+
+	"github.com/distribution/distribution/v3/configuration"
+	"github.com/distribution/distribution/v3/registry/storage/driver"
+	middleware "github.com/distribution/distribution/v3/registry/storage/driver/middleware"
+)
+
+// extend installs everything that differs from upstream: storage middleware with wrapStorage, and HTTP middleware with
+// registry.RegisterHandler. None of it is in config.yml, which the stock program and Distribution 2.8 must accept.
+func extend(config *configuration.Configuration) error {
+	if config.Middleware == nil {
+		config.Middleware = map[string][]configuration.Middleware{}
+	}
+	wrapStorage(config, "lists", newLister)
+	return nil
+}
+
+type storageWrapper func(driver.StorageDriver) driver.StorageDriver
+
+// seekable is the optional interface with which Distribution serves blobs from a directory. Embedding would hide it.
+type seekable interface {
+	ReadSeeker(ctx context.Context, path string) (io.ReadSeekCloser, error)
+}
+
+type seekableDriver struct {
+	driver.StorageDriver
+	seekable
+}
+
+func registerStorage(name string, wrap storageWrapper) configuration.Middleware {
+	create := func(_ context.Context, inner driver.StorageDriver, _ map[string]any) (driver.StorageDriver, error) {
+		if files, ok := inner.(seekable); ok {
+			return seekableDriver{wrap(inner), files}, nil
+		}
+		return wrap(inner), nil
+	}
+	entry := configuration.Middleware{Name: "regha-" + name}
+	if err := middleware.Register(entry.Name, create); err != nil {
+		panic(err) // The name is not unique.
+	}
+	return entry
+}
+
+// wrapStorage puts a wrapper outside the operator's middleware, because "cloudfront" works only on the bare S3 driver.
+func wrapStorage(config *configuration.Configuration, name string, wrap storageWrapper) {
+	config.Middleware["storage"] = append(config.Middleware["storage"], registerStorage(name, wrap))
+}
