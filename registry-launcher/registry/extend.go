@@ -18,6 +18,7 @@ func extend(config *configuration.Configuration) error {
 		config.Middleware = map[string][]configuration.Middleware{}
 	}
 	wrapStorage(config, "lists", newLister)
+	limitUploads(config)
 	return nil
 }
 

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0-or-later OR Apache-2.0
+
+// Uploads wait for memory, because each writer of the S3 driver buffers a whole part. A request waits where Distribution
+// opens its writer. It is authorized by then, so its token may expire, and it has no buffer yet.
+
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/distribution/distribution/v3/configuration"
+	"github.com/distribution/distribution/v3/registry"
+	"github.com/distribution/distribution/v3/registry/storage/driver"
+)
+
+const (
+	defaultPartBytes = 10 << 20
+	// What Garage needs for one upload, including the copies that the other nodes' uploads send to it.
+	storeBytesPerUpload = 8 << 20
+	// A shorter body, such as an image's configuration, never waits. docker sends it without a Content-Length.
+	queuedBodyBytesMin = 64 << 10
+	// A client can write such a body into socket buffers, which starts containerd's timeout for the response.
+	smallBodyBytesMax = 8 << 20
+)
+
+func limitUploads(config *configuration.Configuration) {
+	if !strings.HasPrefix(config.Storage.Type(), "s3") {
+		return
+	}
+	partBytes := int64(defaultPartBytes)
+	// The driver reports an invalid value.
+	_, _ = fmt.Sscanf(fmt.Sprint(config.Storage.Parameters()["chunksize"]), "%d", &partBytes)
+	queue := &uploadQueue{
+		bytesPerUpload: 2*partBytes + storeBytesPerUpload, // Go's heap grows to twice the live data.
+		readMemory:     func() memory { return readMemory(os.DirFS("/")) },
+	}
+	registry.RegisterHandler(queue.track)
+	wrapStorage(config, "uploads", func(inner driver.StorageDriver) driver.StorageDriver { return queuedDriver{inner} })
+}
+
+type uploadKey struct{}
+
+// upload is a request that may open a writer. It replaces the request's body.
+type upload struct {
+	io.Closer
+	body  io.Reader
+	queue *uploadQueue
+	place place
+}
+
+func selectLane(request *http.Request) lane {
+	switch {
+	case request.Method == http.MethodGet || request.Method == http.MethodHead:
+		if !strings.Contains(request.URL.Path, "/blobs/uploads/") {
+			return cacheLane
+		}
+	case request.ContentLength < 0 || request.ContentLength > smallBodyBytesMax:
+		return largeLane
+	case request.ContentLength > 0:
+		return smallLane
+	}
+	return noLane
+}
+
+func (queue *uploadQueue) track(_ *configuration.Configuration, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
+		u := &upload{Closer: request.Body, body: request.Body, queue: queue, place: place{lane: selectLane(request)}}
+		u.place.interrupt = func() { _ = http.NewResponseController(response).SetReadDeadline(time.Unix(1, 0)) }
+		u.place.client = request.RemoteAddr
+		u.place.isMultiplexed = request.ProtoMajor > 1 && u.place.lane != cacheLane
+		request = request.WithContext(context.WithValue(request.Context(), uploadKey{}, u))
+		request.Body = u
+		defer queue.leave(&u.place) // After some errors, Distribution does not close the writer.
+		next.ServeHTTP(response, request)
+		if u.place.isEvicted.Load() {
+			panic(http.ErrAbortHandler) // Clients retry after a broken connection, but not all do after status 499.
+		}
+	})
+}
+
+func (u *upload) Read(buffer []byte) (int, error) {
+	u.place.progress.beginRead()
+	count, err := u.body.Read(buffer)
+	u.place.progress.endRead(count)
+	return count, err
+}
+
+func (u *upload) wait(ctx context.Context) error {
+	if u.place.lane != cacheLane {
+		body := bufio.NewReaderSize(u.body, queuedBodyBytesMin)
+		u.body = body
+		if _, err := body.Peek(queuedBodyBytesMin); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return u.queue.enter(ctx, &u.place)
+}
+
+type queuedDriver struct{ driver.StorageDriver }
+
+func (d queuedDriver) Writer(ctx context.Context, path string, isAppend bool) (driver.FileWriter, error) {
+	u, ok := ctx.Value(uploadKey{}).(*upload)
+	if !ok || u.place.lane == noLane {
+		return d.StorageDriver.Writer(ctx, path, isAppend)
+	}
+	if err := u.wait(ctx); err != nil {
+		return nil, err
+	}
+	writer, err := d.StorageDriver.Writer(ctx, path, isAppend)
+	if err != nil {
+		return nil, err
+	}
+	return queuedWriter{writer, u}, nil
+}
+
+type queuedWriter struct {
+	driver.FileWriter
+	upload *upload
+}
+
+// Close frees the place early, because the request may go on to copy the layer or to serve it.
+func (w queuedWriter) Close() error {
+	defer w.upload.queue.leave(&w.upload.place)
+	return w.FileWriter.Close()
+}
