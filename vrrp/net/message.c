@@ -146,6 +146,7 @@ static const struct wire_field lb_desired_state_fields[] = {
     WIRE_BOOL_FIELD(net_lb_desired_state, wants_measurements),
     ADDRESS_FIELDS(net_lb_desired_state, configured_address),
     WIRE_INT_FIELD(net_lb_desired_state, download_mib),
+    WIRE_BOOL_FIELD(net_lb_desired_state, queues_uploads),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -75,6 +75,7 @@ struct net_lb_desired_state {
     /* This node's address in regha.conf; its family is 0 if there is none for the VIPs' family. */
     struct address configured_address;
     uint32_t download_mib; /* See lb/capacity.h. With 0, the port has no limit. */
+    bool queues_uploads;   /* The server itself makes uploads wait for memory. */
 };
 
 struct net_lb_desired_states {

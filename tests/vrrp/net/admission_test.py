@@ -21,7 +21,7 @@ PORT, LOG = 7000, pathlib.Path("/run/stage/log")
 # By VIP: the addresses of this node, of another node and of a client.
 ADDRESSES = {"10.9.0.100": ("10.9.0.1", "10.9.0.2", "10.9.0.77"), "fd09::100": ("fd09::1", "fd09::2", "fd09::77")}
 UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
-UNIT_BASE_MIB, LIMIT = 128, 10
+UNIT_BASE_MIB, LIMIT, LIMIT_MIN = 128, 10, 8
 MESSAGE = bytes(200)
 CLIENT_HELLO, TLS_REQUEST = b"\x16\x03" + MESSAGE[2:], b"\x17\x03" + MESSAGE[2:]
 HTTP2_PING = bytes(39)
@@ -263,6 +263,31 @@ def full_node_serves_only_nodes_and_running_transfers(connections):
     exchange(late_client, connections.accept())
 
 
+def running_upload_costs_more_than_a_download(connections):
+    ((client, server),) = connections.open_idle(1).items()
+
+    def is_charged():
+        client.sendall(bytes(1 << 15))
+        server.recv(1 << 20)
+        return f">= {LIMIT_MIN - 1} " in nft("list chain inet regha_admit allowance")
+
+    expect("the lowest limit", is_charged)
+
+
+def queued_uploads_cost_nothing(connections):
+    clients = connections.open_idle(LIMIT // 2)
+    for client in clients:
+        client.sendall(bytes(1 << 14))
+
+    def are_listed():
+        listed = nft("list set inet regha_admit transfers_ipv4")
+        return all(f" . {client.getsockname()[1]} . " in listed for client in clients)
+
+    expect("the uploads to be let through", are_listed)
+    expect_allowance(LIMIT)
+    assert all(map(is_active_for_seconds, clients)), "the uploads were charged until their requests timed out"
+
+
 def prepare_host():
     run("ip", "address", "add", "fd09::1/64", "dev", "eth0", "nodad")
     for address in ("fd09::2/64 nodad", "fd09::77/64 nodad", "10.9.0.77/24"):
@@ -274,8 +299,9 @@ def prepare_host():
     (UNIT / "memory.max").write_text(f"{(UNIT_BASE_MIB + LIMIT) << 20}\n")
 
 
-def want(reghad, download_mib):
-    reghad.want(*(share_goal(vip, PORT, node, True, download_mib) for vip, (_, node, _) in ADDRESSES.items()))
+def want(reghad, download_mib, queues_uploads=False):
+    limit = download_mib, queues_uploads
+    reghad.want(*(share_goal(vip, PORT, node, True, *limit) for vip, (_, node, _) in ADDRESSES.items()))
     assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
 
 
@@ -300,6 +326,7 @@ def main():
         (ipv4, waiting_requests_precede_new_connections),
         (ipv4, full_node_serves_only_nodes_and_running_transfers),
         (ipv6, full_node_serves_only_nodes_and_running_transfers),
+        (ipv4, running_upload_costs_more_than_a_download),
     ):
         with Connections(net, listener, vip) as connections:
             case(connections)
@@ -308,8 +335,10 @@ def main():
         print(f"  ok   {vip}: {case.__name__}", flush=True)
     want(reghad, download_mib=0)
     expect("the table's removal", lambda: "regha_admit" not in nft("list tables"))
-    want(reghad, download_mib=1)
+    want(reghad, download_mib=1, queues_uploads=True)
     expect_allowance(LIMIT)
+    with Connections(net, listener, ipv4) as connections:
+        queued_uploads_cost_nothing(connections)
     net.kill(signal.SIGTERM)
     assert net.wait() == 0
 

@@ -85,6 +85,33 @@ static void transfer_ends_after_a_pause_that_fits_its_size(void **unused)
     assert_false(has_transfer(2000, 40000000, 5000, 0));
 }
 
+static void upload_is_charged_extra_until_its_response(void **unused)
+{
+    const struct memory_amount node = {2048, 1800};
+    struct tcp_statistics statistics = {.acked_bytes = 2000, .received_bytes = 40000000};
+
+    (void)unused;
+    assert_true(net_lb_capacity_is_upload(&statistics));
+    statistics.awaits_response = true;
+    assert_false(net_lb_capacity_is_upload(&statistics));
+    assert_false(net_lb_capacity_is_upload(&(struct tcp_statistics){.acked_bytes = 40000000}));
+    assert_int_equal(net_lb_capacity_charge_uploads(node, 14, 0).total_mib, 2048);
+    assert_int_equal(net_lb_capacity_charge_uploads(node, 14, 10).total_mib, 1628);
+    assert_int_equal(net_lb_capacity_charge_uploads(node, 14, 100).total_mib, 0);
+    assert_int_equal(net_lb_capacity_charge_uploads(node, 100, 10).total_mib, 2048);
+}
+
+static void only_an_unread_body_is_queued(void **unused)
+{
+    const struct tcp_statistics paused = {.idle_ms = 1000}, flowing = {.idle_ms = 10};
+
+    (void)unused;
+    assert_true(net_lb_capacity_is_queued(&paused, 0, 100000));
+    assert_false(net_lb_capacity_is_queued(&flowing, 0, 100000));
+    assert_false(net_lb_capacity_is_queued(&paused, 0, 2000));       /* It may start a download. */
+    assert_false(net_lb_capacity_is_queued(&paused, 50000, 100000)); /* A download has stalled. */
+}
+
 static void allowance_fills_but_never_exceeds_the_limit(void **unused)
 {
     (void)unused;
@@ -140,6 +167,8 @@ int main(void)
         cmocka_unit_test(small_requests_are_no_transfer),
         cmocka_unit_test(stalled_download_stays_a_transfer),
         cmocka_unit_test(transfer_ends_after_a_pause_that_fits_its_size),
+        cmocka_unit_test(upload_is_charged_extra_until_its_response),
+        cmocka_unit_test(only_an_unread_body_is_queued),
         cmocka_unit_test(allowance_fills_but_never_exceeds_the_limit),
         cmocka_unit_test(waiting_requests_reserve_the_free_places),
         cmocka_unit_test(allowance_is_renewed_long_before_it_runs_out),

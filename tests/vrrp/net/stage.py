@@ -191,13 +191,15 @@ def goal(name, addresses, hold=True, interface="eth0", vrid=51, repeat=5, refres
     return struct.pack("<BBH", GOAL, 5, len(body)) + body
 
 
-def share_goal(address, port, other, here, download_mib=0):
+def share_goal(address, port, other, here, download_mib=0, queues_uploads=False):
     """Two nodes are in the ring, and one of them serves: this one, or the one at `other`. The id is 4 or 6."""
     body = (struct.pack("<I", 6 if ":" in address else 4) + text("eth0") + struct.pack("<HB", port, 1) +
             address_bytes(address) + bytes([0, 0, 0, 0, 2]) + struct.pack("<I18sBBB", 1, b"", 10, 1, here) +
             struct.pack("<I18sBBB", 2, address_bytes(other), 10, 1, not here))
     if download_mib:
         body += struct.pack("<B4x4x18xI", 2, download_mib)  # no outliers, measurements or configured address
+    if queues_uploads:
+        body += b"\1"
     return struct.pack("<BBH", SHARE_GOAL, 1, len(body)) + body
 
 

@@ -28,21 +28,23 @@ static const struct net_nft_params nft_params = {
 
 struct busy_connections {
     const struct net_lb_admission *admission;
-    uint32_t transfer_count;
-    uint32_t request_count; /* Active connections without a listed transfer. */
+    uint32_t transfer_count; /* Without queued uploads, which are only listed. */
+    uint32_t upload_count;   /* The uploads among them that no server limits. */
+    uint32_t request_count;  /* Active connections without a listed transfer. */
     size_t listed_count;
     struct net_challenge_ack_connection transfers[LISTED_TRANSFERS_MAX];
 };
 
-static bool is_limited_port(const struct net_lb_admission *admission, uint16_t number)
+static const struct net_lb_desired_state *
+find_limited_port(const struct net_lb_admission *admission, uint16_t number)
 {
     for (size_t i = 0; i < admission->port_count; i++) {
         const struct net_lb_desired_state *port = &admission->port_bindings[i].desired_state;
 
         if (port->download_mib > 0 && port->port == number)
-            return true;
+            return port;
     }
-    return false;
+    return NULL;
 }
 
 static bool is_from_node_proxy(const struct net_socket *socket)
@@ -53,15 +55,8 @@ static bool is_from_node_proxy(const struct net_socket *socket)
     return strcmp(text, NODE_PROXY_ADDRESS) == 0;
 }
 
-static void count_transfer(void *owner, const struct net_socket *socket)
+static void list_transfer(struct busy_connections *busy, const struct net_socket *socket)
 {
-    struct busy_connections *busy = owner;
-
-    if (!is_limited_port(busy->admission, socket->local_port) ||
-        !net_lb_capacity_has_transfer(&socket->statistics, socket->unacked_bytes) ||
-        is_from_node_proxy(socket))
-        return;
-    busy->transfer_count++;
     if (busy->listed_count < LISTED_TRANSFERS_MAX)
         busy->transfers[busy->listed_count++] = (struct net_challenge_ack_connection){
             .target = socket->remote_address,
@@ -69,6 +64,25 @@ static void count_transfer(void *owner, const struct net_socket *socket)
             .target_port = socket->remote_port,
             .peer_port = socket->local_port,
         };
+}
+
+static void count_transfer(void *owner, const struct net_socket *socket)
+{
+    struct busy_connections *busy = owner;
+    const struct net_lb_desired_state *port =
+        find_limited_port(busy->admission, socket->local_port);
+    const struct tcp_statistics *statistics = &socket->statistics;
+
+    if (!port || is_from_node_proxy(socket))
+        return;
+    if (port->queues_uploads &&
+        net_lb_capacity_is_queued(statistics, socket->unacked_bytes, socket->unread_bytes)) {
+        list_transfer(busy, socket);
+    } else if (net_lb_capacity_has_transfer(statistics, socket->unacked_bytes)) {
+        list_transfer(busy, socket);
+        busy->transfer_count++;
+        busy->upload_count += !port->queues_uploads && net_lb_capacity_is_upload(statistics);
+    }
 }
 
 static void count_request(void *owner, const struct net_challenge_ack_connection *connection,
@@ -194,10 +208,15 @@ static int install_table(struct net_lb_admission *admission, struct monotime now
     return r;
 }
 
-static uint32_t compute_limit(const struct net_lb_admission *admission, uint32_t transfer_count)
+static uint32_t compute_limit(const struct net_lb_admission *admission,
+                              const struct busy_connections *busy)
 {
-    return net_lb_capacity_compute_limit(admission->node_memory, admission->unit_memory,
-                                         admission->download_mib, transfer_count);
+    const uint32_t download_mib = admission->download_mib;
+
+    return net_lb_capacity_compute_limit(
+        net_lb_capacity_charge_uploads(admission->node_memory, download_mib, busy->upload_count),
+        net_lb_capacity_charge_uploads(admission->unit_memory, download_mib, busy->upload_count),
+        download_mib, busy->transfer_count);
 }
 
 static int renew_allowance(struct net_lb_admission *admission, const struct busy_connections *busy,
@@ -264,7 +283,7 @@ static void handle_poll_timer(struct loop_timer *timer, struct monotime now)
          * A poll can only lower the limit. A new transfer takes time to show in the available
          * memory, and one that has ended or paused may not have freed any.
          */
-        admission->limit = MIN(admission->limit, compute_limit(admission, busy.transfer_count));
+        admission->limit = MIN(admission->limit, compute_limit(admission, &busy));
         r = renew_allowance(admission, &busy, now);
     }
     if (r < 0)
@@ -323,7 +342,7 @@ static int enforce_limit(struct net_lb_admission *admission, struct memory_amoun
     admission->node_memory = node_memory;
     admission->unit_memory = memory_read_units("", is_server_unit);
     admission->download_mib = find_largest_download_mib(admission);
-    admission->limit = compute_limit(admission, busy.transfer_count);
+    admission->limit = compute_limit(admission, &busy);
     return renew_allowance(admission, &busy, now);
 }
 

@@ -15,6 +15,12 @@
 #define TRANSFER_PAUSE_MAX_MS       5000U
 /* A running transfer can still grow by this fraction of its charge, because it leaves garbage. */
 #define TRANSFER_GROWTH_DIVISOR 8U
+/* A queued upload has filled the receive buffer, so its client has had to pause. */
+#define QUEUED_BYTES_MIN    8192U
+#define QUEUED_PAUSE_MIN_MS 500U
+/* With Garage's share, an upload takes about 24 MiB in Distribution 3, and 60 MiB in 2.8. */
+#define DOWNLOADS_PER_UPLOAD 4U
+#define UPLOAD_MIB_MAX       64U
 
 struct reserve {
     uint32_t base_mib;   /* What the programs need at rest. */
@@ -43,6 +49,30 @@ bool net_lb_capacity_has_transfer(const struct tcp_statistics *statistics, uint3
 
     return unacked_bytes >= STALLED_BYTES_MIN ||
            statistics->idle_ms < MIN(pause_ms, TRANSFER_PAUSE_MAX_MS);
+}
+
+bool net_lb_capacity_is_upload(const struct tcp_statistics *statistics)
+{
+    const bool has_responded = statistics->awaits_response;
+
+    return statistics->received_bytes > statistics->acked_bytes && !has_responded;
+}
+
+bool net_lb_capacity_is_queued(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
+                               uint32_t unread_bytes)
+{
+    return unacked_bytes == 0 && unread_bytes >= QUEUED_BYTES_MIN &&
+           statistics->idle_ms >= QUEUED_PAUSE_MIN_MS;
+}
+
+struct memory_amount net_lb_capacity_charge_uploads(struct memory_amount memory,
+                                                    uint32_t download_mib, uint32_t upload_count)
+{
+    const uint32_t upload_mib = MIN(DOWNLOADS_PER_UPLOAD * download_mib, UPLOAD_MIB_MAX);
+
+    memory.total_mib =
+        subtract(memory.total_mib, upload_count * subtract(upload_mib, download_mib));
+    return memory;
 }
 
 static uint32_t count_fitting_downloads(struct memory_amount memory, struct reserve reserve,

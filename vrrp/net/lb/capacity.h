@@ -7,6 +7,10 @@
  * transfer and each unanswered request is charged the memory of one download. Such a connection is
  * busy. An idle connection costs nothing. No charge depends on whether clients had to wait, so an
  * overload ends with its cause.
+ *
+ * An upload needs more memory than a download. regha's build of Distribution limits its uploads
+ * itself, and those in its queue cost nothing here. Another registry's uploads are charged extra,
+ * but only once they are recognized, which is too late for many that begin together.
  */
 #ifndef VRRP_NET_LB_CAPACITY_H
 #define VRRP_NET_LB_CAPACITY_H
@@ -19,6 +23,17 @@
 
 /* Whether a connection has a download or an upload, even a stalled one. */
 bool net_lb_capacity_has_transfer(const struct tcp_statistics *statistics, uint32_t unacked_bytes);
+
+/* Whether a transfer is an upload that has no response yet. */
+bool net_lb_capacity_is_upload(const struct tcp_statistics *statistics);
+
+/* Whether the server has stopped reading a request's body. */
+bool net_lb_capacity_is_queued(const struct tcp_statistics *statistics, uint32_t unacked_bytes,
+                               uint32_t unread_bytes);
+
+/* Returns the memory that remains after the extra charge for uploads. */
+struct memory_amount net_lb_capacity_charge_uploads(struct memory_amount memory,
+                                                    uint32_t download_mib, uint32_t upload_count);
 
 /* Returns the limit of busy connections. `unit` is the tightest limit of the servers' units. */
 uint32_t net_lb_capacity_compute_limit(struct memory_amount node, struct memory_amount unit,

@@ -6,7 +6,7 @@
  * recognizes them by their size, and has four sets of connections for each address family:
  *
  *     active     from a SYN or a request until shortly after the response. The kernel keeps it.
- *     transfers  downloads and uploads, including stalled ones. lb/admission lists them.
+ *     transfers  downloads and uploads, even stalled or queued ones. lb/admission lists them.
  *     waiting    the recently dropped requests that have not passed, with their sequence numbers
  *     handshakes from a TLS ClientHello until the first request
  *

@@ -75,6 +75,7 @@ static void handle_socket(const struct sock_diag_query *sock_diag_query, struct 
         .local_address = read_address(diag_message->idiag_family, diag_message->id.idiag_src),
         .remote_address = read_address(diag_message->idiag_family, diag_message->id.idiag_dst),
         .unacked_bytes = diag_message->idiag_wqueue,
+        .unread_bytes = diag_message->idiag_rqueue,
         .retransmits = diag_message->idiag_retrans,
         .statistics = read_statistics(message),
         .remote_port = ntohs(diag_message->id.idiag_dport),

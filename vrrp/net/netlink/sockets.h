@@ -22,6 +22,7 @@ struct net_socket {
     uint16_t remote_port;
     uint16_t local_port;
     uint32_t unacked_bytes;           /* Bytes written but not acknowledged; a FIN counts as one. */
+    uint32_t unread_bytes;            /* Bytes received but not read by the owner. */
     uint8_t retransmits;              /* Consecutive retransmissions or window probes. */
     struct tcp_statistics statistics; /* Zero unless they were requested. */
     uid_t uid;
