@@ -7,7 +7,7 @@
  *
  * The kernel also queues up to 4 MiB for a reader that has paused. That takes memory for each slow
  * download, and is read in vain if the reader closes. TCP_NOTSENT_LOWAT limits that queue, but not
- * the data in flight.
+ * the data in flight. regha-proxy.service preloads the library for this option too.
  *
  * Accepted sockets inherit the options from the listener. Garage also works without this library,
  * such as after regha's removal.
