@@ -16,6 +16,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->is_applicable = is_applicable;
     state->streak_length = state->consecutive_config_errors = state->consecutive_pull_errors = 0;
     state->lost_write_count = 0;
+    state->has_refused_write = false;
     state->pull_error = PROBE_PULL_ERROR_NONE;
     state->streak_outcome = PROBE_OUTCOME_UNKNOWN;
     state->outcome = PROBE_OUTCOME_UNKNOWN;
@@ -123,6 +124,14 @@ static void record_pull_error(struct probe_state *state, const struct probe_verd
             : PROBE_PULL_ERROR_NONE;
 }
 
+static void record_write_refusal(struct probe_state *state, const struct probe_verdict *verdict)
+{
+    if (verdict->write_access == PROBE_STORAGE_ACCESS_FAILS && !verdict->is_write_throttled)
+        state->has_refused_write = true;
+    else if (verdict->outcome == PROBE_OUTCOME_SUCCESS && state->health == PROBE_HEALTH_UP)
+        state->has_refused_write = false;
+}
+
 static void record_success(struct probe_state *state, struct monotime started_at,
                            struct monotime ended_at)
 {
@@ -202,6 +211,7 @@ bool probe_health_record_attempt(struct probe_state *state, const struct probe_v
     else
         record_failure(state, started_at, ended_at);
     record_pull_error(state, verdict);
+    record_write_refusal(state, verdict);
     return state->health != old_health;
 }
 

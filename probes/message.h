@@ -202,6 +202,8 @@ struct probe_state {
     enum probe_storage_access read_access, write_access;
     /* When `read_access` last changed; meaningless while it is UNKNOWN. */
     struct monotime read_access_changed_at;
+    /* The storage has refused a write, other than for its load, and the probe has not recovered. */
+    bool has_refused_write;
     /* The last failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     bool is_quota_reached; /* s3 probes: the last failure was a write that a quota refused. */

@@ -159,6 +159,7 @@ struct probe_verdict {
     char minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES];
     /* Whether the storage could be read and written; UNKNOWN if this attempt did not test that. */
     enum probe_storage_access read_access, write_access;
+    bool is_write_throttled;
     /* The failure was caused by a lack of space in the registry's bucket or directory. */
     bool is_storage_full;
     bool is_quota_reached;

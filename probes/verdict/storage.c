@@ -212,6 +212,7 @@ static bool evaluate_s3_write(const struct probe_observation *observation,
     verdict->is_storage_full =
         observation->params->registry_config_path[0] != '\0' && is_storage_full(reply);
     verdict->is_quota_reached = get_limit(reply) == S3_RESPONSE_QUOTA_REACHED;
+    verdict->is_write_throttled = get_limit(reply) == S3_RESPONSE_THROTTLED;
     return true;
 }
 

@@ -316,8 +316,8 @@ static void add_storage_probe(struct collected_failover_inputs *collected_failov
  * even if reads still work. Reads and writes are then added as separate entries.
  *
  * Writes that the storage refuses because it is full are not counted. They would make the
- * registries read-only, which would also block the clients' deletions. Neither are writes
- * that only time out, because clients wait longer than the probe.
+ * registries read-only, which would also block the clients' deletions. Neither are timeouts and
+ * throttling, which load alone can cause: clients wait longer than the probe, and retry.
  */
 static void gather_storage_probe(const struct core *core,
                                  struct collected_failover_inputs *collected_failover_inputs,
@@ -333,11 +333,9 @@ static void gather_storage_probe(const struct core *core,
                           &cluster_probe);
         return;
     }
-    const bool are_writes_only_slow =
-        state->reason == PROBE_REASON_TIMEOUT && state->write_access != PROBE_STORAGE_ACCESS_FAILS;
+    const bool is_unwritable = state->has_refused_write && !state->is_storage_full;
     add_storage_probe(collected_failover_inputs, state->params.name,
-                      state->is_storage_full || are_writes_only_slow ? 0 : STORAGE_OPERATION_WRITE,
-                      &cluster_probe);
+                      is_unwritable ? STORAGE_OPERATION_WRITE : 0, &cluster_probe);
     cluster_probe.health = PROBE_HEALTH_DOWN;
     cluster_probe.changed_at = cluster_probe.failing_since = state->read_access_changed_at;
     if (state->read_access == PROBE_STORAGE_ACCESS_WORKS) {

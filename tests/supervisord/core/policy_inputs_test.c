@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
+#include "probes/health.h"
 #include "supervisord/core/inputs/policy_inputs.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -80,6 +81,7 @@ static void gather(const struct row *row, struct world_fixture *fixture,
     bucket->params.bucket.write_key[0] = row->writes ? 'w' : '\0';
     bucket->health = row->health;
     bucket->read_access = row->readable;
+    bucket->has_refused_write = row->writes && row->health == PROBE_HEALTH_DOWN;
     policy_inputs_gather(&core, &fixture->routers[0], fixture->now, got);
 }
 
@@ -117,20 +119,67 @@ static void test_full_storage_is_not_write_inputs(void **unused)
     assert_int_equal(got.inputs.storage_probes[3].operation_mask, STORAGE_OPERATION_READ);
 }
 
-static void test_slow_writes_count_only_after_a_refused_one(void **unused)
+/*
+ * S: success. T: the read times out. W: the write times out. I: the write is interrupted.
+ * B: the write is throttled. R: the write is refused.
+ */
+static struct probe_verdict make_verdict(char letter)
+{
+    struct probe_verdict verdict = {.outcome = PROBE_OUTCOME_FAILURE,
+                                    .reason = PROBE_REASON_TIMEOUT,
+                                    .read_access = PROBE_STORAGE_ACCESS_WORKS};
+
+    if (letter == 'S') {
+        verdict.outcome = PROBE_OUTCOME_SUCCESS;
+        verdict.reason = PROBE_REASON_NONE;
+        verdict.write_access = PROBE_STORAGE_ACCESS_WORKS;
+    } else if (letter == 'T') {
+        verdict.read_access = PROBE_STORAGE_ACCESS_FAILS;
+    } else if (letter == 'W' || letter == 'I') {
+        verdict.outcome = PROBE_OUTCOME_UNKNOWN;
+        verdict.reason = letter == 'I' ? PROBE_REASON_CONNECTION_RESET : PROBE_REASON_TIMEOUT;
+    } else {
+        verdict.reason = PROBE_REASON_BAD_STATUS;
+        verdict.write_access = PROBE_STORAGE_ACCESS_FAILS;
+        verdict.is_write_throttled = letter == 'B';
+    }
+    return verdict;
+}
+
+/* `outages` has an x for each attempt after which the storage must count as unwritable. */
+static void expect_write_outages(const char *attempts, const char *outages)
 {
     struct world_fixture fixture;
     struct collected_failover_inputs got;
+    const struct storage_probe_status *writes = &got.inputs.storage_probes[2];
 
-    (void)unused;
     world_fixture_init(&fixture);
+    gather(&rows[0], &fixture, &got);
+    const struct core core = {.world = fixture.world};
     struct probe_state *bucket = &fixture.probes.states[fixture.probes.count - 1];
-    bucket->reason = PROBE_REASON_TIMEOUT;
-    gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[2].operation_mask, 0);
-    bucket->write_access = PROBE_STORAGE_ACCESS_FAILS;
-    gather(&rows[1], &fixture, &got);
-    assert_int_equal(got.inputs.storage_probes[2].operation_mask, STORAGE_OPERATION_WRITE);
+    bucket->params.rise = 2;
+    bucket->params.fall = 3;
+    for (size_t i = 0; attempts[i] != '\0'; i++) {
+        const struct probe_verdict verdict = make_verdict(attempts[i]);
+
+        (void)probe_health_record_attempt(bucket, &verdict, fixture.now, fixture.now);
+        policy_inputs_gather(&core, &fixture.routers[0], fixture.now, &got);
+        const bool is_outage = (writes->operation_mask & STORAGE_OPERATION_WRITE) &&
+                               writes->cluster_wide_state.health == PROBE_HEALTH_DOWN;
+        if (is_outage != (outages[i] == 'x'))
+            fail_msg("%s: attempt %zu", attempts, i + 1);
+    }
+}
+
+static void test_slow_writes_count_only_after_a_refused_one(void **unused)
+{
+    (void)unused;
+    expect_write_outages("STTTWWSS", "--------");
+    expect_write_outages("STTTI", "-----");
+    expect_write_outages("SBBBBSS", "-------");
+    expect_write_outages("SRSTTTWS", "--------");
+    expect_write_outages("SRRRWSRSSTTT", "---xxxxx----");
+    expect_write_outages("STTTRW", "----xx");
 }
 
 /* A registry counts as recovered once it has served for some time without a failure. */
