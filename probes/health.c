@@ -28,6 +28,7 @@ void probe_health_reset(struct probe_state *state, bool is_applicable, struct mo
     state->client_view = (struct probe_client_view){.is_open = false};
     state->has_offline_storage_nodes = false;
     state->storage_test_skipped = state->are_credentials_rejected = false;
+    state->has_token_server_failed = false;
     state->image_presence = PROBE_IMAGE_UNKNOWN;
     state->image_missing_since = (struct monotime){0};
     state->failure_origin = PROBE_FAILURE_ORIGIN_UNKNOWN;
@@ -106,6 +107,7 @@ static void store_attempt_result(struct probe_state *state, const struct probe_v
         return;
     state->mount = verdict->mount;
     state->storage_test_skipped = verdict->storage_test_skipped;
+    state->has_token_server_failed = verdict->has_token_server_failed;
     state->are_credentials_rejected = verdict->are_credentials_rejected;
     state->write_quorum = verdict->write_quorum;
     state->read_quorum = verdict->read_quorum;

@@ -157,6 +157,7 @@ struct probe_state {
      * The probe could not authenticate to the registry, so it did not test the registry's storage.
      */
     bool storage_test_skipped;
+    bool has_token_server_failed;  /* No response or status 5xx, so the login may be valid. */
     bool are_credentials_rejected; /* The registry did not accept the probe's credentials. */
     /* Registry and http probes: expiry of the server's certificate as Unix time; 0 if unknown. */
     int64_t certificate_expiry_s;

@@ -153,6 +153,7 @@ struct probe_verdict {
     /* A server responded, so `storage_test_skipped` and the MinIO values below are valid. */
     bool server_responded;
     bool storage_test_skipped;
+    bool has_token_server_failed;
     bool are_credentials_rejected;
     unsigned next_step; /* Step to run next, if the verdict is not final yet. */
     int write_quorum, read_quorum, healing_drive_count;

@@ -316,9 +316,11 @@ static bool evaluate_token_response(const struct probe_observation *observation,
      * TLS errors and rejected credentials at the token server are not recorded as pull errors,
      * because clients have their own CAs and passwords.
      */
-    if (observation->params->test_image_pull && observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
+    verdict->has_token_server_failed =
+        observation->transfer != PROBE_TRANSFER_TLS_ERROR &&
         observation->transfer != PROBE_TRANSFER_LOCAL_ERROR &&
-        (observation->transfer != PROBE_TRANSFER_DONE || status >= 500))
+        (observation->transfer != PROBE_TRANSFER_DONE || status >= 500);
+    if (observation->params->test_image_pull && verdict->has_token_server_failed)
         verdict->pull_error = PROBE_PULL_ERROR_TOKEN_SERVER;
     else if (observation->transfer != PROBE_TRANSFER_TIMEOUT &&
              http->token_state != PROBE_HTTP_TOKEN_NONE)

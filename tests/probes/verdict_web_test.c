@@ -264,6 +264,8 @@ static const struct verdict_case s3_cases[] = {
      "HTTP/1.1 503 Slow Down\n" S3_ERROR_BODY("SlowDownWrite"), FAILURE, STATUS,
      "read 404 in 1 ms (NoSuchKey), but write 503 in 2 ms, SlowDownWrite: not enough drives to write",
      0, YES, NO, false},
+    {"write throttled", WRITE, 0, AFTER_READ, "HTTP/1.1 429 No\n", FAILURE, STATUS,
+     "read 404 in 1 ms (NoSuchKey), but write 429 in 2 ms", 0, YES, NO, false},
     {"may not write", WRITE, 0, AFTER_READ, "HTTP/1.1 403 No\n" S3_ERROR_BODY("AccessDenied"),
      UNKNOWN, DENIED,
      "read 404 in 1 ms (NoSuchKey), but write 403 in 2 ms, AccessDenied: the key lacks permission",
@@ -708,6 +710,11 @@ static void check_case(const struct verdict_case *row, const struct probe_params
                  (int)got.read_access, (int)got.write_access, got.text);
     if (strcmp(got.text, row->text) != 0)
         fail_msg("%s: %s", row->description, got.text);
+    assert_int_equal(got.is_write_throttled, strstr(row->text, "but write 429") != NULL);
+    if (strstr(row->text, "token server timed out"))
+        assert_true(got.has_token_server_failed);
+    if (strstr(row->text, "credentials"))
+        assert_false(got.has_token_server_failed);
 }
 
 #define CHECK_CASES(rows, params)                                                                  \

@@ -182,6 +182,21 @@ static void report_failed_probe(struct health_report *report, const struct probe
         report_probe_down(report, probe, duration.text);
 }
 
+static void report_skipped_storage_test(struct health_report *report,
+                                        const struct probe_state *probe)
+{
+    if (!probe->has_token_server_failed)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_PROBE_LOGIN_MISSING,
+            "probe \"%s\" cannot check the storage, because the registry requires a login that "
+            "the probe lacks (%s)",
+            probe->params.name, probe->text);
+    else if (probe->health == PROBE_HEALTH_UP && probe->pull_error == PROBE_PULL_ERROR_NONE)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PROBE_INCONCLUSIVE,
+                                "probe \"%s\" cannot check the storage: %s", probe->params.name,
+                                probe->text);
+}
+
 static void check_probe_health(struct health_report *report, const struct probe_state *probe)
 {
     /*
@@ -217,11 +232,7 @@ static void check_probe_health(struct health_report *report, const struct probe_
                                 "probe \"%s\" is inconclusive: %s", probe->params.name,
                                 probe->text);
     if (probe->storage_test_skipped && probe->health != PROBE_HEALTH_NOT_APPLICABLE)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_PROBE_LOGIN_MISSING,
-            "probe \"%s\" cannot check the storage, because the registry requires a login that "
-            "the probe lacks (%s)",
-            probe->params.name, probe->text);
+        report_skipped_storage_test(report, probe);
 }
 
 void health_registry_report_probe_issues(struct health_report *report)

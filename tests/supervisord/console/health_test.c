@@ -394,6 +394,18 @@ static void test_down_if_no_node_can_read_storage(void **state)
     expect_issue(1, "probe \"minio-read\" (type s3, scope shared) has been down");
 }
 
+static void test_slow_token_server_is_no_missing_login(void **state)
+{
+    struct probe_state *ready = &fixture.probes.states[3];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    ready->storage_test_skipped = true;
+    expect_issue(0, "[probe-login-missing]");
+    ready->has_token_server_failed = true;
+    expect_issue(0, "[probe-inconclusive]");
+}
+
 static void test_slow_registry_is_not_down(void **state)
 {
     struct probe_state *storage = &fixture.probes.states[2], *ready = &fixture.probes.states[3];
@@ -958,6 +970,7 @@ int main(void)
         cmocka_unit_test(test_cache_exit_hints_at_upstream),
         cmocka_unit_test(test_reports_ineligible_router),
         cmocka_unit_test(test_down_if_readiness_probe_fails),
+        cmocka_unit_test(test_slow_token_server_is_no_missing_login),
         cmocka_unit_test(test_slow_registry_is_not_down),
         cmocka_unit_test(test_second_timeout_of_a_slow_registry_is_no_read_failure),
         cmocka_unit_test(test_transfers_show_that_a_registry_is_only_busy),
