@@ -5,7 +5,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   commands/line settings/derive/endpoint_rule settings/model/requirements
   console/health/cause core/state/push_activity settings/model/cluster_state settings/model/protection
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
-  distribution/registry_version tools/admin/proxy/tar tools/setup/registry/choice
+  distribution/registry_version tools/admin/proxy/tar tools/setup/registry/choice policy/oom/oom
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover
   policy/storage_policy policy/warm_up policy/operator policy/lb/lb policy/lb/evidence policy/lb/outlier
   policy/free_space policy/gc_lease policy/hook_state policy/nfs_policy policy/outdated settings/check/check

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "base/os/memory.h"
 
 /*
  * Retries for reading the exit status of an adopted process. The status is available once its
@@ -68,7 +69,7 @@ classify_exit(const struct registry_exec_backend *exec,
      * killer sent it. The kernel increments the count before it sends the signal.
      */
     if (exit_info->was_signaled && exit_info->status_or_signal == SIGKILL && !exec->sigkill_sent &&
-        registry_cgroup_read_host_oom_kills() != exec->oom_kills_baseline)
+        memory_count_oom_kills("") != exec->oom_kills_baseline)
         result.cause = REGISTRY_EXIT_OOM;
     return result;
 }
@@ -162,7 +163,7 @@ static int watch_process(struct registry_exec_backend *exec)
     exec->sigkill_sent = false;
     exec->exec_failure.cause = REGISTRY_EXIT_CAUSE_NONE;
     exec->reap_attempts = 0;
-    exec->oom_kills_baseline = exec->oom_kills_latest = registry_cgroup_read_host_oom_kills();
+    exec->oom_kills_baseline = exec->oom_kills_latest = memory_count_oom_kills("");
     exec->pidfd_io.fd = exec->process.pidfd;
     return loop_io_start(exec->loop, &exec->pidfd_io, LOOP_READ);
 }
@@ -248,7 +249,7 @@ void registry_exec_backend_sample_oom_kills(struct registry_exec_backend *exec)
     if (exec->process.pid == 0)
         return;
     exec->oom_kills_baseline = exec->oom_kills_latest;
-    exec->oom_kills_latest = registry_cgroup_read_host_oom_kills();
+    exec->oom_kills_latest = memory_count_oom_kills("");
 }
 
 void registry_exec_backend_detach(struct registry_exec_backend *exec)

@@ -98,16 +98,3 @@ void registry_cgroup_remove(const char *path)
     if (path[0] != '\0')
         (void)rmdir(path);
 }
-
-uint64_t registry_cgroup_read_host_oom_kills(void)
-{
-    char line[LINE_BYTES];
-    unsigned long long count = 0;
-
-    CLEANUP(cleanup_fclose)
-    FILE *file = fopen("/proc/vmstat", "re");
-    while (file != NULL && fgets(line, sizeof(line), file) != NULL)
-        if (sscanf(line, "oom_kill %llu", &count) == 1)
-            return count;
-    return 0;
-}

@@ -46,7 +46,4 @@ bool registry_cgroup_kill(const char *path);
 /* Removes the cgroup if it is empty. */
 void registry_cgroup_remove(const char *path);
 
-/* Returns the number of OOM kills on this host since boot. */
-uint64_t registry_cgroup_read_host_oom_kills(void);
-
 #endif

@@ -125,3 +125,15 @@ enum store_kind store_kind_recognize(const char *server_header, const char *body
     }
     return STORE_KIND_AUTO;
 }
+
+bool store_kind_is_unit(const char *unit_name)
+{
+    for (unsigned kind = 0; kind < STORE_KIND_COUNT; kind++) {
+        const char *const *units = store_kind_get(kind)->units;
+
+        for (size_t i = 0; i < STORE_KIND_UNITS_MAX && units[i]; i++)
+            if (strcmp(unit_name, units[i]) == 0)
+                return true;
+    }
+    return false;
+}

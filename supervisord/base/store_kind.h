@@ -106,4 +106,7 @@ const struct store_kind_info *store_kind_get(enum store_kind kind);
  */
 enum store_kind store_kind_recognize(const char *server_header, const char *body);
 
+/* Whether this is a usual systemd unit of any product. */
+bool store_kind_is_unit(const char *unit_name);
+
 #endif

@@ -24,6 +24,7 @@
 #include "supervisord/core/host_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/name_watch.h"
+#include "supervisord/core/inputs/oom_watch.h"
 #include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/inputs/replica_watch.h"
 #include "supervisord/core/inputs/space_watch.h"
@@ -334,6 +335,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     requirements_report_load(&core->world.requirements);
     host_watch_poll_edits(core, now);
     name_watch_poll(core, now);
+    oom_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);
     core_renewal_poll(core, now);
     gc_coordinator_run_periodic_checks(core, now);
@@ -590,6 +592,7 @@ void core_close(struct core *core)
     loop_timer_cancel(core->loop, &core->readiness_poll_timer);
     host_watch_fini(core);
     name_watch_fini(core);
+    oom_watch_fini(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundle_replication_free(core->bundles);
     breakers_free(core);

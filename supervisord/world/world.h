@@ -18,6 +18,7 @@
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/policy/backup/schedule.h"
 #include "supervisord/policy/breaker.h"
+#include "supervisord/policy/oom/oom.h"
 #include "supervisord/policy/operator.h"
 #include "supervisord/settings/backup_report.h"
 #include "supervisord/settings/managed_store.h"
@@ -276,6 +277,7 @@ struct world {
     int64_t started_wall_ns, wall_ns;
     struct world_process processes[WORLD_PROCESS_COUNT];
     struct node_programs replaced_programs;
+    struct oom_history oom;
     size_t router_count;
     struct world_router **routers; /* One per address family of each configured virtual router. */
     size_t registry_count;

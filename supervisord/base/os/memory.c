@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/strbuf.h"
 
@@ -111,9 +112,10 @@ int memory_read(const char *root, struct memory_amount *ret_amount)
 }
 
 struct unit_search {
-    const struct cgroup_version *version;
     memory_unit_filter *is_selected;
-    struct memory_amount amount;
+    /* Gets the cgroup of each selected unit, and of each slice that contains one. */
+    void (*visit)(void *owner, const char *path);
+    void *owner;
 };
 
 static bool is_slice(const char *name)
@@ -124,7 +126,7 @@ static bool is_slice(const char *name)
 }
 
 /* Returns whether the slice contains a selected unit. */
-static bool search_slice(struct unit_search *search, const char *slice_path, unsigned depth)
+static bool search_slice(const struct unit_search *search, const char *slice_path, unsigned depth)
 {
     DIR *directory = depth <= SLICE_DEPTH_MAX ? opendir(slice_path) : NULL;
     char path[PATH_MAX];
@@ -137,7 +139,7 @@ static bool search_slice(struct unit_search *search, const char *slice_path, uns
             continue;
         if (is_slice(entry->d_name) ? search_slice(search, path, depth + 1)
                                     : search->is_selected(entry->d_name)) {
-            apply_cgroup_limits(search->version, path, &search->amount);
+            search->visit(search->owner, path);
             has_unit = true;
         }
     }
@@ -145,15 +147,69 @@ static bool search_slice(struct unit_search *search, const char *slice_path, uns
     return has_unit;
 }
 
+struct unit_limits {
+    const struct cgroup_version *version;
+    struct memory_amount amount;
+};
+
+static void apply_unit_limits(void *owner, const char *path)
+{
+    struct unit_limits *limits = owner;
+
+    apply_cgroup_limits(limits->version, path, &limits->amount);
+}
+
 struct memory_amount memory_read_units(const char *root, memory_unit_filter *is_selected)
 {
-    struct unit_search search = {.is_selected = is_selected, .amount = MEMORY_UNLIMITED};
+    struct unit_limits limits = {.amount = MEMORY_UNLIMITED};
+    const struct unit_search search = {is_selected, apply_unit_limits, &limits};
     char path[PATH_MAX];
 
     for (size_t i = 0; i < ARRAY_SIZE(cgroup_versions); i++) {
-        search.version = &cgroup_versions[i];
-        if (join_path(path, root, search.version->mount_point))
+        limits.version = &cgroup_versions[i];
+        if (join_path(path, root, limits.version->mount_point))
             (void)search_slice(&search, path, 0);
     }
-    return search.amount;
+    return limits.amount;
+}
+
+static FILE *open_file(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    return join_path(path, directory, name) ? fopen(path, "re") : NULL;
+}
+
+static void list_processes(void *owner, const char *path)
+{
+    const struct memory_process_visitor *visitor = owner;
+    CLEANUP(cleanup_fclose) FILE *file = open_file(path, "cgroup.procs");
+
+    for (int pid; file && fscanf(file, "%d", &pid) == 1;)
+        visitor->on_process(visitor->owner, strrchr(path, '/') + 1, pid);
+}
+
+void memory_list_unit_processes(const char *root, memory_unit_filter *is_selected,
+                                struct memory_process_visitor visitor)
+{
+    /* With cgroup v1, systemd tracks the processes in a hierarchy of its own. */
+    static const char *const mount_points[] = {"sys/fs/cgroup", "sys/fs/cgroup/systemd"};
+    const struct unit_search search = {is_selected, list_processes, &visitor};
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < ARRAY_SIZE(mount_points); i++)
+        if (join_path(path, root, mount_points[i]))
+            (void)search_slice(&search, path, 0);
+}
+
+uint64_t memory_count_oom_kills(const char *root)
+{
+    CLEANUP(cleanup_fclose) FILE *file = open_file(root, "proc/vmstat");
+    unsigned long long count;
+    char line[256];
+
+    while (file && fgets(line, sizeof(line), file))
+        if (sscanf(line, "oom_kill %llu", &count) == 1)
+            return count;
+    return 0;
 }

@@ -27,4 +27,15 @@ typedef bool memory_unit_filter(const char *unit_name);
  */
 struct memory_amount memory_read_units(const char *root, memory_unit_filter *is_selected);
 
+struct memory_process_visitor {
+    void (*on_process)(void *owner, const char *unit_name, int pid);
+    void *owner;
+};
+
+void memory_list_unit_processes(const char *root, memory_unit_filter *is_selected,
+                                struct memory_process_visitor visitor);
+
+/* Returns the OOM kills on this host since boot, including those for a cgroup's limit; or 0. */
+uint64_t memory_count_oom_kills(const char *root);
+
 #endif

@@ -24,6 +24,8 @@
          "journalctl -u {name}, then run systemctl restart {name}")                                \
     CODE(PROCESS_RESTARTED, "process-restarted",                                                   \
          "journalctl -u {name}; report a crash with the output of reghactl dump support")          \
+    CODE(PROCESS_OOM_KILLED, "process-oom-killed",                                                 \
+         "journalctl -k -g oom, then add memory or raise the unit's MemoryMax=")                   \
     CODE(RESTART_NEEDED, "restart-needed", "update all nodes, then run reghactl node restart")     \
     CODE(NODE_ADDRESS_MISSING, "node-address-missing",                                             \
          "ip address, then restore the node's address or correct \"nodes\" in regha.conf")         \

@@ -20,6 +20,8 @@
 
 /* Time after startup during which unreachable peers are not reported. */
 #define PEER_STARTUP_GRACE_NS (10 * NS_PER_S)
+
+#define OOM_KILL_NOTICE_NS (24 * 3600 * NS_PER_S)
 /* Clock skew between nodes is reported from this value on; less is harmless. */
 #define CLOCK_SKEW_NOTICE_THRESHOLD_NS (30 * NS_PER_S)
 /*
@@ -329,6 +331,23 @@ static void check_replaced_programs(struct health_report *report)
                                 names);
 }
 
+static void check_oom_kills(struct health_report *report)
+{
+    const struct oom_history *history = &report->world->oom;
+    char age_text[DISPLAY_DURATION_TEXT_BYTES];
+
+    for (size_t i = 0; i < history->victim_count; i++) {
+        const struct oom_victim *victim = &history->victims[i];
+        const int64_t age_ns = monotime_since(victim->killed_at, report->now);
+
+        health_report_set_current_object(report, "process", victim->name);
+        if (age_ns < OOM_KILL_NOTICE_NS)
+            health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PROCESS_OOM_KILLED,
+                                    "the kernel killed a process of %s for lack of memory %s ago",
+                                    victim->name, display_format_duration(age_ns, age_text));
+    }
+}
+
 static void check_client_filters(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
@@ -548,6 +567,7 @@ static void run_all_health_checks(struct health_report *report)
     health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);
+    check_oom_kills(report);
     check_client_filters(report);
     health_proxy_report_issues(report);
     check_replaced_programs(report);

@@ -153,6 +153,8 @@ struct core {
     char looked_up_name[PROBE_HOST_BYTES];
     struct child_job edit_scan; /* Looks for edits that were not applied. */
     struct monotime next_edit_scan_at;
+    struct oom_sample oom_sample;
+    bool has_oom_sample;
     bool has_loaded_edits; /* The operator has reloaded such edits. */
     /* Called after a settings change, to reopen listening sockets whose address has changed. */
     void (*on_settings_changed)(void *owner);

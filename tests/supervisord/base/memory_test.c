@@ -142,6 +142,30 @@ static void incomplete_meminfo_is_an_error(void **root)
     assert_int_equal(memory_read(*root, &amount), -EPROTO);
 }
 
+static void add_pid(void *sum, const char *unit_name, int pid)
+{
+    assert_string_equal(unit_name, "garage.service");
+    *(int *)sum += pid;
+}
+
+static void processes_are_listed_in_both_cgroup_versions(void **root)
+{
+    int sum = 0;
+
+    write_file(*root, SLICE "other.service/cgroup.procs", "4000\n");
+    write_file(*root, SLICE "store.slice/garage.service/cgroup.procs", "1\n20\n");
+    write_file(*root, "sys/fs/cgroup/systemd/system.slice/garage.service/cgroup.procs", "300\n");
+    memory_list_unit_processes(*root, is_garage, (struct memory_process_visitor){add_pid, &sum});
+    assert_int_equal(sum, 321);
+}
+
+static void oom_kills_are_counted(void **root)
+{
+    assert_int_equal(memory_count_oom_kills(*root), 0);
+    write_file(*root, "proc/vmstat", "drop_slab 1\noom_kill 7\n");
+    assert_int_equal(memory_count_oom_kills(*root), 7);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create_root, remove_root)
 
 int main(void)
@@ -151,6 +175,8 @@ int main(void)
         TEST(zfs_cache_does_not_raise_a_containers_limit),
         TEST(tightest_limit_of_a_unit_and_its_slices_applies),
         TEST(unit_limit_is_read_from_cgroup_version_1),
+        TEST(processes_are_listed_in_both_cgroup_versions),
+        TEST(oom_kills_are_counted),
         TEST(incomplete_meminfo_is_an_error),
     };
 

@@ -77,6 +77,9 @@ static bool inject_node_fault(int code)
     case HEALTH_CODE_PROCESS_RESTARTED:
         world->processes[WORLD_PROCESS_NET].restart_count = 1;
         return true;
+    case HEALTH_CODE_PROCESS_OOM_KILLED:
+        world->oom = (struct oom_history){.victim_count = 1, .victims = {{"reghad", fixture.now}}};
+        return true;
     case HEALTH_CODE_RESTART_NEEDED:
         SET_TEXT(world->replaced_programs.names, "garage");
         return true;

@@ -313,14 +313,7 @@ static bool is_server_unit(const char *name)
 {
     static const char registry_prefix[] = "regha-registry@";
 
-    for (unsigned kind = 0; kind < STORE_KIND_COUNT; kind++) {
-        const char *const *units = store_kind_get(kind)->units;
-
-        for (size_t i = 0; i < STORE_KIND_UNITS_MAX && units[i]; i++)
-            if (strcmp(name, units[i]) == 0)
-                return true;
-    }
-    return strncmp(name, registry_prefix, strlen(registry_prefix)) == 0;
+    return store_kind_is_unit(name) || strncmp(name, registry_prefix, strlen(registry_prefix)) == 0;
 }
 
 static int enforce_limit(struct net_lb_admission *admission, struct memory_amount node_memory,
