@@ -591,11 +591,7 @@ static void restart_registry(struct agreement *agreement, struct monotime now)
                                         registry->settings.params.name, "", "restarted"};
 
     agreement->state.last_restart_version = *active_version;
-    if (bundle_shared_is_in_force(agreement->replication))
-        registry->restart_hold =
-            (struct world_restart_hold){WORLD_RESTART_HOLD_BEFORE_RESTART, now, 0};
-    else
-        registry->restart_serial++;
+    world_plan_registry_restart(registry, now);
     journal_add(agreement->replication->world, now, &entry,
                 "the running configuration %.12s is replaced by generation %llu (digest %.12s)",
                 registry->status.running_config_digest,

@@ -241,7 +241,10 @@ int core_operator_restart_registry(struct core *core, const char *name, struct e
     if (!registry)
         return err_set(err, ENOENT, "there is no registry \"%s\"", name);
     journal_add(&core->world, monotime_now(), &entry, "an operator requested the restart");
-    registry->restart_serial++;
+    if (registry->status.pid != 0)
+        world_plan_registry_restart(registry, monotime_now());
+    else
+        registry->restart_serial++;
     core->needs_reconcile = true;
     return 0;
 }

@@ -367,7 +367,12 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
     journal_add(&core->world, now, &entry, "restarted: %s",
                 is_readonly_for_gc ? "read-only mode for garbage collection" : inputs_text);
     registry->readonly_switch_pid = registry->status.pid;
-    registry->restart_serial++;
+    /* Pushes must end at once if the storage cannot keep them. */
+    if (readonly &&
+        (is_readonly_for_gc || verdict->is_readonly || registry->space.decision.refuses_pushes))
+        registry->restart_serial++;
+    else
+        world_plan_registry_restart(registry, now);
 }
 
 /*
@@ -667,7 +672,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
     registry->is_upload_purging_disabled =
         run_policy_must_disable_upload_purge(registry->settings.mode, is_active);
     if (run_policy_needs_restart_for_upload_purge(&purging_inputs, now, &next_check_at)) {
-        registry->restart_serial++;
+        world_plan_registry_restart(registry, now);
         registry->purge_switch_restart_at = now;
         journal_add(&core->world, now, &entry, "%s now purges abandoned uploads",
                     is_active ? "the registry on this node" : "the registry on another node");

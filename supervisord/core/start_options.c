@@ -80,10 +80,6 @@ void start_options_restart_if_outdated(struct core *core, struct world_registry 
         return;
     }
     registry->outdated_options_pid = registry->status.pid;
-    if (is_cache_option_outdated(registry) && !registry->must_stop_using_cache)
-        registry->restart_serial++;
-    else
-        registry->restart_hold =
-            (struct world_restart_hold){WORLD_RESTART_HOLD_BEFORE_RESTART, now, 0};
+    world_plan_registry_restart(registry, now);
     journal_add(&core->world, now, &entry, "restarted %s", purpose);
 }

@@ -95,12 +95,13 @@ struct world_shared_config {
     bool is_installed, is_stable, is_on_trial, has_majority;
 };
 
-/* The SYN hold around a restart with a new bundle; see core/handover/restart_hold.h. */
+/* The SYN hold around a planned restart; see core/handover/restart_hold.h. */
 struct world_restart_hold {
     enum {
         WORLD_RESTART_HOLD_NONE,
         WORLD_RESTART_HOLD_BEFORE_RESTART,
         WORLD_RESTART_HOLD_UNTIL_READY,
+        WORLD_RESTART_HOLD_PROXY_ONLY, /* The start is slow, so only nginx keeps waiting. */
     } phase;
     struct monotime started_at;
     int64_t former_pid;

@@ -167,3 +167,10 @@ struct world_registry *world_find_default_registry(const struct world *world)
     }
     return found;
 }
+
+void world_plan_registry_restart(struct world_registry *registry, struct monotime now)
+{
+    if (registry->restart_hold.phase != WORLD_RESTART_HOLD_BEFORE_RESTART)
+        registry->restart_hold = (struct world_restart_hold){
+            .phase = WORLD_RESTART_HOLD_BEFORE_RESTART, .started_at = now};
+}

@@ -6,10 +6,12 @@ The web interface is Joxit's if REGHA_JOXIT names its source directory.
 
 import contextlib
 import functools
+import itertools
 import re
 import shutil
 import ssl
 import subprocess
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -161,6 +163,46 @@ def test_download_is_admitted_once(cluster):
         wait_for("the stalled download", has_listed_download, 60, 0.1)
         assert "5000" not in listed_ports()
         assert response.read() == image.blobs[-1]
+
+
+def test_planned_restarts_fail_no_request(cluster):
+    has_ended, failures, numbers = threading.Event(), [], itertools.count()
+
+    def push():
+        tag = f"v{next(numbers)}"
+        cluster.client.push("restarts", tag, make_image(tag))
+
+    def pull():
+        cluster.client.pull("public/tool", "latest")
+
+    def request_late():
+        """nginx has accepted the connection before the hold, and gets the request during the restart."""
+        with contextlib.closing(Command(cluster.client, "public/tool")) as command:
+            time.sleep(0.5)
+            command.request("HEAD", "manifests/latest", 200)
+
+    def repeat(transfer):
+        count = 0
+        while not has_ended.wait(0.05):
+            count += 1
+            try:
+                transfer()
+            except REQUEST_ERRORS as error:
+                failures.append(f"{time.strftime('%T')} {transfer.__name__}: {error!r}")
+        return count
+
+    transfers = [push, push, pull, pull] + [request_late] * 4
+    with ThreadPoolExecutor(len(transfers)) as pool:
+        results = pool.map(repeat, transfers)
+        try:
+            for node in itertools.islice(itertools.cycle(cluster.members), 25):
+                node.shell("sleep 2; reghactl -t 90s registry restart")  # The pause lets held clients return.
+        finally:
+            has_ended.set()
+    counts = list(results)
+    assert not failures, "\n".join(failures)
+    assert min(counts) > 1
+    return f"{sum(counts[:2])} pushes, {sum(counts[2:4])} pulls and {sum(counts[4:])} late requests"
 
 
 def test_renewal_reaches_every_nginx(cluster):

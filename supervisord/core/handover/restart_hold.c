@@ -9,6 +9,8 @@
 #define RESTART_DELAY_MAX_NS NS_PER_S
 /* Clients repeat a SYN after 1, 3 and 7 s. A registry that does not start must not block them. */
 #define HOLD_MAX_NS (2500 * NS_PER_MS)
+/* A request that nginx has accepted cannot go to another node, and would get status 502. */
+#define PROXY_HOLD_MAX_NS (10 * NS_PER_S)
 
 static void update_registry(struct core *core, struct world_registry *registry, struct monotime now)
 {
@@ -17,16 +19,20 @@ static void update_registry(struct core *core, struct world_registry *registry, 
     const bool is_confirmed = core->syn_hold.status.is_installed &&
                               core->syn_hold.answered_request_sent_at.ns >= hold->started_at.ns;
     const int64_t pid = registry->status.pid;
+    const bool is_ready = pid != 0 && pid != hold->former_pid && registry->ready_pid == pid;
 
-    if (hold->phase == WORLD_RESTART_HOLD_BEFORE_RESTART &&
-        elapsed_ns >= (is_confirmed ? RESTART_DELAY_NS : RESTART_DELAY_MAX_NS)) {
+    if (hold->phase == WORLD_RESTART_HOLD_NONE)
+        return;
+    if (hold->phase == WORLD_RESTART_HOLD_BEFORE_RESTART) {
+        if (elapsed_ns < (is_confirmed ? RESTART_DELAY_NS : RESTART_DELAY_MAX_NS))
+            return;
         hold->phase = WORLD_RESTART_HOLD_UNTIL_READY;
         hold->former_pid = pid;
         registry->restart_serial++;
-    } else if (hold->phase == WORLD_RESTART_HOLD_UNTIL_READY &&
-               (elapsed_ns >= HOLD_MAX_NS ||
-                (pid != 0 && pid != hold->former_pid && registry->ready_pid == pid))) {
+    } else if (is_ready || elapsed_ns >= PROXY_HOLD_MAX_NS) {
         hold->phase = WORLD_RESTART_HOLD_NONE;
+    } else if (elapsed_ns >= HOLD_MAX_NS) {
+        hold->phase = WORLD_RESTART_HOLD_PROXY_ONLY;
     }
 }
 

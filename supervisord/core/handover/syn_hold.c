@@ -65,14 +65,19 @@ static bool should_drop_syns_for_handover(const struct world_router *router)
                                              handover->phase == HANDOVER_RELEASING_VIPS);
 }
 
+static void add_endpoint(struct net_syn_hold_desired_state *desired_state,
+                         const struct address *address, uint16_t port)
+{
+    if (desired_state->endpoint_count < NET_SYN_HOLD_ENDPOINTS_MAX && port != 0)
+        desired_state->endpoints[desired_state->endpoint_count++] =
+            (struct net_syn_hold_endpoint){*address, port};
+}
+
 static void add_endpoints(struct net_syn_hold_desired_state *desired_state,
                           const struct vrrp_params *params, uint16_t port)
 {
-    for (size_t i = 0; i < params->address_count &&
-                       desired_state->endpoint_count < NET_SYN_HOLD_ENDPOINTS_MAX && port != 0;
-         i++)
-        desired_state->endpoints[desired_state->endpoint_count++] =
-            (struct net_syn_hold_endpoint){params->addresses[i], port};
+    for (size_t i = 0; i < params->address_count; i++)
+        add_endpoint(desired_state, &params->addresses[i], port);
 }
 
 static void add_registry_endpoints(struct net_syn_hold_desired_state *desired_state,
@@ -88,6 +93,12 @@ static void add_endpoints_of_restarting_registry(const struct world *world,
                                                  const struct world_registry *registry,
                                                  struct net_syn_hold_desired_state *desired_state)
 {
+    struct address proxy_target;
+
+    if (registry->settings.has_node_proxy && address_parse(NODE_PROXY_ADDRESS, &proxy_target) == 0)
+        add_endpoint(desired_state, &proxy_target, parse_listen_port(&registry->settings));
+    if (registry->restart_hold.phase == WORLD_RESTART_HOLD_PROXY_ONLY)
+        return;
     for (size_t i = 0; i < world->router_count; i++)
         if (is_registry_bound_to_router(registry, world->routers[i]) &&
             !should_drop_syns_for_handover(world->routers[i]))

@@ -441,6 +441,17 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     await_generation(fixture, 2);
 }
 
+/* Completes a planned restart, as core/handover/restart_hold would. */
+static uint32_t count_restarts(struct fixture *fixture, int node)
+{
+    struct world_registry *registry = &fixture->nodes[node].world_registry;
+
+    if (registry->restart_hold.phase == WORLD_RESTART_HOLD_BEFORE_RESTART)
+        registry->restart_serial++;
+    registry->restart_hold.phase = WORLD_RESTART_HOLD_NONE;
+    return registry->restart_serial;
+}
+
 /*
  * The registry also restarts for a bundle that it was restarted for before, if another bundle was
  * current in between.
@@ -448,22 +459,21 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
 static void running_registry_restarts_once_per_generation(void **state)
 {
     struct fixture *fixture = *state;
-    const uint32_t *serial = &fixture->nodes[0].world_registry.restart_serial;
 
     publish_first_generation(fixture);
     run_current(fixture, 7);
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    assert_int_equal(*serial, 1);
+    assert_int_equal(count_restarts(fixture, 0), 1);
     evaluate_node(fixture, 0, monotime_now());
-    assert_int_equal(*serial, 1);
+    assert_int_equal(count_restarts(fixture, 0), 1);
     fixture->nodes[0].world_registry.status.pid = 0; /* Another node is Active. */
     publish_previous(fixture, 1, 3);
-    assert_int_equal(*serial, 1);
+    assert_int_equal(count_restarts(fixture, 0), 1);
     run_current(fixture, 8);
     publish_previous(fixture, 2, 4);
-    assert_int_equal(*serial, 2);
+    assert_int_equal(count_restarts(fixture, 0), 2);
 }
 
 /* In active-active mode the registries must not all restart at once. */
@@ -482,14 +492,14 @@ static void active_active_registries_restart_one_by_one(void **state)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
     await_trial(fixture, BUNDLE_CONFIG_TRIAL_IN_PROGRESS);
-    assert_int_equal(fixture->nodes[0].world_registry.restart_serial, 1);
-    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
+    assert_int_equal(count_restarts(fixture, 0), 1);
+    assert_int_equal(count_restarts(fixture, 1), 0);
     assert_non_null(strstr(bundle_status(fixture, 1)->replication_issue, "waits for its turn"));
     /* The first node gets time to prove that its registry serves. */
     evaluate_node(fixture, 1, monotime_add(monotime_now(), TIMEOUT_NS));
-    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 0);
+    assert_int_equal(count_restarts(fixture, 1), 0);
     evaluate_node(fixture, 1, monotime_add(monotime_now(), 2 * TIMEOUT_NS));
-    assert_int_equal(fixture->nodes[1].world_registry.restart_serial, 1);
+    assert_int_equal(count_restarts(fixture, 1), 1);
 }
 
 /* Pauses or resumes n1, the node responsible for automatic publishing. */
@@ -501,7 +511,6 @@ static void set_first_node_paused(struct fixture *fixture, bool is_paused)
 static void pause_blocks_automatic_publish_and_restart(void **state)
 {
     struct fixture *fixture = *state;
-    const uint32_t *serial = &fixture->nodes[0].world_registry.restart_serial;
     struct err err;
 
     publish_first_generation(fixture);
@@ -521,12 +530,12 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     assert_true(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
     await_generation(fixture, 2);
     assert_false(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
-    assert_int_equal(*serial, 0);
+    assert_int_equal(count_restarts(fixture, 0), 0);
     assert_non_null(
         strstr(bundle_status(fixture, 0)->replication_issue, "restart after reghactl resume"));
     set_first_node_paused(fixture, false);
     evaluate_node(fixture, 0, monotime_now());
-    assert_int_equal(*serial, 1);
+    assert_int_equal(count_restarts(fixture, 0), 1);
     assert_string_equal(bundle_status(fixture, 0)->replication_issue, "");
 }
 

@@ -179,7 +179,7 @@ static void test_denial_names_required_group(void **state)
     expect("reload", WORLD_COMMAND_DENIED,
            "permission denied: \"reload\" is restricted to root; uid 1000 has only "
            "level operator\n");
-    assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_serial, 0);
+    assert_int_equal(core_fixture.reloads + (int)fixture->registries[0].restart_hold.phase, 0);
 }
 
 /*
@@ -364,7 +364,7 @@ static void test_only_registry_or_router_needs_no_name(void **state)
     assert_int_equal(core_fixture.handovers, 1);
     expect("bundle rollback 5", COMMAND_RESULT_PENDING, "");
     expect("registry restart", COMMAND_RESULT_PENDING, "");
-    assert_int_equal(fixture->registries[0].restart_serial, 1);
+    assert_int_equal(fixture->registries[0].restart_hold.phase, WORLD_RESTART_HOLD_BEFORE_RESTART);
     world->registry_count = 0;
     expect("registry stop", WORLD_COMMAND_USAGE_ERROR,
            "specify the name of a registry; see reghactl show registries\n");
@@ -418,7 +418,7 @@ static void test_registry_command_checks_preconditions(void **state)
     world->processes[WORLD_PROCESS_LAUNCHER].is_connected = false;
     expect("registry registry restart", WORLD_COMMAND_PRECONDITION_UNMET,
            "regha-launcher is not running; see journalctl -u regha-launcher\n");
-    assert_int_equal(registry->restart_serial, 0);
+    assert_int_equal(registry->restart_hold.phase, WORLD_RESTART_HOLD_NONE);
 }
 
 static void test_registry_restart_waits_until_ready(void **state)
@@ -427,7 +427,7 @@ static void test_registry_restart_waits_until_ready(void **state)
 
     (void)state;
     expect("registry registry restart", COMMAND_RESULT_PENDING, "");
-    assert_int_equal(registry->restart_serial, 1);
+    assert_int_equal(registry->restart_hold.phase, WORLD_RESTART_HOLD_BEFORE_RESTART);
     expect(NULL, COMMAND_RESULT_PENDING, "");
     registry->status.started_ns = fixture->now.ns;
     registry->status.pid = 4300;

@@ -397,7 +397,9 @@ static void readonly_switch_restarts_registry_once(void **state)
     assert_int_equal(fixture->registry.restart_serial, 1);
     fixture->router.eligibility_history.is_readonly = false;
     reconcile_run(&fixture->core, monotime_now());
-    /* Another restart makes it writable again. */
+    /* Another restart makes it writable again. It is planned, so it waits for the SYN hold. */
+    assert_int_equal(fixture->registry.restart_serial, 1);
+    reconcile_run(&fixture->core, monotime_add(monotime_now(), NS_PER_S));
     assert_int_equal(fixture->registry.restart_serial, 2);
 }
 

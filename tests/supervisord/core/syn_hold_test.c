@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
+#include "supervisord/core/handover/restart_hold.h"
 #include "supervisord/core/handover/syn_hold.h"
 #include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
@@ -121,11 +122,46 @@ static void desired_states_of_different_routers_differ(void **state)
     assert_false(syn_hold_requests_have_same_endpoints(&one, &other));
 }
 
+static size_t count_held_endpoints(struct core *core, int64_t now_s)
+{
+    struct net_syn_hold_desired_state desired_state;
+
+    restart_hold_update(core, (struct monotime){now_s * NS_PER_S});
+    syn_hold_collect_endpoints(&core->world, &desired_state);
+    return desired_state.endpoint_count;
+}
+
+/* The five endpoints are two ports at two VIPs, and the address that nginx connects to. */
+static void node_proxy_waits_longer_for_a_restart_than_new_clients(void **state)
+{
+    struct fixture fixture;
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    fixture_init(&fixture);
+    struct core core = {.world = fixture.world};
+    registry->settings.has_node_proxy = true;
+    registry->ready_pid = registry->status.pid = 7;
+    world_plan_registry_restart(registry, (struct monotime){0});
+    assert_int_equal(count_held_endpoints(&core, 0), 5);
+    assert_int_equal(registry->restart_serial, 0);
+    assert_int_equal(count_held_endpoints(&core, 1), 5);
+    assert_int_equal(count_held_endpoints(&core, 3), 1);
+    assert_int_equal(count_held_endpoints(&core, 10), 0);
+    assert_int_equal(registry->restart_serial, 1);
+
+    world_plan_registry_restart(registry, (struct monotime){20 * NS_PER_S});
+    assert_int_equal(count_held_endpoints(&core, 21), 5);
+    registry->ready_pid = registry->status.pid = 8;
+    assert_int_equal(count_held_endpoints(&core, 22), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(holds_both_families_during_handover),
         cmocka_unit_test(desired_states_of_different_routers_differ),
+        cmocka_unit_test(node_proxy_waits_longer_for_a_restart_than_new_clients),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
