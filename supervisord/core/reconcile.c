@@ -644,7 +644,7 @@ static void update_registry_should_run(struct core *core, struct world_registry 
 
 /*
  * Ensures that only the Active node's registry purges stale uploads. Changing this setting needs a
- * registry restart, which happens some time after a failover.
+ * registry restart, which happens some time after a failover unless gc is scheduled.
  */
 static void update_upload_purging(struct core *core, struct world_registry *registry,
                                   struct monotime now)
@@ -665,6 +665,7 @@ static void update_upload_purging(struct core *core, struct world_registry *regi
         .is_slow = hang_get_report(&registry->hang, now) != HANG_REPORT_NONE,
         .has_active_transfers = lb_ports_have_recent_traffic(&core->world, registry, now),
         .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
+        .is_gc_scheduled = world_is_gc_scheduled(registry),
         .router_state_since = monotime_max(last_restart_at, router_state_since),
     };
     struct monotime next_check_at;

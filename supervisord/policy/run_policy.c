@@ -67,7 +67,7 @@ bool run_policy_needs_restart_for_upload_purge(const struct run_policy_upload_pu
 
     *ret_next_check = MONOTIME_NEVER;
     if (inputs->mode != RUN_MODE_ACTIVE_ACTIVE || !inputs->is_running ||
-        !inputs->restarts_gracefully || inputs->is_paused ||
+        !inputs->restarts_gracefully || inputs->is_paused || inputs->is_gc_scheduled ||
         inputs->is_upload_purge_disabled ==
             run_policy_must_disable_upload_purge(inputs->mode, inputs->is_active))
         return false;

@@ -104,6 +104,7 @@ struct run_policy_upload_purge_inputs {
     bool is_paused; /* An operator has paused automatic decisions on this node. */
     struct monotime router_state_since; /* When the router entered its current state. */
     bool is_slow; /* The registry's probe times out, so a new process would be slow to start. */
+    bool is_gc_scheduled; /* Each collection removes stale uploads, so no registry has to. */
 };
 
 /*

@@ -168,6 +168,12 @@ struct world_registry *world_find_default_registry(const struct world *world)
     return found;
 }
 
+bool world_is_gc_scheduled(const struct world_registry *registry)
+{
+    return registry->settings.gc.interval_ns > 0 &&
+           !settings_cache_is_managed(&registry->settings.cache);
+}
+
 void world_plan_registry_restart(struct world_registry *registry, struct monotime now)
 {
     if (registry->restart_hold.phase != WORLD_RESTART_HOLD_BEFORE_RESTART)

@@ -383,6 +383,9 @@ bool world_has_bad_registry_config(const struct world_registry *registry);
 /* Returns the only registry, or the only one that is no cache, or NULL. */
 struct world_registry *world_find_default_registry(const struct world *world);
 
+/* The schedule of a managed cache only checks its size. */
+bool world_is_gc_scheduled(const struct world_registry *registry);
+
 /* Requests the restart of a registry that may be serving clients; see core/handover/restart_hold.h. */
 void world_plan_registry_restart(struct world_registry *registry, struct monotime now);
 

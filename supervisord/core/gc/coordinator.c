@@ -552,8 +552,7 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     struct world *world = &core->world;
     struct world_gc *gc = &registry->gc;
     const struct gc_schedule_inputs inputs = {
-        .is_enabled = registry->settings.gc.interval_ns > 0 &&
-                      !settings_cache_is_managed(&registry->settings.cache),
+        .is_enabled = world_is_gc_scheduled(registry),
         .is_scheduled_time = gc->next_run_wall_ns != 0 && world->wall_ns >= gc->next_run_wall_ns,
         .is_active = registry->tracked_router &&
                      registry->tracked_router->group_leader->status.state == VRRP_ACTIVE,
