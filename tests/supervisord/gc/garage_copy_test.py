@@ -15,9 +15,8 @@ import re
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
-import engines
 import garage
-from garage_trio import GarageTrio
+from garage_trio import GarageTrio, Upload
 from machine import wait_for
 from real import Registry, S3Bucket, send
 
@@ -32,10 +31,6 @@ def read_metric(node, name):
     return sum(map(float, re.findall(rf"^{name}\S* (\S+)$", text, re.M)))
 
 
-def find_element(text, name):
-    return re.search(f"<{name}>(.*?)</{name}>", text)[1].replace("&quot;", "").strip('"')
-
-
 def put_source(node, size=SOURCE_BYTES, headers=None):
     key, data = os.urandom(8).hex(), os.urandom(size)
     node.request("PUT", key, body=data, headers=headers)
@@ -47,29 +42,6 @@ def encryption_headers(prefix="x-amz"):
     values = {"key": key, "key-md5": hashlib.md5(key).digest()}
     values = {name: base64.b64encode(value).decode() for name, value in values.items()} | {"algorithm": "AES256"}
     return {f"{prefix}-server-side-encryption-customer-{name}": value for name, value in values.items()}
-
-
-class Upload:
-    def __init__(self, node, headers=None):
-        self.node, self.key, self.etags = node, os.urandom(8).hex(), []
-        answer = node.request("POST", self.key, {"uploads": ""}, headers=headers)
-        self.query = {"uploadId": find_element(answer, "UploadId")}
-
-    def copy_part(self, source, begin, end, headers=None):
-        """Returns whether the server has acknowledged the part."""
-        fields = {"x-amz-copy-source": f"/{garage.BUCKET}/{source}", **(headers or {})}
-        fields["x-amz-copy-source-range"] = f"bytes={begin}-{end - 1}"
-        query = self.query | {"partNumber": len(self.etags) + 1}
-        response = self.node.try_request("PUT", self.key, query, headers=fields)
-        if response.status == 200:
-            self.etags.append(find_element(response.body.decode(), "ETag"))
-        return response.status == 200
-
-    def complete(self, node):
-        part = "<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>"
-        parts = "".join(itertools.starmap(part.format, enumerate(self.etags, 1)))
-        body = f"<CompleteMultipartUpload>{parts}</CompleteMultipartUpload>".encode()
-        return node.try_request("POST", self.key, self.query, body).status == 200
 
 
 def copy_range(trio, begin, end, is_encrypted=False, upload_headers=None):
@@ -159,12 +131,7 @@ def free_unused_blocks(trio):
     for node in trio.nodes:
         wait_for("all deletions", lambda: read_metric(node, "table_insert_queue_length") == 0, 300)
 
-    engines.unpack("libfaketime", "faketime")
-    library = next(engines.UNPACKED.glob("usr/lib/*/faketime/libfaketimeMT.so.1"))
-    for node in trio.nodes:
-        preload = f"{node.environment['LD_PRELOAD']} {library}"
-        node.environment = {"LD_PRELOAD": preload, "FAKETIME": "+14m", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-    trio.restart([node.program for node in trio.nodes])
+    trio.restart_with_clock("+14m")
     for node in trio.nodes:
         node.run("worker", "set", "resync-tranquility", "0").check_returncode()
         node.run("repair", "--yes", "blocks").check_returncode()
@@ -176,11 +143,6 @@ def free_unused_blocks(trio):
     assert not any(file.exists() for file in files)
 
 
-def edit_settings(trio, old, new):
-    for node in trio.nodes:
-        node.config.write_text(node.config.read_text().replace(old, new))
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=pathlib.Path, help="regha's build directory")
@@ -190,10 +152,10 @@ def main():
     preloaded = (options.build / "lib/garage-nodelay.so").resolve(strict=True)
     with GarageTrio() as trio:
         trio.create(other, {"RUST_LOG": "garage=warn", "LD_PRELOAD": preloaded})
-        edit_settings(trio, '"10MiB"', str(BLOCK_BYTES))
+        trio.edit_settings('"10MiB"', str(BLOCK_BYTES))
         trio.restart([patched, other, other])
         assert copy_range(trio, 0, BLOCK_BYTES), "the ETag has changed without the setting"
-        edit_settings(trio, "[s3_api]\n", f"[s3_api]\n{SETTING}")
+        trio.edit_settings("[s3_api]\n", f"[s3_api]\n{SETTING}")
         for programs in [patched, other, other], [patched] * 3:
             trio.restart(programs)
             check_that_only_whole_blocks_stay_unread(trio)

@@ -59,6 +59,22 @@ def send(port, method, target, body=None, headers=None):
         connection.close()
 
 
+def sign(server, method, path, query, headers):
+    """The target and the headers of an S3 request."""
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    scope, path = f"{now[:8]}/{server.region}/s3/aws4_request", urllib.parse.quote(path)
+    query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
+    headers = dict(sorted({"host": f"127.0.0.1:{server.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now,
+                           **{name.lower(): value for name, value in (headers or {}).items()}}.items()))
+    canonical = "\n".join((method, path, query, *(f"{name}:{value}" for name, value in headers.items()), "", ";".join(headers),
+                           "UNSIGNED-PAYLOAD"))
+    signature = f"AWS4{server.secret_key}".encode()
+    for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"):
+        signature = hmac.digest(signature, part.encode(), "sha256")
+    headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={server.access_key}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}"
+    return f"{path}?{query}" if query else path, headers
+
+
 class Server:
     def __init__(self):
         self.port = garage.reserve_port()
@@ -106,18 +122,8 @@ class Minio(Server):
 
     def request(self, method, path, query=None, body=b"", headers=None):
         """Signed with Signature Version 4. `path` is /BUCKET[/KEY], not percent-encoded."""
-        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        scope, path = f"{now[:8]}/{self.region}/s3/aws4_request", urllib.parse.quote(path)
-        query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
-        headers = dict(sorted({"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now,
-                               **{name.lower(): value for name, value in (headers or {}).items()}}.items()))
-        canonical = "\n".join((method, path, query, *(f"{name}:{value}" for name, value in headers.items()), "", ";".join(headers),
-                               "UNSIGNED-PAYLOAD"))
-        signature = f"AWS4{self.secret_key}".encode()
-        for part in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"):
-            signature = hmac.digest(signature, part.encode(), "sha256")
-        headers["authorization"] = f"AWS4-HMAC-SHA256 Credential={self.access_key}/{scope}, SignedHeaders={';'.join(headers)}, Signature={signature.hex()}"
-        return send(self.port, method, f"{path}?{query}" if query else path, body, headers)
+        target, headers = sign(self, method, path, query, headers)
+        return send(self.port, method, target, body, headers)
 
     def bucket(self, versioning=None, root=""):
         """A new, empty bucket. `versioning` is "Enabled" or "Suspended"; `root` is the registry's rootdirectory."""
