@@ -8,6 +8,7 @@ import http.client
 import json
 import random
 import re
+import select
 import ssl
 import urllib.parse
 
@@ -29,6 +30,10 @@ class ContentError(Exception):
     """The bytes do not match their digest."""
 
 
+class HungUp(ConnectionAbortedError):
+    """The client has cancelled its command."""
+
+
 REQUEST_ERRORS = (OSError, http.client.HTTPException, StatusError)
 
 
@@ -48,7 +53,7 @@ class Image:
         return digest(self.manifest)
 
 
-def make_image(seed, layer_bytes=LAYER_BYTES):
+def make_image(seed, layer_bytes=LAYER_BYTES, annotations=None):
     """An image with one layer of its own, on one of a few base layers."""
     generator = random.Random(seed)
     config = json.dumps({"architecture": "amd64", "os": "linux", "author": seed}).encode()
@@ -60,6 +65,8 @@ def make_image(seed, layer_bytes=LAYER_BYTES):
         "config": descriptor("application/vnd.oci.image.config.v1+json", config),
         "layers": [descriptor("application/vnd.oci.image.layer.v1.tar", layer) for layer in layers],
     }
+    if annotations:
+        manifest["annotations"] = annotations
     return Image(MANIFEST_TYPE, json.dumps(manifest).encode(), blobs=(config, *layers))
 
 
@@ -84,6 +91,7 @@ class RegistryClient:
     timeout_s: float = 60
     source: str = ""
     reuses_connection: bool = True
+    hang_up: tuple = ()  # A pattern for "METHOD PATH", and the seconds for which such a request waits for its answer.
 
     def using(self, **changes):
         return dataclasses.replace(self, **changes)
@@ -159,6 +167,10 @@ class Command:
     def _exchange(self, method, path, body, media_type):
         self._reconnect_if_closed()
         self._connection.request(method, path, body, self._headers | {"Content-Type": media_type})
+        if self._client.hang_up and "Authorization" in self._headers:
+            pattern, delay_s = self._client.hang_up
+            if re.match(pattern, f"{method} {path}") and not select.select([self._connection.sock], [], [], delay_s)[0]:
+                raise HungUp(f"{method} {path[:70]}")
         response = self._connection.getresponse()
         response.body = response.read()
         return response

@@ -2,10 +2,11 @@
 """The clients of the whole-system test. Each is a generator that does one operation per step."""
 
 import collections
+import concurrent.futures
 import contextlib
 import itertools
 
-from registry_client import REQUEST_ERRORS, ContentError, StatusError, digest, make_image, make_index
+from registry_client import REQUEST_ERRORS, ContentError, HungUp, StatusError, digest, make_image, make_index
 from system.history import CORRUPT, USER_EXISTS
 from system.model import RETAINED_PREFIX
 
@@ -14,6 +15,7 @@ PASSWORD = "password-of-every-user"
 LOGIN_ADDRESS = "10.0.0.201"  # The issuer limits failed logins by address.
 VERSIONS = ("1", "1.2", "1.2.1", "1.2.10", "2", "2-dev")  # Most are a prefix of another.
 IDLE_CONNECTION_COUNT, RECYCLED_IMAGE_COUNT = 30, 3
+PUSH_STEPS = ("POST", "PUT .*/blobs/", "PUT .*/manifests/")
 
 
 class Clients:
@@ -96,6 +98,35 @@ class Clients:
             elif is_deleted(digest(waiting[0].blobs[-1])):
                 self.push("recycle", key, waiting.popleft())
             yield
+
+    def _cancel(self, generator, pattern, write, command):
+        """`write` is the name, the key and the value. A write without an answer may take effect or not."""
+        client = self.client.using(hang_up=(pattern, 0.3 * generator.random() ** 3))
+        with self._request("write", *write):
+            try:
+                command(client)
+            except HungUp:
+                with self.history.record("hang-up", *write):
+                    raise
+
+    def _cancel_push(self, generator, key, image, mount_from=None):
+        pattern, name = ("POST", "cancelled-mount") if mount_from else (generator.choice(PUSH_STEPS), "cancelled-push")
+        arguments = (*key.split(":"), image, mount_from)
+        self._cancel(generator, pattern, (name, key, image.digest), lambda client: client.push(*arguments))
+
+    def canceller(self, generator):
+        """Hangs up in a push and a mount beside a client with the same image, and then in the copy's deletion."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            for number in itertools.count():
+                original, copy = f"base/cancelled:{number:05}", f"release/cancelled:{number:05}"
+                image = make_image(original, annotations={"padding": "x" * generator.choice((0, 3072))})
+                for name, key, mount_from in ("push", original, None), ("mount", copy, "base/cancelled"):
+                    second_client = pool.submit(self.push, name, key, image, mount_from)
+                    self._cancel_push(generator, key, image, mount_from)
+                    yield second_client.result()
+                write, target = ("cancelled-delete", copy), ("release/cancelled", image.digest)
+                self._cancel(generator, "DELETE", write, lambda client: client.delete(*target))
+                yield self.pull(original)
 
     def idler(self):
         """Like containerd, it keeps each connection open after a small request."""

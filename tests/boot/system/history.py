@@ -6,6 +6,7 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     kind      name                       key          value
     write     push, delete, user-add...  register     the new value
     refusal   delete, undelete           register     a write that certainly had no effect
+    hang-up   cancelled-push...          register     a write whose client did not wait for the answer
     read      pull, probe, login, final  register     the value that the client saw
     read      snapshot                   register     the value in a snapshot, with the times of its command
     list      list                       repository   its tags

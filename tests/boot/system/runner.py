@@ -57,6 +57,7 @@ class Runner:
             (self.clients.writer(random.Random(f"{self.seed} api"), "api"), self.pause_s),
             (self.clients.reader(random.Random(self.seed)), self.pause_s / 2),
             (self.clients.recycler(monitors.make_deletion_check(self.cluster)), self.pause_s),
+            (self.clients.canceller(random.Random(f"{self.seed} cancel")), 2 * self.pause_s),
             (self.clients.idler(), 1),
             (self.clients.prober(), 0.7),
             (self.clients.prober(), 1),
