@@ -16,7 +16,8 @@ MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_roo
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
-             ("tests/lab/kit", "import ceph; ceph.find()"))
+             ("tests/lab/kit", "import ceph; ceph.find()"),
+             ("tests/lab/kit:tests/supervisord/gc", "import garage_trio; garage_trio.find_faketime()"))
 
 
 def run_all(summary, statements):

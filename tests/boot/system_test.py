@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+import garage
 from run import BUILD, ROOT, say
 from system import backups, checker, report
 from system.model import RETAINED_PREFIX
@@ -75,7 +76,7 @@ def test_power_off_of_the_active_node(cluster):
     succeeded = {command.name for command in runner.history.select("command") if not command.error}
     assert succeeded >= {"user-add", "user-remove", "gc", "backup"}
     assert any(read.value for read in runner.history.select("read", "snapshot"))
-    assert runner.history.select("hang-up"), "no client has cancelled a request"
+    assert runner.history.select("hang-up") or not garage.survives_cancellation(), "no client has cancelled a request"
     expired = report.expired_tags(runner.history)
     assert expired, "retention has removed nothing"
     return f"{pushed_count(runner.history)} images pushed, {len(expired)} expired"

@@ -8,6 +8,7 @@ import re
 import threading
 import time
 
+import garage
 from nspawn_machine import MachineError, run, wait_for
 from registry_client import make_image
 from run import say
@@ -51,13 +52,14 @@ class Runner:
 
     def _load(self):
         cache_readers = [(self.cache.reader(self.history, random.Random(self.seed)), 3)] if self.cache else []
+        canceller = (self.clients.canceller(random.Random(f"{self.seed} cancel")), 2 * self.pause_s)
         return self._in_background(
             *cache_readers,
             (self.clients.writer(random.Random(f"{self.seed} web"), "web"), self.pause_s),
             (self.clients.writer(random.Random(f"{self.seed} api"), "api"), self.pause_s),
             (self.clients.reader(random.Random(self.seed)), self.pause_s / 2),
             (self.clients.recycler(monitors.make_deletion_check(self.cluster)), self.pause_s),
-            (self.clients.canceller(random.Random(f"{self.seed} cancel")), 2 * self.pause_s),
+            *([canceller] if garage.survives_cancellation() else []),
             (self.clients.idler(), 1),
             (self.clients.prober(), 0.7),
             (self.clients.prober(), 1),

@@ -142,6 +142,12 @@ def find():
     return path
 
 
+def survives_cancellation():
+    """Whether the selected Garage keeps an object of 3 KiB or more if a second write of it is cancelled."""
+    level = re.search(r"\+regha(\d+)", subprocess.check_output([find(), "--version"], text=True))
+    return bool(level) and int(level[1]) >= 4
+
+
 def find_or_skip(name):
     """Path of Garage. If it is not available, ends the test program `name` as skipped."""
     path = find()

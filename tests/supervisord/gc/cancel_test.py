@@ -15,7 +15,6 @@ import os
 import pathlib
 import random
 import re
-import subprocess
 import sys
 import tempfile
 import threading
@@ -30,7 +29,6 @@ from hang_up import Canceller
 from machine import LabError, wait_for
 from pretended import Reghad, data
 
-FIRST_SAFE_PATCH_LEVEL = 4
 JOBS_PER_MEASUREMENT = 15
 COPY_THRESHOLDS = (5 << 30, 5 << 30, 4096)  # As from setup, but one cancelled client's layers count as huge.
 LIFECYCLE = b"""<LifecycleConfiguration><Rule><Status>Enabled</Status><AbortIncompleteMultipartUpload>
@@ -159,8 +157,15 @@ class OnGarage(Scenario):
         self.bucket.request("PUT", "", {"lifecycle": ""}, LIFECYCLE)
         self.servers[0].run("worker", "set", "--all-nodes", "resync-tranquility", "0").check_returncode()
 
+    def abort_incomplete_uploads(self):
+        """As regha does in a created Garage. No S3 listing shows an unfinished copy, so gc cannot remove it."""
+        words = ("bucket", "cleanup-incomplete-uploads", "--older-than", "1s", garage.BUCKET)
+        self.servers[0].run(*words).check_returncode()
+        self.wait_for_none("leaked references", lambda: self.find_on_all(garage_rows.find_leaked_references))
+        self.wait_for_none("block files without a row", lambda: self.find_on_all(garage_rows.find_unknown_files))
+
     def complete_upload_without(self, server):
-        """That server will apply the lifecycle rule while its own row still shows an incomplete upload."""
+        """That server will apply an operator's lifecycle rule while its own row still shows an incomplete upload."""
         upload, content = Upload(self.servers[0]), os.urandom(10_000)
         upload.put_part(content)
         self.wait_for_none("unequal rows after gc", lambda: garage_rows.find_unequal_rows(self.servers))
@@ -178,7 +183,7 @@ class OnGarage(Scenario):
         for server in self.servers:
             wait_for("the lifecycle worker", lambda: read_date(server) > today, 300, every=0.5)
         self.servers[0].run("repair", "--all-nodes", "--yes", "tables").check_returncode()
-        self.wait_for_none("leaked references", lambda: self.find_on_all(garage_rows.find_leaked_references))
+        self.wait_for_none("leaks after the sync", lambda: self.find_on_all(garage_rows.find_leaked_references))
 
     def free_blocks(self):
         def find_files(server):
@@ -186,6 +191,8 @@ class OnGarage(Scenario):
             return garage_rows.find_unreferenced_files(server)
 
         self.trio.restart_with_clock("+73h")
+        # The restarts kill the servers, which then forget the deletions that they planned in the last two seconds.
+        self.servers[0].run("repair", "--all-nodes", "--yes", "blocks").check_returncode()
         self.wait_for_none("unreferenced block files", lambda: self.find_on_all(find_files))
 
     def run(self):
@@ -194,6 +201,7 @@ class OnGarage(Scenario):
         self.check_content("before cleanup")
         self.wait_for_none("unequal rows", lambda: garage_rows.find_unequal_rows(self.servers))
         self.collect()
+        self.abort_incomplete_uploads()
         self.apply_lifecycle_rule()
         self.free_blocks()
         self.trio.restart_with_clock("+0")  # Garage checks the date of a signature.
@@ -207,8 +215,7 @@ def find_reason_to_skip(options):
         return None
     if not find_faketime():
         return "needs libfaketime"
-    level = re.search(r"\+regha(\d+)", subprocess.check_output([garage.find(), "--version"], text=True))
-    if not options.any_garage and (not level or int(level[1]) < FIRST_SAFE_PATCH_LEVEL):
+    if not options.any_garage and not garage.survives_cancellation():
         return "this Garage is known to fail; set REGHA_GARAGE=crate, or use --any-garage"
     return None
 

@@ -55,6 +55,15 @@ def find_leaked_references(node):
     return [versions.get(row["version"], row) for row in find_references(tables) if row["version"] not in complete]
 
 
+def find_files_outside(node, references):
+    names = {f"{row['block'].hex()}.zst" for row in references}
+    return [path.name for path in node.config.parent.glob("data/??/??/*") if path.name not in names]
+
+
+def find_unknown_files(node):
+    """Garage plans no deletion for a file that never had a reference."""
+    return find_files_outside(node, decode("block_ref", read_tables(node)["block_ref"]))
+
+
 def find_unreferenced_files(node):
-    referenced = {f"{row['block'].hex()}.zst" for row in find_references(read_tables(node))}
-    return [path.name for path in node.config.parent.glob("data/??/??/*") if path.name not in referenced]
+    return find_files_outside(node, find_references(read_tables(node)))
