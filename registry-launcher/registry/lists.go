@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 )
@@ -16,6 +17,7 @@ const (
 	repositoriesRoot = "/docker/registry/v2/repositories"
 	manifestsSuffix  = "/_manifests"
 	tagsSuffix       = manifestsSuffix + "/tags"
+	parallelListings = 8 // For each level. The catalog needs one listing per repository, and a store may be distant.
 )
 
 // lister replaces the walks behind the catalog and the tag lists with directory listings. The S3 driver's walk reads
@@ -38,7 +40,7 @@ func (l lister) Walk(ctx context.Context, from string, visit driver.WalkFn, opti
 	var err error
 	switch {
 	case from == repositoriesRoot:
-		err = l.walkRepositories(ctx, from, l.sortKey(parsed.StartAfterHint), visit)
+		err = walkCatalog(l.newCatalogEntry(ctx, from, l.sortKey(parsed.StartAfterHint)), visit)
 	case strings.HasSuffix(from, tagsSuffix):
 		err = l.walkTags(ctx, from, visit)
 	default:
@@ -63,30 +65,49 @@ func (l lister) walkTags(ctx context.Context, directory string, visit driver.Wal
 	return visitDirectories(visit, tags...)
 }
 
-// walkRepositories visits the repositories below a directory whose "_manifests" sorts after the key `after`.
-func (l lister) walkRepositories(ctx context.Context, directory, after string, visit driver.WalkFn) error {
-	children, err := l.children(ctx, directory)
+// catalogEntry is a repository's "_manifests", or a directory that may contain repositories.
+type catalogEntry struct {
+	path     string
+	children func() ([]catalogEntry, error) // Lists the directory only once.
+}
+
+func walkCatalog(parent catalogEntry, visit driver.WalkFn) error {
+	entries, err := parent.children()
+	for i, started := 0, 1; err == nil && i < len(entries); i++ {
+		for ; started < min(i+parallelListings, len(entries)); started++ {
+			go entries[started].children()
+		}
+		if !strings.HasSuffix(entries[i].path, manifestsSuffix) {
+			err = walkCatalog(entries[i], visit)
+		} else if parent.path != repositoriesRoot {
+			// Distribution notices a full page only at an ordinary directory, so one precedes each repository.
+			err = visitDirectories(visit, parent.path, entries[i].path)
+		}
+	}
+	return err
+}
+
+func (l lister) newCatalogEntry(ctx context.Context, name, after string) catalogEntry {
+	return catalogEntry{name, sync.OnceValues(func() ([]catalogEntry, error) { return l.listCatalog(ctx, name, after) })}
+}
+
+// listCatalog omits the entries that belong to earlier pages, which end with the sort key `after`.
+func (l lister) listCatalog(ctx context.Context, directory, after string) (entries []catalogEntry, err error) {
+	if strings.HasSuffix(directory, manifestsSuffix) {
+		return nil, nil
+	}
+	names, err := l.children(ctx, directory)
 	if isNotFound(err) || (err != nil && directory != repositoriesRoot && l.isFile(ctx, directory)) {
-		return nil // A repository that has just been deleted, or a stray file.
+		return nil, nil // A repository that has just been deleted, or a stray file.
 	}
-	if err != nil {
-		return err
-	}
-	slices.SortFunc(children, func(a, b string) int { return strings.Compare(l.sortKey(a), l.sortKey(b)) })
-	for _, child := range children {
-		key := l.sortKey(child)
-		isReserved := strings.HasPrefix(path.Base(child), "_")
-		if strings.HasSuffix(child, manifestsSuffix) && key > after && directory != repositoriesRoot {
-			// Distribution notices a full page only at an ordinary directory, so one precedes each entry.
-			err = visitDirectories(visit, directory, child)
-		} else if !isReserved && (key > after || strings.HasPrefix(after, key)) {
-			err = l.walkRepositories(ctx, child, after, visit)
-		}
-		if err != nil {
-			return err
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(l.sortKey(a), l.sortKey(b)) })
+	for _, name := range names {
+		isRelevant := strings.HasSuffix(name, manifestsSuffix) || !strings.HasPrefix(path.Base(name), "_")
+		if key := l.sortKey(name); isRelevant && (key > after || (key != after && strings.HasPrefix(after, key))) {
+			entries = append(entries, l.newCatalogEntry(ctx, name, after))
 		}
 	}
-	return nil
+	return entries, err
 }
 
 // sortKey gives the order of the driver's own walk, so that a node with the stock program can serve the next page.

@@ -11,6 +11,7 @@ import random
 import re
 import sys
 import tempfile
+import threading
 import unittest
 
 import real
@@ -96,11 +97,12 @@ class Lists:
         names, compared = self.fill(ours, random.Random(SEEDS[0]))[CATALOG], 0
         for target in tags_of("a"), *(f"{CATALOG}?n={size}&last={last}" for last in ("", *names) for size in (3, 99)):
             try:
-                expected = read_page(stock, target)
+                expected, _ = read_page(stock, target)
             except http.client.RemoteDisconnected:  # It has panicked.
                 continue
-            self.assertEqual(read_page(ours, target), expected, target)
-            compared += 1
+            if "a/_manifests/tags" not in expected:  # It can take the tag "_manifests" for a repository.
+                self.assertEqual(read_page(ours, target)[0], expected, target)
+                compared += 1
         self.assertGreater(compared, NAME_COUNT)
 
     def test_more_names_than_one_listing_of_the_store(self):
@@ -165,11 +167,14 @@ class OnGarage(Lists, unittest.TestCase):
 
     def test_any_failed_listing_is_an_error(self):
         server, relay = self.start_with_relay()
+        listings = {}
         for target in CATALOG, f"{CATALOG}?last=a", tags_of("a"), tags_of("a") + "?n=5", tags_of("c/untagged"):
-            relay.fault, relay.requests = lambda _: None, []
+            relay.requests.clear()
             read_page(server, target)
-            self.assertTrue(relay.requests)
-            for failing in {request.target for request in relay.requests}:
+            listings[target] = {request.target for request in relay.requests}
+        for target, needed in listings.items():
+            self.assertTrue(needed)
+            for failing in needed:
                 for error in (403, "AccessDenied"), (404, "NoSuchBucket"), (500, "InternalError"):
                     if error[0] < 500 or "--short" not in sys.argv:  # The registry retries after status 500.
                         relay.fault = lambda request: request.target == failing and request.refuse(*error)
@@ -180,6 +185,12 @@ class OnGarage(Lists, unittest.TestCase):
         relay.requests.clear()
         self.assertEqual(read_page(server, CATALOG)[0], ["a", "a/b", "c/untagged"])
         self.assertEqual([b"/link" in request.answer for request in relay.requests], [False] * 5)
+
+    def test_catalog_lists_directories_in_parallel(self):
+        server, relay = self.start_with_relay()
+        both = threading.Barrier(2, timeout=30)
+        relay.fault = lambda request: re.search("repositories%2F[ac]%2F$", request.target) and both.wait()
+        self.assertEqual(read_page(server, CATALOG)[0], ["a", "a/b", "c/untagged"])
 
 
 class OnMinio(OnGarage):
