@@ -29,10 +29,10 @@ TIMEOUT_S, PUSH_PAUSE_S = 7200, 5
 
 
 class Images(Store):
-    def __init__(self, numbers):
+    def __init__(self, numbers, name_of=lambda number: f"team/r{number % REPOSITORY_COUNT}"):
         self.objects = []
         for number in numbers:
-            repository = f"team/r{number % REPOSITORY_COUNT}"
+            repository = name_of(number)
             blobs = (self.layer(f"{number} {index}", repository) for index in range(BLOB_COUNT))
             self.image(*blobs, tag=f"v{number}", repository=repository)
 

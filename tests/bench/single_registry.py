@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Compares the recommended cluster with a single Distribution on a directory. Needs root.
+"""Compares the recommended cluster with a single stock Distribution on a directory. Needs root.
 
 The single registry runs on a fourth machine with the same kind of disk, with Debian's cache and the cluster's
 certificate and tokens. The two take turns, and each figure is the median of the rounds. REGHA_LAB_REGISTRY=2 selects
@@ -25,6 +25,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 import distribution
+from lab_kit import registry
 from nspawn_machine import run, wait_for
 from recommended import DIRECTORY, RecommendedCluster
 from registry_client import Command, digest, make_image
@@ -175,6 +176,8 @@ def start_single_registry(cluster):
     config = node.path(f"{CONFIG_DIRECTORY}/config.yml")
     config.write_text(re.sub(r"^storage:\n(?: .*\n)*", SINGLE_STORAGE, config.read_text(), flags=re.M))
     node.shell(f"chown -R docker-registry {CONFIG_DIRECTORY} {DIRECTORY}")
+    if distribution.SELECTED.version == 3:
+        shutil.copy(registry.stock_program(), node.path(distribution.SELECTED.path))
     distribution.use_in_debian_unit(node)
     node.shell("systemctl start docker-registry")
     wait_for("the single registry", lambda: node.try_shell("exec 3<>/dev/tcp/127.0.0.1/5000")[0] == 0, 60, 0.2)
