@@ -8,6 +8,9 @@ target_link_options(registry_launcher_gc_runner_test PRIVATE LINKER:--wrap=regis
   LINKER:--wrap=registry_bundle_selector_select LINKER:--wrap=registry_allowlist_lookup)
 regha_level(root registry-launcher/bundle_dir registry-launcher/helper_process)
 
+add_test(NAME lab/registry_go COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/go_test.py)
+set_tests_properties(lab/registry_go PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77 LABELS "slow;plain;computes")
+
 add_executable(registry_want want.c)
 target_link_libraries(registry_want PRIVATE registry_message base strict)
 set_target_properties(registry_want PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -197,7 +197,7 @@ set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 7
 add_test(NAME lab/gc_property COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
-foreach(name lists)
+foreach(name lists program)
   add_test(NAME lab/registry_${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/registry_${name}_test.py --short)
   set_tests_properties(lab/registry_${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;plain")

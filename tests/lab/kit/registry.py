@@ -62,6 +62,11 @@ def package():
     return next(cache_directory().glob("*.deb"))
 
 
+def check_main_package():
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run([PACKAGE_SCRIPT, "--check"], cwd=directory, env=go_environment(), check=True)
+
+
 @contextlib.contextmanager
 def source_tree():
     """The package's source archive, unpacked."""

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The OCI conformance suite has the results of a bare registry, with TLS and roles. Usage, as root: BIN [TEST]."""
+"""The OCI conformance suite has the results of the stock registry, with TLS and roles. Usage, as root: BIN [TEST]."""
 
 import collections
 import subprocess
@@ -12,12 +12,12 @@ from loopback import CA, PASSWORD, REGISTRY_PORT, VIP, Case, main, real
 
 import garage
 import golang
-from registry import program
+from registry import program, stock_program
 
 SOURCE = "github.com/opencontainers/distribution-spec/conformance@v0.0.0-20260831232431-97274622c111"
 # These need the network, which main() leaves.
 SUITE = golang.cached("conformance") or golang.build("conformance", SOURCE)
-HAS_PROGRAMS = SUITE and garage.find() and program(3)
+HAS_PROGRAMS = SUITE and garage.find() and stock_program()
 
 
 class OnGarage(Case):
@@ -41,7 +41,8 @@ class OnGarage(Case):
         self.start_registry(version)
         login = {"OCI_USERNAME": "ci", "OCI_PASSWORD": PASSWORD, "SSL_CERT_FILE": CA}
         with_roles = self.run_suite("roles", OCI_REGISTRY=f"{VIP}:{REGISTRY_PORT}", **login)
-        with real.Registry(version, new_bucket().yaml, self.directory) as registry:
+        stock = stock_program() if version == 3 else program(version)
+        with real.Registry(version, new_bucket().yaml, self.directory, program=stock) as registry:
             bare = self.run_suite("bare", OCI_REGISTRY=f"127.0.0.1:{registry.port}", OCI_TLS="disabled")
         self.assertFalse(with_roles != bare, f"only with roles: {with_roles - bare}; only bare: {bare - with_roles}")
 

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""regha's build of Distribution keeps upstream's interface and checks. Usage: [--short] [TEST]"""
+
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+import urllib.parse
+
+import garage
+import real
+import registry
+import suite
+from machine import wait_for
+from s3_relay import Relay
+
+CDN = "https://cdn.example.org"  # No test follows a redirect.
+MIB = 1 << 20
+
+
+class OnGarage(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        if not real.is_installed("garage") or not real.find_registry(3):
+            raise unittest.SkipTest("needs Garage and Distribution 3")
+        cls.new_store = staticmethod(cls.enterClassContext(real.stores_of("garage")))
+        cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+
+    def setUp(self):
+        self.store = self.new_store()
+        self.relay = self.enterContext(Relay(self.store.minio.port))
+
+    def start(self, more="", **environment):
+        storage = self.store.yaml_for(self.relay.server_port)
+        return self.enterContext(real.Registry(3, storage, self.directory, more, **environment))
+
+    def test_flipped_bit_in_a_part_is_refused(self):
+        def flip_bit(request):
+            if f"partNumber={number}&" in request.target:
+                request.body = request.body[:-1] + bytes([request.body[-1] ^ 1])
+
+        def send(method, previous, query="", body=None):
+            url = urllib.parse.urlsplit(previous.headers["Location"])
+            return server.request(method, f"{url.path}?{url.query}{query}", body)
+
+        server = self.start()
+        for size, number, has_patch in (100, 1, False), (100, 1, True), (11 * MIB, 1, False), (11 * MIB, 2, True):
+            with self.subTest(size=size, part=number, has_patch=has_patch):
+                layer, self.relay.fault, self.relay.requests = os.urandom(size), flip_bit, []
+                response, digest = server.request("POST", "/v2/app/blobs/uploads/"), real.digest_of(layer)
+                if has_patch:
+                    response = send("PATCH", response, body=layer)
+                if response.status == 202:
+                    response = send("PUT", response, f"&digest={digest}", None if has_patch else layer)
+                self.assertGreaterEqual(response.status, 400)
+                self.assertIn(400, [request.status for request in self.relay.requests])
+                server.request("HEAD", f"/v2/app/blobs/{digest}", expect=404)
+                self.relay.fault = lambda _: None
+                self.assertTrue(server.has_blob("app", server.blob("app", layer)["digest"]))
+
+    def test_middleware_of_the_operator_works_beside_ours(self):
+        key = self.directory / "cloudfront.pem"
+        subprocess.run(["openssl", "genrsa", "-traditional", "-out", key], check=True, capture_output=True)
+        for name, options in ("redirect", {}), ("cloudfront", {"privatekey": str(key), "keypairid": "id"}):
+            entries = json.dumps([{"name": name, "options": {"baseurl": CDN, **options}}])
+            for source in {"more": f"middleware:\n  storage: {entries}\n"}, {"REGISTRY_MIDDLEWARE_STORAGE": entries}:
+                server = self.start(**source, REGISTRY_STORAGE_REDIRECT_DISABLE="false")
+                response = server.request("GET", f"/v2/app/blobs/{server.blob('app', b'layer')['digest']}", expect=307)
+                self.assertTrue(response.headers["Location"].startswith(f"{CDN}/docker/"), source)
+                server.request("GET", "/v2/unknown/tags/list", expect=404)
+
+    def test_spans_reach_an_exporter_or_the_debug_log(self):
+        for environment in {"OTEL_TRACES_EXPORTER": "console"}, {"REGISTRY_LOG_LEVEL": "debug"}:
+            server = self.start(**environment, OTEL_BSP_SCHEDULE_DELAY="10")
+            server.request("GET", "/v2/_catalog")
+            log = server.config.with_suffix(".log")
+            for span in "List", "GET /v2/_catalog":
+                wait_for(span, lambda: f'"Name":"{span}"' in log.read_text().replace("\\", ""), 30)
+
+    def test_debug_server_has_its_pages(self):
+        port = garage.reserve_port()
+        self.start(f"  debug: {{addr: '127.0.0.1:{port}', prometheus: {{enabled: true}}}}\n")
+        for page in "metrics", "debug/health", "debug/vars", "debug/pprof/":
+            curl = ["curl", "-fs", "--noproxy", "*", f"http://127.0.0.1:{port}/{page}"]
+            wait_for(page, lambda: subprocess.run(curl, capture_output=True, check=False).returncode == 0, 30)
+
+    def test_command_lines_have_the_results_of_the_stock_program(self):
+        def run(program, line, **environment):
+            words = ["registry", *line.split()]
+            done = subprocess.run(words, executable=program, env=environment, capture_output=True, check=False)
+            return done.returncode, done.stdout, done.stderr
+
+        server = self.start()
+        server.image("app", "v1")
+        lines = "", "--version", "--help", "--bad", "serve", "serve -h", "serve /absent", "serve /dev/null"
+        for line in *lines, "garbage-collect", f"garbage-collect --dry-run {server.config}":
+            for environment in {}, {"REGISTRY_CONFIGURATION_PATH": "/missing"}:
+                if not (environment and "/" in line):  # A warning about the variable has the time.
+                    expected = run(registry.stock_program(), line, **environment)
+                    self.assertEqual(run(registry.program(3), line, **environment), expected)
+
+
+suite.main(long=["*.test_command_lines_*"])
