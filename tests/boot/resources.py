@@ -9,6 +9,7 @@ import re
 import time
 
 from faults import process_ids
+from nspawn_machine import run
 
 IDLE_SAMPLE_S = 5
 
@@ -22,6 +23,12 @@ def server_mib(node):
             if match := re.match(r"Name:\s(?:garage|registry|docker-registry)\n.*RssAnon:\s+(\d+)", status, re.S):
                 sizes[pid] = int(match[1]) / 1024
     return sizes
+
+
+def socket_mib(node):
+    """The data in the TCP sockets' queues, which `memory_mib` does not limit with cgroup v1."""
+    rows = [line.split() for line in run("ss", "-N", node.name, "-Htn").splitlines()]
+    return sum(int(row[1]) + int(row[2]) for row in rows) >> 20
 
 
 def count_memory_kills(node):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rollouts and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory.
+"""Rollouts, bursts of pushes and idle connections on recommended clusters whose nodes have 2 GiB or 1 GiB of memory.
 
 These are benchmarks: a client's deadlines hold only on an idle host.
 """
@@ -10,22 +10,31 @@ import dataclasses
 import hashlib
 import re
 import resource
+import shutil
 import time
 
 import pytest
 
+import distribution
 from containerd import Containerd
+from docker_burst import ATTEMPTS, DockerBurst
+from lab_kit import engines
 from nspawn_machine import run, wait_for
+from recommended import VIP
 from registry_client import Command
-from resources import count_memory_kills, server_mib
+from resources import count_memory_kills, server_mib, socket_mib
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
 IMAGE = "large:v1"
 STALL_S = 20
+PUSHED_LAYER_BYTES = 32 << 20
+PULLED_IMAGE, PULLED_LAYER_BYTES, PULLER_COUNT = "medium:v1", 8 << 20, 20
+PUSHER_COUNT = {2: 10, 3: 100}[distribution.SELECTED.version]  # From the sizing table in regha-storage(7).
 KUBELET_ATTEMPTS = 8
 PROGRESS_TIMEOUT_S = 300
 OUTAGE_CODES = {
+    "registry-read-only",
     "registry-reads-failing",
     "registry-unhealthy",
     "storage-server-unresponsive",
@@ -44,8 +53,8 @@ def cluster(open_cluster, request):
         cluster.create()
         # All machines share the host's TCP memory. After drops for lack of it, a host's default of BBR can pace a
         # download at a few kbit/s. Debian's default is loss-based, and Reno is the one that every namespace may use.
-        for node in cluster.members:
-            run("ip", "netns", "exec", node.name, "sysctl", "net.ipv4.tcp_congestion_control=reno")
+        for sender in (cluster.lan, *cluster.members):
+            run("ip", "netns", "exec", sender.name, "sysctl", "net.ipv4.tcp_congestion_control=reno")
         push_layers(cluster)
         yield cluster
 
@@ -59,6 +68,7 @@ class Rollout:
     seconds: int = 0
     errors: dict = dataclasses.field(default_factory=dict)
     node_peak_mib: int = 0
+    socket_peak_mib: int = 0
     download_mib: float = 0
     failed_probes: int = 0
     health_codes: set = dataclasses.field(default_factory=set)
@@ -82,6 +92,7 @@ def watch(cluster, client_count, download):
             used = [sum(sizes.values()) for sizes in cluster.on_all(server_mib)]
             growth = sum(used) - sum(sum(sizes.values()) for sizes in before)
             result.node_peak_mib = round(max(result.node_peak_mib, *used))
+            result.socket_peak_mib = max(result.socket_peak_mib, *cluster.on_all(socket_mib))
             result.download_mib = round(max(result.download_mib, growth / client_count / LAYER_COUNT), 1)
             result.health_codes.update(*cluster.on_all(read_health_codes))
     result.seconds, result.errors = round(time.monotonic() - started), clients.result()
@@ -158,6 +169,58 @@ def use_large_blocks(cluster):
     cluster.members[0].shell("reghactl wait 4m redundant")
 
 
+@contextlib.contextmanager
+def one_node_down(cluster):
+    active = cluster.active()
+    lost = next(node for node in cluster.members if node is not active)
+    cluster.members.remove(lost)
+    lost.cut_power()
+    try:
+        wait_for("the loss to be noticed", lambda: "breaker-open" in read_health_codes(active), 60, 0.5)
+        yield
+    finally:
+        lost.power_on()
+        cluster.members.append(lost)
+        cluster.wait_healthy()
+
+
+def push_as_docker(cluster, repository, client_count):
+    return DockerBurst(cluster.client, repository, client_count, LAYER_COUNT, PUSHED_LAYER_BYTES).run()
+
+
+def push_as_containerd(cluster, repository, client_count):
+    options = {"layers": LAYER_COUNT, "bytes": PUSHED_LAYER_BYTES, "attempts": ATTEMPTS}
+    return Containerd(cluster).push_at_once(repository, client_count, **options)["errors"]
+
+
+def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
+    """Rollouts follow each other until the pushes have finished. A pull has only one attempt."""
+    repository, rollouts = f"ci/{time.time_ns()}", []
+    Containerd(cluster).push(PULLED_IMAGE, layers=LAYER_COUNT, bytes=PULLED_LAYER_BYTES)
+
+    def transfer():
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pushes = pool.submit(push, cluster, repository, client_count)
+            while not pushes.done():
+                rollouts.append(Containerd(cluster).pull(PULLED_IMAGE, PULLER_COUNT, stall=f"{STALL_S}s"))
+        return pushes.result()
+
+    result = watch(cluster, client_count, transfer)
+    assert len(cluster.client.tags(repository)) == client_count
+    cluster.client.pull(repository, "0")
+    return f"{len(rollouts) * PULLER_COUNT} pulls beside {result}"
+
+
+def use_node_proxy(cluster):
+    engines.unpack("nginx", "nginx")
+    for node in cluster.members:
+        shutil.copy(engines.UNPACKED / "usr/sbin/nginx", node.path("/usr/sbin"))
+        node.shell("systemctl enable --now regha-proxy")
+    cluster.members[0].shell("reghactl user enable-roles --node-proxy")
+    cluster.client = cluster.client.using(host=f"{VIP}:443", reuses_connection=False)
+    cluster.wait_healthy()
+
+
 class TestOneGib:
     MEMORY_MIB = 1024
 
@@ -192,17 +255,8 @@ class TestTwoGib:
         return str(roll_out(cluster, 300, attempts=KUBELET_ATTEMPTS))
 
     def test_two_nodes_serve_hundred_clients(self, cluster):
-        active = cluster.active()
-        lost = next(node for node in cluster.members if node is not active)
-        cluster.members.remove(lost)
-        lost.cut_power()
-        try:
-            wait_for("the loss to be noticed", lambda: "breaker-open" in read_health_codes(active), 60, 0.5)
+        with one_node_down(cluster):
             return str(roll_out(cluster, 100))
-        finally:
-            lost.power_on()
-            cluster.members.append(lost)
-            cluster.wait_healthy()
 
     def test_clients_of_layers_in_large_blocks_take_turns(self, cluster):
         use_large_blocks(cluster)
@@ -210,3 +264,21 @@ class TestTwoGib:
         result = roll_out(cluster, 100, attempts=KUBELET_ATTEMPTS)
         assert "lb-memory-full" in result.health_codes, result
         return str(result)
+
+
+@pytest.mark.parametrize("push", [push_as_docker, push_as_containerd], ids=["docker", "containerd"])
+class TestPushes:
+    MEMORY_MIB = 2048
+
+    def test_three_nodes(self, cluster, push):
+        return push_beside_pulls(cluster, push)
+
+    def test_one_node_down(self, cluster, push):
+        with one_node_down(cluster):
+            return push_beside_pulls(cluster, push)
+
+
+class TestPushesOnPort443(TestPushes):
+    @pytest.fixture(scope="class", autouse=True)
+    def node_proxy(self, cluster):
+        use_node_proxy(cluster)

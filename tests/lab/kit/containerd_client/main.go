@@ -12,6 +12,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"sync"
 
 	"github.com/containerd/containerd/v2/core/remotes"
 	"github.com/containerd/containerd/v2/core/remotes/docker"
@@ -20,10 +21,10 @@ import (
 var (
 	caFile     = flag.String("ca", "", "file with the certificate of the CA")
 	serverName = flag.String("server-name", "", "name in the registry's certificate")
-	layerCount = flag.Int("layers", 1, "push: number of layers")
-	layerBytes = flag.Int64("bytes", 0, "push: size of each layer")
-	clients    = flag.Int("clients", 1, "pull: number of clients")
-	attempts   = flag.Int("attempts", 1, "pull: attempts of each client, with a kubelet's pauses")
+	layerCount = flag.Int("layers", 1, "push, burst: number of layers")
+	layerBytes = flag.Int64("bytes", 0, "push, burst: size of each layer")
+	clients    = flag.Int("clients", 1, "pull, burst: number of clients")
+	attempts   = flag.Int("attempts", 1, "pull, burst: attempts of each client, with a kubelet's pauses")
 	stall      = flag.Duration("stall", 0, "pull: pause in each layer, as on a slow link")
 	roots      = x509.NewCertPool()
 )
@@ -52,9 +53,11 @@ func main() {
 	case "push":
 		result = pushImage(flag.Arg(1))
 	case "pull":
-		result = rollOut(flag.Arg(1))
+		result = rollOut(func(_ int, completed *sync.Map) error { return pullImage(flag.Arg(1), completed) })
+	case "burst":
+		result = pushAtOnce(flag.Arg(1))
 	default:
-		log.Fatal("usage: containerd_client OPTION... push|pull IMAGE")
+		log.Fatal("usage: containerd_client OPTION... push|pull|burst IMAGE")
 	}
 	must(os.Stdout.Write(append(must(json.Marshal(result)), '\n')))
 }

@@ -25,7 +25,7 @@ const (
 	bytesBeforeStall = 4 << 20
 )
 
-var variableParts = regexp.MustCompile(`[0-9a-f]{64}|:\d{5}`)
+var variableParts = regexp.MustCompile(`[0-9a-f]{64}|:\d{5}|uploads/[^" ]+`)
 
 type rollout struct {
 	lock     sync.Mutex
@@ -104,11 +104,14 @@ func (result *rollout) record(err error) {
 	}
 }
 
-func (result *rollout) runClient(reference string) {
+// transfer is one attempt of a client. The map lasts for all of its attempts.
+type transfer func(client int, completed *sync.Map) error
+
+func (result *rollout) runClient(client int, try transfer) {
 	var completed sync.Map
 	backoff := firstBackoff
 	for attempt := 1; ; attempt++ {
-		err := pullImage(reference, &completed)
+		err := try(client, &completed)
 		result.record(err)
 		if err == nil || attempt >= *attempts {
 			return
@@ -118,11 +121,11 @@ func (result *rollout) runClient(reference string) {
 	}
 }
 
-func rollOut(reference string) *rollout {
+func rollOut(try transfer) *rollout {
 	result, started := &rollout{Errors: map[string]int{}}, time.Now()
 	var running sync.WaitGroup
-	for range *clients {
-		running.Go(func() { result.runClient(reference) })
+	for client := range *clients {
+		running.Go(func() { result.runClient(client, try) })
 	}
 	running.Wait()
 	result.Seconds = time.Since(started).Seconds()

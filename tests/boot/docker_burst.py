@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Many clients push at once, with the requests and retries of docker's classic image store.
+
+docker sends a layer in one PATCH without a length, and commits it with an empty PUT. It makes five attempts for each
+layer, and one for the manifest. The layers differ only in their last bytes, which saves hashing and the store's disks.
+"""
+
+import collections
+import contextlib
+import hashlib
+import json
+import os
+import socket
+import threading
+import time
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+
+from registry_client import REQUEST_ERRORS, Command
+from traffic import MANIFEST_TYPE, descriptor
+
+ATTEMPTS, PAUSE_STEP_S = 5, 5
+TIMEOUT_S = 1800  # docker has none for a request.
+# The machines share the host's TCP memory, which the clients must not use up.
+UNSENT_BYTES_MAX = 1 << 17
+CHUNK_BYTES = 1 << 18
+GATHERING_TIMEOUT_S = 120
+
+
+def location(response):
+    return "{0.path}?{0.query}".format(urllib.parse.urlsplit(response.headers["Location"]))
+
+
+class DockerCommand(Command):
+    def _reconnect_if_closed(self):
+        super()._reconnect_if_closed()
+        self._connection.sock.settimeout(TIMEOUT_S)
+        self._connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
+
+    def begin_upload(self):
+        return location(self.request("POST", "blobs/uploads/", 202))
+
+    def finish_upload(self, path, chunks, digest):
+        path = location(self.request("PATCH", path, 202, body=chunks))
+        self.request("PUT", f"{path}&digest={digest}", 201)
+
+
+class DockerBurst:
+    def __init__(self, client, repository, client_count, layer_count, layer_bytes):
+        self._client, self._repository = client.using(timeout_s=30), repository
+        self._client_count, self._layer_count = client_count, layer_count
+        self._chunks = [os.urandom(CHUNK_BYTES) for _ in range(layer_bytes // CHUNK_BYTES)]
+        self._prefix_hash = hashlib.sha256(b"".join(self._chunks))
+        self._start = threading.Barrier(client_count * layer_count, timeout=GATHERING_TIMEOUT_S)
+        self._errors = []
+
+    def _connect(self):
+        return contextlib.closing(DockerCommand(self._client, self._repository))
+
+    def _upload(self, chunks, digest, is_gathering):
+        for attempt in range(1, ATTEMPTS + 1):
+            try:
+                with self._connect() as command:
+                    path = command.begin_upload()
+                    if is_gathering:
+                        is_gathering = False
+                        self._start.wait()
+                    return command.finish_upload(path, chunks, digest)
+            except REQUEST_ERRORS as error:
+                if attempt == ATTEMPTS:
+                    raise
+                self._errors.append(f"{type(error).__name__} {getattr(error, 'status', '')}".strip())
+                time.sleep(attempt * PAUSE_STEP_S)
+
+    def _push_layer(self, _):
+        chunks, checksum = [*self._chunks, os.urandom(16)], self._prefix_hash.copy()
+        checksum.update(chunks[-1])
+        digest = f"sha256:{checksum.hexdigest()}"
+        self._upload(chunks, digest, is_gathering=True)
+        return {"mediaType": "application/vnd.oci.image.layer.v1.tar", "digest": digest, "size": sum(map(len, chunks))}
+
+    def _push_image(self, tag):
+        with ThreadPoolExecutor(self._layer_count) as pool:
+            layers = list(pool.map(self._push_layer, range(self._layer_count)))
+        text = json.dumps({"author": f"{self._repository}:{tag}"}).encode()
+        config = descriptor("application/vnd.oci.image.config.v1+json", text)
+        self._upload([text], config["digest"], is_gathering=False)
+        manifest = {"schemaVersion": 2, "mediaType": MANIFEST_TYPE, "config": config, "layers": layers}
+        with self._connect() as command:
+            command.request("PUT", f"manifests/{tag}", 201, body=json.dumps(manifest), media_type=MANIFEST_TYPE)
+
+    def run(self):
+        """All layers begin together, on open connections if the server keeps them. Returns the failed attempts."""
+        with ThreadPoolExecutor(self._client_count) as pool:
+            list(pool.map(self._push_image, range(self._client_count)))
+        return dict(collections.Counter(self._errors))
