@@ -55,26 +55,19 @@ type upload struct {
 	place place
 }
 
-func selectLane(request *http.Request) lane {
-	switch {
-	case request.Method == http.MethodGet || request.Method == http.MethodHead:
-		if !strings.Contains(request.URL.Path, "/blobs/uploads/") {
-			return cacheLane
-		}
-	case request.ContentLength < 0 || request.ContentLength > smallBodyBytesMax:
-		return largeLane
-	case request.ContentLength > 0:
-		return smallLane
-	}
-	return noLane
-}
-
 func (queue *uploadQueue) track(_ *configuration.Configuration, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
-		u := &upload{Closer: request.Body, body: request.Body, queue: queue, place: place{lane: selectLane(request)}}
+		if request.ContentLength == 0 { // Even a pull that fills a cache does not wait.
+			next.ServeHTTP(response, request)
+			return
+		}
+		u := &upload{Closer: request.Body, body: request.Body, queue: queue}
+		if request.ContentLength < 0 || request.ContentLength > smallBodyBytesMax {
+			u.place.lane = largeLane
+		}
 		u.place.interrupt = func() { _ = http.NewResponseController(response).SetReadDeadline(time.Unix(1, 0)) }
 		u.place.client = request.RemoteAddr
-		u.place.isMultiplexed = request.ProtoMajor > 1 && u.place.lane != cacheLane
+		u.place.isMultiplexed = request.ProtoMajor > 1
 		request = request.WithContext(context.WithValue(request.Context(), uploadKey{}, u))
 		request.Body = u
 		defer queue.leave(&u.place) // After some errors, Distribution does not close the writer.
@@ -93,14 +86,12 @@ func (u *upload) Read(buffer []byte) (int, error) {
 }
 
 func (u *upload) wait(ctx context.Context) error {
-	if u.place.lane != cacheLane {
-		body := bufio.NewReaderSize(u.body, queuedBodyBytesMin)
-		u.body = body
-		if _, err := body.Peek(queuedBodyBytesMin); err == io.EOF {
-			return nil
-		} else if err != nil {
-			return err
-		}
+	body := bufio.NewReaderSize(u.body, queuedBodyBytesMin)
+	u.body = body
+	if _, err := body.Peek(queuedBodyBytesMin); err == io.EOF {
+		return nil
+	} else if err != nil {
+		return err
 	}
 	return u.queue.enter(ctx, &u.place)
 }
@@ -109,7 +100,7 @@ type queuedDriver struct{ driver.StorageDriver }
 
 func (d queuedDriver) Writer(ctx context.Context, path string, isAppend bool) (driver.FileWriter, error) {
 	u, ok := ctx.Value(uploadKey{}).(*upload)
-	if !ok || u.place.lane == noLane {
+	if !ok {
 		return d.StorageDriver.Writer(ctx, path, isAppend)
 	}
 	if err := u.wait(ctx); err != nil {
@@ -127,7 +118,7 @@ type queuedWriter struct {
 	upload *upload
 }
 
-// Close frees the place early, because the request may go on to copy the layer or to serve it.
+// Close frees the place early, because the request may go on to copy the layer.
 func (w queuedWriter) Close() error {
 	defer w.upload.queue.leave(&w.upload.place)
 	return w.FileWriter.Close()

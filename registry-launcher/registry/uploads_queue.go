@@ -16,19 +16,19 @@ import (
 type lane int
 
 const (
-	noLane    lane = iota // The request has no body.
-	cacheLane             // A pull-through cache stores a layer, while a client waits to pull it.
-	smallLane
+	smallLane lane = iota
 	largeLane
 )
 
 // The share of the total memory that the running uploads of each lane may take.
-var lanePercent = [...]int64{cacheLane: 100, smallLane: 11, largeLane: 22}
+var lanePercent = [...]int64{smallLane: 11, largeLane: 22}
 
 const (
 	placesMin    = 2         // For each lane, however short the memory is.
 	marginBytes  = 128 << 20 // Further uploads leave this much available.
 	pollInterval = 500 * time.Millisecond
+	// After this wait behind slow clients, an upload may exceed the share of its lane.
+	longWait = 2 * stallTimeout
 	// An upload is stalled if its client needs more than stallTimeout for progressBytes.
 	stallTimeout  = 10 * time.Second
 	progressBytes = 160 << 10
@@ -64,6 +64,7 @@ type place struct {
 	isMultiplexed bool
 	interrupt     func() // Makes the read from the client fail.
 	progress      progress
+	enteredAt     time.Time
 	isEvicted     atomic.Bool
 	granted       chan struct{} // nil outside the queue.
 }
@@ -79,7 +80,7 @@ type uploadQueue struct {
 
 // enter returns when the upload may open its writer. Call leave even after an error.
 func (queue *uploadQueue) enter(ctx context.Context, p *place) error {
-	p.granted = make(chan struct{})
+	p.granted, p.enteredAt = make(chan struct{}), time.Now()
 	queue.update(func() { queue.waiting[p.lane] = append(queue.waiting[p.lane], p) })
 	select {
 	case <-p.granted:
@@ -102,9 +103,8 @@ func (queue *uploadQueue) leave(p *place) {
 		queue.running[p.lane] = without(queue.running[p.lane], p)
 		queue.waiting[p.lane] = without(queue.waiting[p.lane], p)
 		// Uploads often stall together, and each would take its turn to time out. The newest one goes first.
-		if waiting := queue.waiting[p.lane]; p.isEvicted.Load() && len(waiting) > 0 {
-			last := len(waiting) - 1
-			queue.waiting[p.lane] = slices.Concat(waiting[last:], waiting[:last])
+		if waiting := queue.waiting[p.lane]; p.isEvicted.Load() && len(waiting) > 0 && queue.hasRoom(p.lane, 100) {
+			queue.start(waiting[len(waiting)-1])
 		}
 	})
 }
@@ -115,7 +115,7 @@ func (queue *uploadQueue) update(change func()) {
 	defer queue.lock.Unlock()
 	change()
 	for l := range lane(len(lanePercent)) {
-		for len(queue.waiting[l]) > 0 && queue.hasRoom(l) {
+		for len(queue.waiting[l]) > 0 && queue.hasRoom(l, lanePercent[l]) {
 			queue.start(queue.waiting[l][0])
 		}
 	}
@@ -135,14 +135,14 @@ func (queue *uploadQueue) start(p *place) {
 }
 
 // The available memory accounts for downloads and other registries. The running uploads may not show in it yet.
-func (queue *uploadQueue) hasRoom(l lane) bool {
+func (queue *uploadQueue) hasRoom(l lane, percent int64) bool {
 	if len(queue.running[l]) < placesMin {
 		return true
 	}
 	laneBytes := int64(len(queue.running[l])+1) * queue.bytesPerUpload
 	allBytes := int64(len(slices.Concat(queue.running[:]...))+1) * queue.bytesPerUpload
 	amount := queue.readMemory()
-	return laneBytes <= amount.total/100*lanePercent[l] && allBytes <= amount.available-marginBytes
+	return laneBytes <= amount.total/100*percent && allBytes <= amount.available-marginBytes
 }
 
 // An unread stream of HTTP/2 uses up the window of its whole connection (RFC 9113 section 6.9.1).
@@ -151,19 +151,38 @@ func (queue *uploadQueue) blocksRunningUpload(p *place) bool {
 	return p.isMultiplexed && slices.ContainsFunc(slices.Concat(queue.running[:]...), sharesConnection)
 }
 
-// handlePoll evicts at most one stalled upload for each waiting one.
 func (queue *uploadQueue) handlePoll() {
 	queue.poll = nil
-	for l, running := range queue.running {
-		wantedCount := len(queue.waiting[l])
-		for _, p := range running {
-			if wantedCount > 0 && p.progress.isStalled() && !p.isEvicted.Swap(true) {
-				logrus.WithField("http.request.remoteaddr", p.client).Warn("ending a stalled upload, because others wait")
-				p.interrupt()
-			}
-			if p.isEvicted.Load() {
-				wantedCount--
-			}
+	for l := range lane(len(lanePercent)) {
+		queue.evictStalled(l)
+		if queue.isHeldUpByClients(l) && queue.hasRoom(l, 100) {
+			queue.start(queue.waiting[l][0])
+		}
+	}
+}
+
+// If the store is the bottleneck instead, more uploads would only delay the pulls.
+func (queue *uploadQueue) isHeldUpByClients(l lane) bool {
+	readingCount := 0
+	for _, p := range queue.running[l] {
+		if p.progress.stalledAt.Load() != nil {
+			readingCount++
+		}
+	}
+	waiting := queue.waiting[l]
+	return len(waiting) > 0 && time.Since(waiting[0].enteredAt) > longWait && 4*readingCount > 3*len(queue.running[l])
+}
+
+// evictStalled ends at most one stalled upload for each waiting one.
+func (queue *uploadQueue) evictStalled(l lane) {
+	wantedCount := len(queue.waiting[l])
+	for _, p := range queue.running[l] {
+		if wantedCount > 0 && p.progress.isStalled() && !p.isEvicted.Swap(true) {
+			logrus.WithField("http.request.remoteaddr", p.client).Warn("ending a stalled upload, because others wait")
+			p.interrupt()
+		}
+		if p.isEvicted.Load() {
+			wantedCount--
 		}
 	}
 }

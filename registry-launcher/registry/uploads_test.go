@@ -58,7 +58,7 @@ func (u *testUpload) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 	case err != nil || request.URL.Path == "/unclosed":
 	case request.URL.Path == "/panic":
 		panic("a bug")
-	case request.URL.Path == "/slow-store" || request.Method == http.MethodGet:
+	case request.URL.Path == "/slow-store":
 		<-request.Context().Done()
 	case request.URL.Path == "/slow-commit":
 		writer.Close()
@@ -154,14 +154,19 @@ func TestSmallRequestsPassLargeUploads(t *testing.T) {
 	})
 }
 
-func TestCacheWaitsOnlyForAvailableMemory(t *testing.T) {
+func TestUploadsBehindSlowClientsUseTheAvailableMemory(t *testing.T) {
 	withUploadBed(t, func(bed *uploadBed) {
-		var pulls []*testUpload
-		for range 100 {
-			pulls = append(pulls, bed.request(http.MethodGet, "/v2/a/blobs/sha256:0", 0, "one"))
+		bed.availableMiB.Store(128 + 20*28)
+		uploads := bed.begin(30, "/", unknownLength)
+		for range 2 * longWait / time.Second {
+			for _, u := range uploads {
+				if u.hasWriter.Load() {
+					u.send(20 << 10)
+				}
+			}
+			time.Sleep(time.Second)
 		}
-		bed.expect((1800-128)/28, 0, pulls...)
-		bed.expect(1, 0, bed.request(http.MethodGet, "/v2/a/blobs/uploads/0", 0, ""))
+		bed.expect(20, 0, uploads...)
 	})
 }
 
