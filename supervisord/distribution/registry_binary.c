@@ -18,6 +18,9 @@
 /* Only this much of the Go build information in the ELF file is read. */
 #define BUILDINFO_READ_BYTES_MAX 65536
 
+#define MAIN_PACKAGE_OF_2 "path\tgithub.com/docker/distribution/"
+#define MAIN_PACKAGE_OF_3 "path\tgithub.com/distribution/distribution/v3/"
+
 static bool read_at_offset(int fd, void *bytes, size_t length_bytes, uint64_t offset)
 {
     return offset <= INT64_MAX &&
@@ -55,27 +58,30 @@ static bool find_buildinfo_section(int fd, ElfW(Shdr) * ret_section)
     return false;
 }
 
-int registry_binary_detect_major_version(const char *path)
+static bool has_build_information(const char *path, const char *text)
 {
-    static const struct {
-        const char *package;
-        int major_version;
-    } packages[] = {{"path\tgithub.com/docker/distribution/", 2},
-                    {"path\tgithub.com/distribution/distribution/v3/", 3}};
     char bytes[BUILDINFO_READ_BYTES_MAX];
     ElfW(Shdr) section;
 
     CLEANUP(cleanup_close)
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0 || !find_buildinfo_section(fd, &section))
-        return 0;
+        return false;
     const size_t size = MIN(section.sh_size, sizeof(bytes));
-    if (!read_at_offset(fd, bytes, size, section.sh_offset))
-        return 0;
-    for (size_t i = 0; i < ARRAY_SIZE(packages); i++)
-        if (memmem(bytes, size, packages[i].package, strlen(packages[i].package)))
-            return packages[i].major_version;
-    return 0;
+    return read_at_offset(fd, bytes, size, section.sh_offset) &&
+           memmem(bytes, size, text, strlen(text));
+}
+
+int registry_binary_detect_major_version(const char *path)
+{
+    if (has_build_information(path, MAIN_PACKAGE_OF_2))
+        return 2;
+    return has_build_information(path, MAIN_PACKAGE_OF_3) ? 3 : 0;
+}
+
+bool registry_binary_queues_uploads(const char *path)
+{
+    return has_build_information(path, MAIN_PACKAGE_OF_3 "cmd/regha-registry\n");
 }
 
 bool registry_binary_has_storage_driver(const char *path, const char *driver)

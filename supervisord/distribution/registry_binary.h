@@ -16,6 +16,9 @@
  */
 int registry_binary_detect_major_version(const char *path);
 
+/* Whether the program has regha's main package, which makes uploads wait for memory. */
+bool registry_binary_queues_uploads(const char *path);
+
 /*
  * Checks whether a registry binary includes a storage driver, because packagers omit some. Returns
  * true if that cannot be determined.

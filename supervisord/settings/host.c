@@ -474,6 +474,7 @@ struct settings_host_ops host_get_callbacks(struct host *host)
                                       .check_executable = check_executable,
                                       .can_user_execute = can_user_execute,
                                       .detect_registry_version = detect_registry_version,
+                                      .queues_uploads = registry_binary_queues_uploads,
                                       .has_storage_driver = has_storage_driver,
                                       .check_file_as_user = check_file_as_user,
                                       .read_sysctl = read_sysctl};

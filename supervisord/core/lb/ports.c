@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "supervisord/core/lb/outliers.h"
-#include "supervisord/distribution/registry_version.h"
 #include "supervisord/world/journal.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/spare_nodes.h"
@@ -774,8 +773,7 @@ static void build_lb_port_desired_state(const struct world_lb_port *lb_port,
         const struct settings_registry *registry = &lb_port->registry->settings;
 
         desired_state->download_mib = (uint32_t)registry->store.download_mib;
-        desired_state->queues_uploads =
-            strcmp(registry->params.argv, REGISTRY_VERSION_3_PROGRAM) == 0;
+        desired_state->queues_uploads = registry->queues_uploads;
     }
     desired_state->configured_address =
         find_configured_address(&lb_port->nodes[desired_state->self_index].node->settings, params);

@@ -146,6 +146,7 @@ static void set_default_command(struct defaults_context *defaults,
         warn_missing_program(defaults, params, is_default);
     else if (host->detect_registry_version)
         registry->major_version = host->detect_registry_version(host->owner, binary);
+    registry->queues_uploads = host->queues_uploads && host->queues_uploads(binary);
 }
 
 /*

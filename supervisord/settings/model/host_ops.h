@@ -85,6 +85,7 @@ struct settings_host_ops {
     bool (*can_user_execute)(void *owner, const char *user, const char *path);
     /* Returns the registry version of a binary: 2, 3, or 0 if unknown. Optional. */
     int (*detect_registry_version)(void *owner, const char *path);
+    bool (*queues_uploads)(const char *path); /* See registry_binary.h. May be NULL. */
     /* Returns true if a registry binary includes the storage driver. Optional. */
     bool (*has_storage_driver)(void *owner, const char *path, const char *driver);
     /* Returns the number in /proc/sys/`name`, or a negative errno. */

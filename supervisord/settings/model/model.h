@@ -240,14 +240,12 @@ struct settings_registry {
     char local_files[REGISTRY_STRING_LIST_BYTES];
     uint16_t hook_paths_bytes;
     char hook_paths[SETTINGS_HOOK_PATHS_BYTES]; /* Hook programs, as in struct settings_router. */
-    /*
-     * The registry's config.yml has been read. Until then, the defaults computed from it are
-     * missing.
-     */
+    /* The registry's config.yml has been read. Until then, the defaults from it are missing. */
     bool is_config_parsed;
     bool has_plain_command; /* The command is "PROGRAM serve {bundle}/registry.yml". */
     /* Of that program on this node; 0 if it is missing or unknown, or if this node never runs it. */
     int major_version;
+    bool queues_uploads; /* That program makes uploads wait for memory. */
     /* A pull-through cache, which starts only while its upstream registry responds. */
     bool is_pull_through_cache;
     /* The marks from which cluster_state.h derives the state, together with `backup`. */

@@ -286,6 +286,7 @@ static void test_inspects_files_and_registry_binaries(void **state)
         queries.check_file_as_user(queries.owner, "no such user", fixture->path, &left_s), -ENOSYS);
     /* This program is not a Go binary, and the other file is not a binary at all. */
     assert_int_equal(queries.detect_registry_version(queries.owner, "/proc/self/exe"), 0);
+    assert_false(queries.queues_uploads("/proc/self/exe"));
     assert_int_equal(queries.detect_registry_version(queries.owner, fixture->path), 0);
     write_key(fixture, "x registry/storage/driver/s3-aws.New x", 0600);
     assert_true(queries.has_storage_driver(queries.owner, fixture->path, "s3"));
