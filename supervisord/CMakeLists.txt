@@ -12,6 +12,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
   policy/replica tools/admin/garage/workers tools/admin/monitor/record settings/syntax/toml_edit
+  settings/model/upload_cleanup
   tools/setup/step/step tools/setup/config tools/setup/minio_volumes tools/setup/system/zone tools/store/key
   policy/backup/pass policy/backup/retention policy/backup/schedule policy/backup/loss policy/backup/merge policy/backup/review
   policy/backup/file_format tools/admin/revisions/deletion tools/admin/revisions/plan

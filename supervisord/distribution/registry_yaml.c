@@ -419,6 +419,11 @@ static void extract_storage(struct extractor *extractor)
         info->readonly && registry_option_get_bool(readonly, REGISTRY_YAML_MOVE_KEY, false);
     if (info->readonly)
         extract_adoption(readonly, &info->adoption);
+    const struct yaml_tree_node *purging =
+        yaml_tree_find(yaml_tree_find(storage, "maintenance"), "uploadpurging");
+    info->purges_uploads = registry_option_get_bool(purging, "enabled", true) &&
+                           !registry_option_get_bool(purging, "dryrun", false);
+    info->upload_max_age_ns = extractor->storage.upload_max_age_ns;
     info->s3_tls_verify = !registry_option_get_bool(options, "skipverify", false);
     const struct yaml_value threshold = yaml_value_parse_scalar(
         registry_option_get_string(options, "multipartcopythresholdsize"), true);

@@ -109,6 +109,8 @@ struct registry_config_info {
     bool is_storage_accessible;
     bool has_inmemory_cache; /* The registry caches blob descriptors in memory. */
     bool has_redis_cache;
+    bool purges_uploads; /* storage.maintenance.uploadpurging is enabled, and no dry run. */
+    int64_t upload_max_age_ns;
     uint16_t referenced_files_bytes;
     /* Paths that the configuration refers to: htpasswd, certificates, token keys. */
     char referenced_files[REGISTRY_STRING_LIST_BYTES];

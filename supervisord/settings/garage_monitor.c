@@ -7,6 +7,12 @@
 #define REQUEST_PATH PROCESS_RUNTIME_DIR "/reghad/garage-request"
 #define REPORT_PATH  PROCESS_RUNTIME_DIR "/garage-report"
 
+static const struct wire_field bucket_fields[] = {
+    WIRE_TEXT_FIELD(upload_cleanup_bucket, name),
+    WIRE_INT_FIELD(upload_cleanup_bucket, max_age_h),
+    WIRE_END_OF_FIELDS,
+};
+
 static const struct wire_field request_fields[] = {
     WIRE_INT_FIELD(garage_monitor_request, written_at.ns),
     WIRE_BOOL_FIELD(garage_monitor_request, is_managed),
@@ -21,6 +27,7 @@ static const struct wire_field request_fields[] = {
     WIRE_BOOL_FIELD(garage_monitor_request, is_space_critical),
     WIRE_INT_FIELD(garage_monitor_request, unsafe_deletion_at.ns),
     WIRE_BOOL_FIELD(garage_monitor_request, may_start_stale_server),
+    WIRE_ARRAY_FIELD(garage_monitor_request, cleanup.buckets, cleanup.bucket_count, bucket_fields),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

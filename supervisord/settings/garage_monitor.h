@@ -11,6 +11,7 @@
 
 #include "base/err.h"
 #include "supervisord/policy/replica.h"
+#include "supervisord/settings/model/upload_cleanup.h"
 
 /* The writer of an older file counts as stopped. */
 #define GARAGE_MONITOR_LIFETIME_NS   (15 * NS_PER_S)
@@ -35,6 +36,7 @@ struct garage_monitor_request {
     /* When gc last deleted while the disk could be exhausted between two tests; 0 is never. */
     struct monotime unsafe_deletion_at;
     bool may_start_stale_server; /* No registry accepts pushes, until the server has caught up. */
+    struct upload_cleanup_plan cleanup; /* Empty unless this node may run it now. */
 };
 
 struct garage_monitor_report {

@@ -214,6 +214,44 @@ static void evaluate_managed_server(struct world *world, struct monotime now)
     request_catch_up_for_waits(world);
 }
 
+/* All servers must be up for the cleanup, so it needs no failover and runs beside the first. */
+static bool may_clean_up_uploads(const struct world *world, struct monotime now)
+{
+    const struct world_node *first = NULL;
+    struct err ignored_err;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+
+        if (node->settings.is_witness)
+            continue;
+        if (!world_node_has_recent_status(node, now) || node->status.replica.is_stale ||
+            node->status.replica.copies == REPLICA_COPIES_UNKNOWN)
+            return false;
+        if (!first)
+            first = node;
+    }
+    return first && first->is_local && !operator_is_paused(&world->overrides, world->wall_ns) &&
+           world_redundancy_check_replicas(world, WORLD_REPLICA_NEEDS_METADATA, &ignored_err) == 0;
+}
+
+static void request_upload_cleanup(struct world *world, struct monotime now)
+{
+    struct garage_monitor_request *request = &world->replica.request;
+    struct upload_cleanup_registry registries[SETTINGS_REGISTRIES_MAX] = {0};
+    const struct settings *settings = world->settings;
+
+    request->cleanup.bucket_count = 0;
+    if (!request->is_managed || request->is_layout_pending || !may_clean_up_uploads(world, now))
+        return;
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        if (!settings->registries[i].is_config_parsed)
+            return; /* That registry may share a bucket. */
+        registries[i] = settings->registries[i].store.uploads;
+    }
+    request->cleanup = upload_cleanup_select(registries, settings->registry_count);
+}
+
 /* The disks of an operator's own server may be out of reach for good, as in a container. */
 static void evaluate_untested_disk(struct world_replica *replica, int32_t server_pid)
 {
@@ -250,6 +288,7 @@ void replica_watch_poll(struct world *world, struct monotime now)
         evaluate_managed_server(world, now);
     request->is_gc_deleting = world->gc_removal_name_hash != 0;
     request->is_layout_pending = world->pending_store_work[0] != '\0';
+    request_upload_cleanup(world, now);
     request->written_at = now;
     if (garage_monitor_save_request(request) == 0)
         start_monitor_if_silent(replica, now);

@@ -176,6 +176,11 @@ void settings_breaker_resolve_peers(struct defaults_context *defaults);
 bool settings_breaker_is_storage_on_nodes(const struct defaults_context *defaults,
                                           const char *host);
 
+/* Sets `store.uploads`. */
+void settings_store_describe_uploads(const struct defaults_context *defaults,
+                                     struct settings_registry *registry,
+                                     const struct registry_config_info *info);
+
 void settings_store_fill_defaults(struct defaults_context *defaults,
                                   struct settings_registry *registry,
                                   const struct registry_config_info *info);

@@ -473,6 +473,7 @@ static void apply_registry_info(struct defaults_context *defaults,
         settings_cache_derive_managed(defaults, registry, info);
     else
         settings_store_fill_defaults(defaults, registry, info);
+    settings_store_describe_uploads(defaults, registry, info);
     settings_probes_add_for_backends(defaults, registry, info);
     settings_probes_add_readiness_probe(defaults, registry, info,
                                         settings_storage_probes_generate(defaults, registry, info));

@@ -2,6 +2,7 @@
 /* Validates a registry's `store` group and fills in its defaults from the table of store kinds. */
 #include <string.h>
 
+#include "base/macro.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/policy/free_space.h"
@@ -149,4 +150,20 @@ void settings_store_fill_defaults(struct defaults_context *defaults,
     if (store->is_consistent && !value_origin_is_set_in_file(defaults->settings->origins,
                                                              &registry->gc.has_consistent_listing))
         registry->gc.has_consistent_listing = true;
+}
+
+void settings_store_describe_uploads(const struct defaults_context *defaults,
+                                     struct settings_registry *registry,
+                                     const struct registry_config_info *info)
+{
+    struct upload_cleanup_registry *uploads = &registry->store.uploads;
+    struct url url;
+
+    snprintf(uploads->bucket, sizeof(uploads->bucket), "%s", info->bucket);
+    uploads->is_on_created_garage =
+        defaults->settings->registries[0].store.managed_directory[0] != '\0' &&
+        url_parse(info->s3_url, &url) == URL_OK && url.port == MANAGED_STORE_S3_PORT &&
+        settings_breaker_is_storage_on_nodes(defaults, url.host);
+    uploads->is_purged = info->purges_uploads || registry->gc.interval_ns > 0;
+    uploads->max_age_ns = MAX(info->upload_max_age_ns, registry->gc.min_blob_age_ns);
 }

@@ -6,6 +6,7 @@
 #include "base/net/address.h"
 #include "base/store_kind.h"
 #include "probes/params.h"
+#include "supervisord/settings/model/upload_cleanup.h"
 
 #define SETTINGS_STORE_DISKS_BYTES 2048
 #define SETTINGS_STORE_DISKS_MAX   64
@@ -27,6 +28,7 @@ struct settings_store {
     bool needs_disk_discovery; /* The disks are those of the server that runs on this node. */
     int download_mib;          /* The memory that is reserved for each busy connection, or 0. */
     int reserve_mib, warning_percent; /* See struct free_space_limits. */
+    struct upload_cleanup_registry uploads;
     bool is_directory;
     bool
         is_on_nodes; /* The S3 endpoint is loopback, a node or a VIP, so the nodes run the store. */

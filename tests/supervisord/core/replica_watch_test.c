@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/console/health/registry.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/inputs/replica_watch.h"
@@ -303,9 +304,56 @@ static void test_next_restart_waits_for_the_copies_but_not_for_a_drained_node(vo
     assert_int_equal(world_redundancy_check_recovered(world, fixture.now, &err), -EAGAIN);
 }
 
+static void begin_with_cleanup(void)
+{
+    begin();
+    fixture.peers[0].settings.is_witness = true; /* This node then has the first server. */
+    fixture.registries[0].settings.is_config_parsed = true;
+    fixture.registries[0].settings.store.uploads = (struct upload_cleanup_registry){
+        .bucket = "registry", .is_on_created_garage = true, .is_purged = true};
+    for (size_t i = 0; i < world->node_count; i++)
+        world->nodes[i]->status.replica.copies = REPLICA_COPIES_COMPLETE;
+    poll_after(1);
+    assert_int_equal(request.cleanup.bucket_count, 1);
+}
+
+static void assert_no_cleanup(void)
+{
+    poll_after(1);
+    assert_int_equal(request.cleanup.bucket_count, 0);
+}
+
+static void test_uploads_are_aborted_only_while_all_servers_have_the_metadata(void **state)
+{
+    static const struct peer_status_replica doubtful[] = {
+        {.copies = REPLICA_COPIES_UNKNOWN},
+        {.copies = REPLICA_COPIES_SYNCING_METADATA},
+        {.copies = REPLICA_COPIES_COMPLETE, .is_stale = true},
+        {.copies = REPLICA_COPIES_COMPLETE, .is_disrupted = true},
+        {.copies = REPLICA_COPIES_COMPLETE, .disk = REPLICA_DISK_SUSPECT},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(doubtful); i++) {
+        begin_with_cleanup();
+        fixture.peers[2].status.replica = doubtful[i];
+        assert_no_cleanup();
+    }
+    begin_with_cleanup();
+    fixture.peers[0].settings.is_witness = false;
+    assert_no_cleanup();
+    begin_with_cleanup();
+    fixture.peers[2].is_reachable = false;
+    assert_no_cleanup();
+    begin_with_cleanup();
+    strcpy(world->pending_store_work, "is copying");
+    assert_no_cleanup();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_uploads_are_aborted_only_while_all_servers_have_the_metadata),
         cmocka_unit_test(test_next_restart_waits_for_the_copies_but_not_for_a_drained_node),
         cmocka_unit_test(test_a_full_store_is_no_reason_to_delete_beside_a_lagging_server),
         cmocka_unit_test(test_a_stale_server_starts_only_when_all_registries_are_read_only),

@@ -2,6 +2,7 @@
 #include "supervisord/tools/admin/garage/api.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -312,15 +313,36 @@ int admin_api_delete_keys(const struct admin_api *api, const char *bucket, struc
     return r;
 }
 
+static int abort_uploads(const struct admin_api *api, struct json_object *bucket, uint32_t age_s,
+                         struct err *err)
+{
+    char body[ADMIN_API_CALL_BYTES];
+
+    snprintf(body, sizeof(body), "{\"bucketId\":\"%.64s\",\"olderThanSecs\":%" PRIu32 "}",
+             admin_reader_get_text(bucket, "id"), age_s);
+    return admin_api_call(api, "CleanupIncompleteUploads", body, NULL, err);
+}
+
+int admin_api_abort_uploads(const struct admin_api *api, const char *bucket, uint32_t age_s,
+                            struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
+
+    if (!is_plain_word(bucket))
+        return err_set(err, EINVAL, "config.yml has a bucket that Garage does not accept");
+    const int r = get_bucket(api, bucket, &info, err);
+    /* Garage would scan the whole bucket. */
+    if (r < 0 || admin_reader_get_number(info, "unfinishedUploads") == 0)
+        return r;
+    return abort_uploads(api, info, age_s, err);
+}
+
 int admin_api_delete_bucket(const struct admin_api *api, const char *name, struct err *err)
 {
     CLEANUP(admin_api_free_answer) struct json_object *info = NULL;
-    char body[ADMIN_API_CALL_BYTES];
     int r = get_bucket(api, name, &info, err);
 
-    snprintf(body, sizeof(body), "{\"bucketId\":\"%.64s\",\"olderThanSecs\":0}",
-             admin_reader_get_text(info, "id"));
     if (r == 0)
-        r = admin_api_call(api, "CleanupIncompleteUploads", body, NULL, err);
+        r = abort_uploads(api, info, 0, err);
     return r < 0 ? r : delete_object(api, "DeleteBucket", info, err);
 }

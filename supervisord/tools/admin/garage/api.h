@@ -69,6 +69,10 @@ int admin_api_find_bucket(const struct admin_api *api, const char *name, struct 
 /* Deletes the keys that admin_api_create_bucket() has created for the bucket. */
 int admin_api_delete_keys(const struct admin_api *api, const char *bucket, struct err *err);
 
+/* Aborts the writes that began more than `age_s` ago. See settings/model/upload_cleanup.h for the risk. */
+int admin_api_abort_uploads(const struct admin_api *api, const char *bucket, uint32_t age_s,
+                            struct err *err);
+
 /* Fails unless the bucket is empty. */
 int admin_api_delete_bucket(const struct admin_api *api, const char *name, struct err *err);
 

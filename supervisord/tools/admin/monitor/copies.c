@@ -184,3 +184,23 @@ int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
     }
     return r < 0 ? r : count_errors(&resync, role, counts, err);
 }
+
+int admin_monitor_copies_clean_up(const struct upload_cleanup_plan *plan, struct err *err)
+{
+    struct admin_api api;
+    int r = read_token(&api, err);
+
+    if (r == 0)
+        r = become_server_user(err);
+    if (r < 0)
+        return r;
+    for (size_t i = 0; i < plan->bucket_count; i++) {
+        const struct upload_cleanup_bucket *bucket = &plan->buckets[i];
+        const uint32_t age_s = upload_cleanup_get_abort_age_s(bucket);
+        const int result = admin_api_abort_uploads(&api, bucket->name, age_s, err);
+
+        if (result < 0)
+            r = result;
+    }
+    return r;
+}

@@ -33,4 +33,7 @@ struct admin_monitor_copies {
 int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
                                  struct admin_monitor_copies *counts, struct err *err);
 
+/* Also needs a child process. Continues after a bucket fails, and returns the last error. */
+int admin_monitor_copies_clean_up(const struct upload_cleanup_plan *plan, struct err *err);
+
 #endif

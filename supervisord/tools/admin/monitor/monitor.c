@@ -24,12 +24,14 @@
 #define DISK_TEST_INTERVAL_NS   (8 * NS_PER_S)
 #define ALLOCATION_INTERVAL_NS  NS_PER_MINUTE
 #define BLOCK_CHECK_INTERVAL_NS (30 * NS_PER_S)
+#define CLEANUP_INTERVAL_NS     (24 * NS_PER_HOUR)
+#define CLEANUP_RETRY_NS        NS_PER_HOUR
 #define JOB_TIMEOUT_NS          (24 * 60 * NS_PER_MINUTE)
 
 /* Shared with the child processes, which have fewer privileges. */
 struct job_output {
     struct admin_monitor_disk_result disk;
-    struct err copies_problem;
+    struct err copies_problem, cleanup_problem;
     struct admin_monitor_copies counts;
 };
 
@@ -42,7 +44,7 @@ struct monitor {
     struct garage_monitor_report report;
     struct job_output *output;
 
-    struct child_job disk_job, unit_job, copies_job;
+    struct child_job disk_job, unit_job, copies_job, cleanup_job;
     struct replica_disk_history disk;
     struct admin_monitor_disk_task disk_task; /* Of the running or the last `disk_job`. */
     struct monotime disk_started_at, next_allocation_at;
@@ -52,6 +54,7 @@ struct monitor {
     bool is_task_cancelled;                /* The monitor has killed that job as outdated. */
     struct monotime copies_started_at, retry_at;
     struct monotime recorded_deletion_at;
+    struct monotime next_cleanup_at;
 };
 
 static void copy_child_text(char *text, const char *shared, size_t size_bytes)
@@ -433,6 +436,44 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
     publish_report(monitor, now);
 }
 
+/* The unfinished uploads. */
+
+static int run_cleanup_job(void *argument)
+{
+    struct monitor *monitor = argument;
+
+    return -admin_monitor_copies_clean_up(&monitor->request.cleanup,
+                                          &monitor->output->cleanup_problem);
+}
+
+static void finish_cleanup_job(void *argument, int status, struct monotime now)
+{
+    struct monitor *monitor = argument;
+    const struct err problem = read_child_message(&monitor->output->cleanup_problem);
+    char quoted[sizeof(problem.text)];
+
+    monitor->next_cleanup_at =
+        monotime_add(now, status == 0 ? CLEANUP_INTERVAL_NS : CLEANUP_RETRY_NS);
+    log_quote(problem.text, quoted, sizeof(quoted));
+    if (status == 0)
+        log_info("storage has no expired unfinished uploads left", "buckets=%d",
+                 monitor->request.cleanup.bucket_count);
+    else if (status > 0)
+        log_warning("cannot abort the storage's expired uploads", "error=\"%s\"", quoted);
+}
+
+static void poll_cleanup(struct monitor *monitor, struct monotime now)
+{
+    const bool is_permitted = monitor->request.cleanup.bucket_count > 0;
+
+    if (child_job_is_busy(&monitor->cleanup_job)) {
+        if (!is_permitted)
+            (void)kill(monitor->cleanup_job.pid, SIGKILL);
+    } else if (is_permitted && monotime_is_deadline_reached(monitor->next_cleanup_at, now)) {
+        (void)child_job_start(&monitor->cleanup_job, now);
+    }
+}
+
 /* The loop. */
 
 /* Each deletion counts once, because a later server on this node has not missed it. */
@@ -461,6 +502,7 @@ static void handle_tick(struct loop_timer *timer, struct monotime now)
         update_scan_percent(&monitor->report, monitor->output->counts);
         poll_unit(monitor, now);
         poll_copies(monitor, now);
+        poll_cleanup(monitor, now);
     }
     publish_report(monitor, now);
     const int r = loop_timer_set(monitor->loop, timer, monotime_add(now, NS_PER_S));
@@ -497,6 +539,7 @@ static int run_loop(struct monitor *monitor, struct err *err)
     init_job(monitor, &monitor->disk_job, run_disk_job, finish_disk_job);
     init_job(monitor, &monitor->unit_job, run_unit_job, finish_unit_job);
     init_job(monitor, &monitor->copies_job, run_copies_job, finish_copies_job);
+    init_job(monitor, &monitor->cleanup_job, run_cleanup_job, finish_cleanup_job);
     loop_timer_init(&monitor->tick, "monitor tick", handle_tick, monitor);
     r = loop_watch_signals(monitor->loop, signals, handle_signal, monitor->loop);
     if (r == 0)
@@ -507,6 +550,7 @@ static int run_loop(struct monitor *monitor, struct err *err)
     child_job_fini(&monitor->disk_job);
     child_job_fini(&monitor->unit_job);
     child_job_fini(&monitor->copies_job);
+    child_job_fini(&monitor->cleanup_job);
     loop_free(monitor->loop);
     return r < 0 ? err_set(err, -r, "cannot run the event loop: %s", strerror(-r)) : 0;
 }

@@ -4,7 +4,9 @@
  *
  * It tests the server's disks. If regha has created the server, it also stops it after a disk failure
  * when reghad permits that, starts it when the disk works again, and has it catch up after each
- * disruption. Child processes access the disks and the admin API, as the server's user.
+ * disruption. It also runs the daily cleanup of settings/model/upload_cleanup.h.
+ *
+ * Child processes access the disks and the admin API, as the server's user.
  * settings/garage_monitor.h has the request and the report. The monitor exits when the requests end.
  */
 #ifndef SUPERVISORD_ADMIN_MONITOR_MONITOR_H
