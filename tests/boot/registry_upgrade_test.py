@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The previous release's cluster moves to the self-contained package and Distribution 3, and back, under load."""
+"""A cluster of 0.4.0 moves to the self-contained package and Distribution 3, and back, under load."""
 
 import pytest
 
@@ -7,10 +7,17 @@ import distribution
 from lab_kit import registry
 from nspawn_machine import wait_for
 from operate import follow, install_in_turn, under_load, wait_for_registry_version
+from package import released_package
 from recommended import ADDRESSES, find_join_line
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 NOTE = "[registry-unmaintained]"
+
+
+@pytest.fixture(scope="module")
+def former():
+    """The last release that knows only Distribution 2.8."""
+    return released_package("98571cfe")
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster with a shared configuration is upgraded node by node under load, and accepts changes throughout.
 
-REGHA_FORMER names the commit or the build directory of the former programs. The default is 98571cfe.
+REGHA_FORMER names the commit or the build directory of the former programs. The default is 66119ef2.
 """
 
 import os
@@ -24,7 +24,7 @@ class FormerSharedCluster(FormerCluster, LoginCluster):
 
 
 def former_cluster(*names):
-    programs = build(os.environ.get("REGHA_FORMER", "98571cfe"), "regha-admin", "regha-setup")
+    programs = build(os.environ.get("REGHA_FORMER", "66119ef2"), "regha-admin", "regha-setup")
     return FormerSharedCluster(nodes=names, build=programs)
 
 

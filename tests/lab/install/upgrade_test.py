@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster that runs former programs is upgraded node by node, and back: nodes of two versions are one cluster.
 
-REGHA_FORMER names the commit, tag or build directory of the former programs. The default is 98571cfe.
+REGHA_FORMER names the commit, tag or build directory of the former programs. The default is 66119ef2.
 """
 import contextlib
 import os
@@ -18,7 +18,7 @@ from sharing import wait_states
 from upgrade import COMING, FORMER, FormerCluster, build, is_one_cluster, replace
 
 pytestmark = [pytest.mark.long,
-              pytest.mark.cluster(make=lambda: FormerCluster(build=build(os.environ.get("REGHA_FORMER", "98571cfe"))))]
+              pytest.mark.cluster(make=lambda: FormerCluster(build=build(os.environ.get("REGHA_FORMER", "66119ef2"))))]
 
 
 def move(cluster, target):
