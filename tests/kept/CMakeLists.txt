@@ -4,8 +4,10 @@ add_test(NAME kept/programs COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_SOURCE_DIR} $<TARGET_FILE_DIR:reghad>)
 set_tests_properties(kept/programs PROPERTIES LABELS unit)
 
-# The full check has no time for these, which repeat parts of earlier releases. tests/lab/long runs them.
-set(long_parts 6e95bff9/members 6e95bff9/removal 98571cfe/members 98571cfe/n1 98571cfe/recovery)
+# The full check has no time for these, which repeat parts of other releases. tests/lab/long runs them.
+set(long_parts 6e95bff9/members 6e95bff9/node 6e95bff9/removal
+  98571cfe/members 98571cfe/n1 98571cfe/node 98571cfe/recovery 98571cfe/wire
+  66119ef2/members 66119ef2/n1)
 
 # Adds one test for each release that has `part`, so that the releases can run side by side.
 # `build` is the label that selects the build in which the full check runs them.
@@ -36,3 +38,4 @@ add_kept_tests(lab/kept/recovery recovery 900 30 plain)
 add_kept_tests(lab/kept/formats formats 900 15 plain)
 add_kept_tests(lab/kept/setup setup.txt 900 10 plain)
 add_kept_tests(lab/kept/states states 900 10 plain)
+add_kept_tests(lab/kept/production production 900 20 plain)

@@ -26,6 +26,7 @@ import journal
 import lines_stage
 import members_stage
 import peers_test
+import production_record
 import programs
 import recovery_record
 import removal_stage
@@ -411,7 +412,7 @@ def write_lists(kept, tree):
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
          "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
-         "lines": lines_stage.record, "states": states_stage.record}
+         "lines": lines_stage.record, "states": states_stage.record, "production": production_record.record}
 
 
 def main(tree, parts):

@@ -13,6 +13,11 @@ storage:
   s3: {region: garage, regionendpoint: 'http://127.0.0.1:3900', bucket: @BUCKET@, accesskey: user, secretkey: hidden}
 http: {addr: ':@PORT@', secret: shared}
 """
+CACHE_REGISTRY = """version: 0.1
+storage: {filesystem: {rootdirectory: /srv/cache}}
+proxy: {remoteurl: 'http://192.0.2.1', ttl: 0s}
+http: {addr: ':5004', secret: shared}
+"""
 
 
 def run(folder, words):
@@ -75,6 +80,7 @@ def configuration(folder, text, here):
     (here / "registry.yml").write_text("version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: ':5000', secret: shared}\n")
     for name, port in (("replicated", 5002), ("single", 5003)):
         (here / f"{name}.yml").write_text(S3_REGISTRY.replace("@BUCKET@", name).replace("@PORT@", str(port)))
+    (here / "cache.yml").write_text(CACHE_REGISTRY)
     for name in ("password", "secrets"):
         (here / name).touch(0o600)
     (here / "password").write_text("hidden\n")

@@ -42,8 +42,8 @@ class Client(TokenClient):
 class Stage(shared_stage.Stage):
     directory = "recovery"
 
-    def __init__(self, kept: pathlib.Path, build: pathlib.Path) -> None:
-        super().__init__(kept, nodes=("n1",), build=build)
+    def __init__(self, kept: pathlib.Path, build: pathlib.Path, registry_version: int = 2) -> None:
+        super().__init__(kept, nodes=("n1",), build=build, registry_version=registry_version)
         self.samples = kept / self.directory
 
     def path(self, name: str) -> pathlib.Path:

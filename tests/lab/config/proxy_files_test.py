@@ -9,15 +9,14 @@ import tarfile
 
 import pytest
 
-import engines
+import node_proxy
 import upgrade
-from lab import CLIENT, ROOT, VIP
+from lab import CLIENT, VIP
 from machine import wait_for
+from node_proxy import LIB, SYSTEMCTL
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
 from token_client import TokenClient, digest_of
 
-LIB = "/usr/local/lib/regha"
-SYSTEMCTL = f"{LIB}/systemctl"
 RULES, DIGEST, LOCAL_RULES = "/etc/regha/proxy/rules.conf", "/etc/regha/proxy/web.sha256", "/etc/nginx/regha.d/a.conf"
 DENY = f"deny {CLIENT};\n"
 LOCATION = "location /private { return 410; }\n"
@@ -26,7 +25,6 @@ PASSWORD = "chosen password"
 
 class ProxyCluster(SharedCluster):
     def __init__(self, nodes=("n1", "n2"), **options):
-        engines.unpack("nginx", "nginx")
         super().__init__(nodes=nodes, **options)
 
     def start_and_wait(self):
@@ -38,20 +36,10 @@ class ProxyCluster(SharedCluster):
         first.run("tar", "-cf", "/media/etc.tar", "/etc/regha", "/etc/docker")
         for node in others:
             node.run("tar", "-xf", "/media/etc.tar", "-C", "/")
-        files = self.shared / "lib"
-        files.mkdir()
-        shutil.copy(ROOT / "etc/nginx/nginx.conf", files)
-        shutil.copy(ROOT / "etc/proxy-control", files)
-        shutil.copy(ROOT / "tests/lab/kit/proxy_units", files / "systemctl")
-        shutil.copy(engines.UNPACKED / "usr/sbin/nginx", files)
         self.start()
+        node_proxy.install(self)
         for node in self.nodes:
-            script = f"""mount -t tmpfs -o mode=755 lib /usr/local/lib; cp -a /media/lib {LIB}
-                cp -a /usr/sbin /tmp; mv {LIB}/nginx /tmp/sbin; mount --bind /tmp/sbin /usr/sbin
-                mkdir -p /run/regha/proxy /var/lib/regha-proxy"""
-            node.run("sh", "-ec", script)
-            for unit in ("proxy", "update"):
-                node.spawn(SYSTEMCTL, unit, log=node.log(unit))
+            node_proxy.start(node)
         self.wait_in_sync()
         self.admin = TokenClient(self.client, f"https://{VIP}:443", f"admin:{PASSWORD}", first.etc / "regha/ca.crt")
         self.admin.realm = f"{self.admin.url}/auth/token"

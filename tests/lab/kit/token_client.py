@@ -36,9 +36,9 @@ class TokenClient:
     def connect(self, url, address=None):
         parts = urllib.parse.urlsplit(url)
         with self.machine.inside_network():
-            stream = socket.create_connection((address or parts.hostname, parts.port), TIMEOUT_S)
+            stream = socket.create_connection((address or parts.hostname, parts.port or 443), TIMEOUT_S)
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection = http.client.HTTPConnection(parts.hostname, parts.port)
+        connection = http.client.HTTPConnection(parts.hostname, parts.port or 443)
         connection.sock = (
             self.tls.wrap_socket(stream, server_hostname=parts.hostname) if parts.scheme == "https" else stream
         )

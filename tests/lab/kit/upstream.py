@@ -40,9 +40,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Upstream(contextlib.ExitStack):
     """`listen(address)` returns a listening socket in the right namespace. Without TLS, it is also an HTTP proxy."""
 
-    def __init__(self, listen, address):
+    def __init__(self, listen, address, layer_bytes=LAYER_BYTES):
         super().__init__()
-        self.listen, self.address = listen, address
+        self.listen, self.address, self.layer_bytes = listen, address, layer_bytes
         self.tls, self.login, self.status = None, None, None
         self.requests, self.contents = [], {}
         self.publish = functools.cache(self._publish)
@@ -85,9 +85,9 @@ class Upstream(contextlib.ExitStack):
 
     def _add_image(self, tag, architecture):
         archive, member = io.BytesIO(), tarfile.TarInfo("data")
-        member.size = LAYER_BYTES
+        member.size = self.layer_bytes
         with tarfile.open(fileobj=archive, mode="w") as tar:
-            tar.addfile(member, io.BytesIO(random.Random(tag + architecture).randbytes(LAYER_BYTES)))
+            tar.addfile(member, io.BytesIO(random.Random(tag + architecture).randbytes(member.size)))
         layer = self._add(OCI + "layer.v1.tar", archive.getvalue())
         platform = {"os": "linux", "architecture": architecture}
         rootfs = {"type": "layers", "diff_ids": [layer["digest"]]}

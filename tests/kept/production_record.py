@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Records the part "production" for make.py: a node with Distribution 3, and the adoption of a Compose project."""
+
+import json
+import pathlib
+import shutil
+import socket
+
+import recovery_stage
+import script
+from recovery_record import OLD_CONFIG, Pusher, fill_old_registry
+from recovery_stage import BACKUP, NEW_STORE, PATHS, SETUP, STORE, Client
+
+# isort: split
+import node_proxy
+from lab import CLIENT, ROOT, VIP
+from machine import wait_for
+from upstream import Upstream
+
+PROJECT = "/srv/stack"
+OVERRIDE = f"{PROJECT}/compose.override.yml"
+WITH_DOCKER = "cd /srv; PATH=/media/bin:$PATH"
+ADOPT = f"{WITH_DOCKER} reghactl adopt app-registry-1 --yes --vip {VIP} --nodes n1=192.0.2.11 --directory {NEW_STORE}"
+COMPOSE_FILE = f"""networks: {{default: {{name: app_default}}}}
+services:
+  registry:
+    networks: {{default: null}}
+    ports: [{{target: 5000, published: "5000"}}]
+    volumes: [{{type: volume, target: {STORE}}}]
+  collector: {{depends_on: [registry]}}
+"""
+NETWORK, CACHE_PORT, UPSTREAM_PORT = "192.0.2.0/24", 5003, 6080
+PAGE, RULES = "the kept page", "location /private { return 410; }"
+
+
+class Stage(recovery_stage.Stage):
+    directory = "production"
+
+    def __init__(self, kept: pathlib.Path, build: pathlib.Path) -> None:
+        super().__init__(kept, build, registry_version=3)
+
+    def start_project(self) -> None:
+        """The old registry is a process, which a stand-in for Docker describes as a container."""
+        self.shell(f"mkdir -p /media/bin /run/test {PROJECT}/running")
+        shutil.copy(ROOT / "tests/supervisord/setup/fake_docker.sh", self.shared / "bin/docker")
+        self.path(f"{PROJECT}/compose.yml").write_text(COMPOSE_FILE)
+        self.path(f"{PROJECT}/old.yml").write_text(OLD_CONFIG)
+        pid = self.shell(f"docker-registry serve {PROJECT}/old.yml >/dev/null 2>&1 & echo $! | tee /run/test/old.pid")
+        labels = {"project": "app", "service": "registry", "project.working_dir": PROJECT}
+        labels["project.config_files"] = f"{PROJECT}/compose.yml"
+        ports = {"5000/tcp": [{"HostIp": "", "HostPort": "5000"}]}
+        container = {
+            "Id": "1" * 64,
+            "Name": "app-registry-1",
+            "State": {"Pid": int(pid)},
+            "Config": {"Image": "registry", "Labels": {f"com.docker.compose.{key}": labels[key] for key in labels}},
+            "HostConfig": {"PortBindings": ports},
+            "NetworkSettings": {"Ports": ports, "Networks": {"app_default": {"IPAddress": "198.51.100.2"}}},
+            "Mounts": [{"Type": "volume", "Driver": "local", "Name": "a" * 64, "Source": STORE, "Destination": STORE}],
+        }
+        self.path(f"{PROJECT}/running/{container['Id']}").write_text(json.dumps(container))
+        wait_for("the old registry", lambda: self.shell("ss -Hltn sport 5000"), 60)
+
+    def start_proxy(self) -> None:
+        node_proxy.install(self)
+        node_proxy.start(self.nodes[0])
+
+    def wait_for_proxy(self, path: str, expected: str) -> None:
+        words = ("curl", "-ski", "-m", "30", f"https://{VIP}{path}")
+        wait_for(f"{expected} at {path}", lambda: expected in self.client.run(*words, check=False).stdout, 90, 0.2)
+
+    def make_upstream(self) -> Upstream:
+        def listen(address: tuple) -> socket.socket:
+            with self.client.inside_network():
+                return socket.create_server(address)
+
+        return Upstream(listen, (CLIENT, UPSTREAM_PORT), layer_bytes=64)
+
+    def pull_from_cache(self, upstream: Upstream) -> None:
+        self.shell("reghactl -t 90s wait 90s ready hub")
+        client = Client(self.client, f"https://{VIP}:{CACHE_PORT}", None, self.path("/etc/regha/ca.crt"))
+        upstream.pull(lambda path, headers: client.request("GET", path, (), headers=headers).body, "kept")
+
+
+def record_compose(nodes: Stage, facts: dict) -> None:
+    facts["adopted"] = fill_old_registry(nodes)
+    nodes.start_project()
+    command = f"{ADOPT} --compose --allow-from {NETWORK}"
+    nodes.shell(command)
+    nodes.serve()
+    nodes.shell(command)
+    nodes.save("before-cutover")
+    nodes.shell(f"{ADOPT} --cutover")
+    nodes.save("after-cutover", f"{PATHS} {PROJECT}")
+
+
+def record_cluster(nodes: Stage, facts: dict) -> None:
+    """It has firewall rules, a filled cache, nginx rules and a web interface. The last revision sets a key."""
+    nodes.erase()
+    nodes.shell("ufw --force enable")
+    facts["admin"] = "admin:" + nodes.shell_json(f"{SETUP} --directory {STORE} --open-firewall -j")["password"]
+    facts["firewall"] = [line for line in nodes.shell("ufw show added").splitlines() if line.startswith("ufw ")]
+    nodes.shell("ufw disable")
+    nodes.serve()
+    pusher = Pusher(nodes.log_in(facts["admin"]))
+    pusher.push_each_kind()
+    facts["images"] = pusher.images
+    with nodes.make_upstream().start() as upstream:
+        nodes.shell(f"reghactl cache add hub http://{CLIENT}:{UPSTREAM_PORT} --size 1G --allow-from {NETWORK}")
+        nodes.pull_from_cache(upstream)
+    nodes.shell("reghactl user enable-roles --node-proxy --force")
+    nodes.start_proxy()
+    nodes.wait_for_proxy("/v2/", "HTTP/1.1 401")
+    nodes.shell("cat >/tmp/rules.conf; reghactl proxy rules /tmp/rules.conf", RULES)
+    nodes.shell("mkdir /tmp/web; cat >/tmp/web/index.html; reghactl proxy web /tmp/web", PAGE)
+    nodes.shell(f"mkdir {BACKUP}; reghactl backup init {BACKUP}; reghactl backup")
+    shutil.copy(nodes.path("/run/regha/backup-registry.report"), nodes.samples / "backup.report")
+    nodes.shell("""echo 'hook_timeout = "17s";' >>/etc/regha/regha.conf; reghactl apply""")
+    facts["revisions"] = nodes.shell_json("reghactl -j revision list")["revisions"]
+    nodes.save("cluster", f"{PATHS} {BACKUP}")
+    fields = script.run(nodes.nodes[0], nodes.samples, REVISION=str(facts["revisions"][1]["revision"]))
+    (nodes.samples / "fields.txt").write_text("\n".join(["# JSON fields that commands.txt prints.", *fields, ""]))
+
+
+def record(kept: pathlib.Path, tree: pathlib.Path) -> None:
+    facts = {}
+    with Stage(kept, tree / "build") as nodes:
+        for step in (record_compose, record_cluster):
+            step(nodes, facts)
+    (nodes.samples / "facts.json").write_text(json.dumps(facts, indent=1) + "\n")
