@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs the monitor's loop and child processes. reghad, the disks and Garage are stand-ins. */
+#include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -22,6 +23,8 @@
 static atomic_bool *has_fetch_begun; /* Shared with the child processes. */
 static bool does_fetch_crash, has_caught_up;
 static struct err last_problem;
+static unsigned moving_tick_count; /* Until Garage's layout change ends. */
+static atomic_uint *postponed_count;
 
 /* Keeps the lock out of /run. */
 REPLACE(open);
@@ -35,6 +38,8 @@ int __wrap_open(const char *path, int flags, ...)
 REPLACE(garage_monitor_load_request);
 int __wrap_garage_monitor_load_request(struct garage_monitor_request *ret_request)
 {
+    if (moving_tick_count > 0 && --moving_tick_count == 0)
+        *has_fetch_begun = true; /* That ends the node command. */
     *ret_request = (struct garage_monitor_request){
         .written_at = has_caught_up ? (struct monotime){0} : monotime_now(),
         .is_managed = true,
@@ -75,6 +80,10 @@ int __wrap_admin_monitor_copies_advance(struct admin_monitor_copies_task task,
                                         struct admin_monitor_copies *counts, struct err *err)
 {
     (void)err;
+    if (moving_tick_count > 0) {
+        (*postponed_count)++;
+        return -EAGAIN;
+    }
     if (task.step != REPLICA_STEP_FETCH_BLOCKS || *has_fetch_begun)
         return 0;
     if (!does_fetch_crash)
@@ -117,9 +126,22 @@ static void test_a_step_that_crashes_is_reported_and_repeated(void **unused)
     assert_string_equal(last_problem.text, "the check was interrupted");
 }
 
+static void test_a_changing_layout_is_polled_rarely(void **unused)
+{
+    (void)unused;
+    postponed_count = mmap(NULL, sizeof(*postponed_count), PROT_READ | PROT_WRITE,
+                           MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    assert_true(postponed_count != MAP_FAILED);
+    moving_tick_count = 6;
+    run_until_caught_up();
+    assert_true(*postponed_count <= 1);
+    munmap(postponed_count, sizeof(*postponed_count));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_changing_layout_is_polled_rarely),
         cmocka_unit_test(test_a_step_that_the_monitor_replaces_is_no_problem),
         cmocka_unit_test(test_a_step_that_crashes_is_reported_and_repeated),
     };

@@ -198,7 +198,7 @@ static int64_t time_wait_on_garage_2_5(struct admin_workers_wait wait)
     struct monotime now = {0};
 
     while (admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
-        now = monotime_add(now, 200 * NS_PER_MS);
+        now = monotime_add(now, admin_workers_choose_pause_ns(&wait, true, now));
     return now.ns / NS_PER_S;
 }
 
@@ -212,7 +212,7 @@ static void test_a_block_can_be_queued_for_the_time_of_its_deletion(void **unuse
     wait.goal = ADMIN_WORKERS_SCANNED_BLOCKS;
     assert_in_range(time_wait_on_garage_2_5(wait), 611, 630);
     wait.is_queue_cleared = true;
-    assert_in_range(time_wait_on_garage_2_5(wait), 2, 3);
+    assert_in_range(time_wait_on_garage_2_5(wait), 3, 4);
 }
 
 static void test_queueing_ends_before_the_checks(void **unused)

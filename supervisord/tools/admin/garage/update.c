@@ -22,6 +22,7 @@
 #define WAIT_TIMEOUT_NS (45 * NS_PER_S)
 /* Each step makes several calls of the admin API, which are expensive for Garage. */
 #define STEP_INTERVAL_MS 1000
+#define COPY_INTERVAL_MS 4000 /* While Garage copies the metadata. */
 /* Garage exchanges its peers every 15 s, and their status every 10 s. */
 #define DISCOVERY_NS         (27 * NS_PER_S)
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
@@ -220,7 +221,7 @@ static int act(struct update *update, struct err *err)
                                       err);
     if (action == ADMIN_LAYOUT_FINISH)
         return finish(update, err);
-    (void)poll(NULL, 0, STEP_INTERVAL_MS);
+    (void)poll(NULL, 0, COPY_INTERVAL_MS);
     return action == ADMIN_LAYOUT_SKIP_DEAD ? skip_dead_servers(update, err) : 0;
 }
 

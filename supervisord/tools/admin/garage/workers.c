@@ -4,14 +4,15 @@
 #include "base/macro.h"
 
 /* Garage checks the token of each call with Argon2, which blocks one of its threads for 70 ms. */
-#define BUSY_PAUSE_MIN_NS NS_PER_S
-#define BUSY_PAUSE_MAX_NS (3 * NS_PER_S)
-#define IDLE_PAUSE_NS     (200 * NS_PER_MS)
+#define BUSY_PAUSE_MIN_NS    NS_PER_S
+#define BUSY_PAUSE_MAX_NS    (3 * NS_PER_S)
+#define IDLE_PAUSE_NS        (200 * NS_PER_MS)
+#define BLOCKS_IDLE_PAUSE_NS NS_PER_S
 
 /* A worker's state lags behind its queue by one iteration. */
 #define IDLE_POLL_COUNT 3U
 /* Garage 2.5 holds a batch of blocks for 2 s. */
-#define BATCHED_IDLE_POLL_COUNT 15U
+#define BATCHED_IDLE_POLL_COUNT 5U
 /* Under constant pushes the hashing never ends, but the older entries are done by then. */
 #define HASHING_WAIT_MAX_NS    (15 * NS_PER_S)
 #define SCAN_START_TIMEOUT_NS  (5 * NS_PER_MINUTE)
@@ -134,5 +135,7 @@ int64_t admin_workers_choose_pause_ns(const struct admin_workers_wait *wait, boo
 {
     const int64_t growing_ns = monotime_since(wait->started_at, now) / 4;
 
-    return was_idle ? IDLE_PAUSE_NS : MIN(MAX(growing_ns, BUSY_PAUSE_MIN_NS), BUSY_PAUSE_MAX_NS);
+    if (was_idle)
+        return wait->goal >= ADMIN_WORKERS_DUE_BLOCKS ? BLOCKS_IDLE_PAUSE_NS : IDLE_PAUSE_NS;
+    return MIN(MAX(growing_ns, BUSY_PAUSE_MIN_NS), BUSY_PAUSE_MAX_NS);
 }

@@ -24,9 +24,11 @@
 #define DISK_TEST_INTERVAL_NS   (8 * NS_PER_S)
 #define ALLOCATION_INTERVAL_NS  NS_PER_MINUTE
 #define BLOCK_CHECK_INTERVAL_NS (30 * NS_PER_S)
-#define CLEANUP_INTERVAL_NS     (24 * NS_PER_HOUR)
-#define CLEANUP_RETRY_NS        NS_PER_HOUR
-#define JOB_TIMEOUT_NS          (24 * 60 * NS_PER_MINUTE)
+/* Each attempt makes three calls of the admin API, and Garage hashes the token of each. */
+#define LAYOUT_RETRY_NS     (15 * NS_PER_S)
+#define CLEANUP_INTERVAL_NS (24 * NS_PER_HOUR)
+#define CLEANUP_RETRY_NS    NS_PER_HOUR
+#define JOB_TIMEOUT_NS      (24 * 60 * NS_PER_MINUTE)
 
 /* Shared with the child processes, which have fewer privileges. */
 struct job_output {
@@ -52,6 +54,7 @@ struct monitor {
     bool has_stored_work;                  /* The work in the disk's record was received. */
     struct admin_monitor_copies_task task; /* Of the running or the last `copies_job`. */
     bool is_task_cancelled;                /* The monitor has killed that job as outdated. */
+    bool is_task_postponed;                /* That job could not begin its step. */
     struct monotime copies_started_at, retry_at;
     struct monotime recorded_deletion_at;
     struct monotime next_cleanup_at;
@@ -325,6 +328,13 @@ static enum replica_step choose_step(const struct monitor *monitor, struct monot
     return step;
 }
 
+static bool is_retry_due(const struct monitor *monitor, struct monotime now)
+{
+    if (monitor->is_task_postponed && monitor->request.is_layout_pending)
+        return monotime_since(monitor->copies_started_at, now) >= LAYOUT_RETRY_NS;
+    return monotime_is_deadline_reached(monitor->retry_at, now);
+}
+
 static void poll_copies(struct monitor *monitor, struct monotime now)
 {
     struct garage_monitor_report *report = &monitor->report;
@@ -348,7 +358,7 @@ static void poll_copies(struct monitor *monitor, struct monotime now)
         monitor->retry_at = now;
     }
     if (is_disrupted(monitor) || needs_test_after_disruption(monitor) ||
-        !monotime_is_deadline_reached(monitor->retry_at, now))
+        !is_retry_due(monitor, now))
         return;
     if (step == REPLICA_STEP_COUNT_ERRORS &&
         monotime_since(monitor->copies_started_at, now) < BLOCK_CHECK_INTERVAL_NS)
@@ -413,6 +423,7 @@ static void finish_copies_job(void *argument, int status, struct monotime now)
     struct monitor *monitor = argument;
     struct garage_monitor_report *report = &monitor->report;
 
+    monitor->is_task_postponed = status == EAGAIN;
     if (monitor->task.step == REPLICA_STEP_FETCH_BLOCKS) {
         report->block_check_s = monitor->output->counts.block_check_s;
         copy_child_text(report->untested_version, monitor->output->counts.untested_version,
