@@ -65,7 +65,12 @@ static bool is_already_completed(struct store_http_client *http, const struct st
            http->response.last_modified_s >= upload->begun_s - 1;
 }
 
-int store_copy_complete_upload(struct store_http_client *http, const struct store_upload *upload,
+static bool is_refused(const struct store_http_response *response)
+{
+    return response->status / 100 == 4 || response->status == 507;
+}
+
+int store_copy_complete_upload(struct store_http_client *http, struct store_upload *upload,
                                uint64_t size_bytes)
 {
     const size_t list_bytes = (upload->part_count + 1) * PART_ELEMENT_BYTES;
@@ -83,6 +88,7 @@ int store_copy_complete_upload(struct store_http_client *http, const struct stor
         "POST", upload->key, .query_parameter = {"uploadId", upload->id}, .body = body,
         .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
     const int r = send_request(http, &request);
+    upload->may_be_completing = !is_refused(&http->response);
     return r < 0 && is_already_completed(http, upload) ? 0 : r;
 }
 
@@ -92,6 +98,12 @@ void store_copy_abort_upload(struct store_http_client *http, const struct store_
                                                .query_parameter = {"uploadId", upload->id}};
     const struct err cause = *http->store->err;
 
+    /*
+     * In Garage, an abort overrides a running completion, which still displaces the key's previous
+     * object. The parts are therefore left to the cleanup of abandoned uploads.
+     */
+    if (upload->may_be_completing)
+        return;
     (void)store_http_perform(http, &request);
     *http->store->err = cause;
 }

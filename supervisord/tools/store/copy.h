@@ -11,7 +11,7 @@ int store_copy_object(struct store_http_client *http, const char *source_key,
 
 /* These implement the uploads of store.h. `size_bytes` only determines the timeout. */
 int store_copy_begin_upload(struct store_http_client *http, struct store_upload *upload);
-int store_copy_complete_upload(struct store_http_client *http, const struct store_upload *upload,
+int store_copy_complete_upload(struct store_http_client *http, struct store_upload *upload,
                                uint64_t size_bytes);
 void store_copy_abort_upload(struct store_http_client *http, const struct store_upload *upload);
 

@@ -62,7 +62,8 @@ struct store_upload {
     char key[STORE_KEY_BYTES];
     int fd; /* Only in a directory; the other members only in a bucket. */
     char id[STORE_UPLOAD_ID_BYTES];
-    int64_t begun_s; /* By the storage's clock. */
+    int64_t begun_s;        /* By the storage's clock. */
+    bool may_be_completing; /* The storage has neither confirmed nor refused the completion. */
     size_t part_count, part_bytes;
     char etags[][STORE_HEADER_VALUE_BYTES];
 };
