@@ -26,7 +26,7 @@ static int64_t time_wait(enum admin_workers_goal goal, const char *text)
     struct admin_workers workers;
     struct monotime now = {0};
 
-    assert_true(admin_reader_read_workers(list, &workers));
+    assert_true(admin_reader_read_workers(list, NULL, &workers));
     json_object_put(list);
     while (now.ns < NEVER_S * NS_PER_S &&
            admin_workers_evaluate(&wait, &workers, now) != ADMIN_WORKERS_DONE)
@@ -45,7 +45,7 @@ static struct admin_workers_sync read_sync(int queue_length, int error_count, co
              "'lastError': {'message': 'Could not reach quorum of 4 (sets=%s). 0 of 4'}}]",
              queue_length, error_count, sets);
     struct json_object *list = json_tokener_parse(text);
-    assert_true(admin_reader_read_workers(list, &workers));
+    assert_true(admin_reader_read_workers(list, NULL, &workers));
     json_object_put(list);
     return workers.sync;
 }
@@ -61,6 +61,49 @@ static void test_a_stuck_offload_differs_from_an_unfinished_sync(void **unused)
     assert_true(read_sync(8, 7, "None").has_other_work);
     assert_true(read_sync(8, 21, "Some(2)").has_other_failure);
     assert_true(read_sync(256, 300, "None").has_other_work);
+}
+
+/* `lines` is the status of one table's sync. Another table has finished sync 9. */
+static enum admin_workers_verdict evaluate_sync(const char *lines, const char *receiver_id,
+                                                int64_t elapsed_s)
+{
+    struct admin_workers_wait wait = {.goal = ADMIN_WORKERS_DELIVERED_TABLES,
+                                      .previous_sync_id = 7};
+    struct admin_workers workers;
+    char text[1024];
+
+    snprintf(text, sizeof(text),
+             "[" IDLE_WORKERS ", {'name': 'version sync', 'state': 'idle', 'freeform': [%s]},"
+             "{'name': 'block_ref sync', 'state': 'idle', 'freeform': ['Full sync: 9']}]",
+             lines);
+    struct json_object *list = json_tokener_parse(text);
+    assert_true(admin_reader_read_workers(list, receiver_id, &workers));
+    json_object_put(list);
+    return admin_workers_evaluate(&wait, &workers, (struct monotime){elapsed_s * NS_PER_S});
+}
+
+static void test_a_sync_must_reach_its_receiver(void **unused)
+{
+    const char *failed = "'Full sync: 8', null, 'Not delivered to aa11: Timeout'";
+
+    (void)unused;
+    assert_int_equal(evaluate_sync("'Full sync: 8'", "aa11", 0), ADMIN_WORKERS_DONE);
+    assert_int_equal(evaluate_sync(failed, "aa11", 0), ADMIN_WORKERS_UNDELIVERED);
+    assert_int_equal(evaluate_sync(failed, NULL, 0), ADMIN_WORKERS_UNDELIVERED);
+    assert_int_equal(evaluate_sync(failed, "bb22", 0), ADMIN_WORKERS_DONE);
+}
+
+static void test_an_earlier_sync_does_not_count(void **unused)
+{
+    (void)unused;
+    assert_int_equal(evaluate_sync("'Full sync: 7'", "aa11", 0), ADMIN_WORKERS_BUSY);
+    assert_int_equal(evaluate_sync("'Full sync: 0'", "aa11", 60), ADMIN_WORKERS_SYNC_LOST);
+}
+
+static void test_the_end_of_an_older_servers_sync_suffices(void **unused)
+{
+    (void)unused;
+    assert_int_equal(time_wait(ADMIN_WORKERS_DELIVERED_TABLES, "[" IDLE_WORKERS "]"), 0);
 }
 
 static void test_an_earlier_scan_does_not_count(void **unused)
@@ -249,6 +292,9 @@ int main(void)
         cmocka_unit_test(test_a_cleared_queue_misleads_nobody),
         cmocka_unit_test(test_a_batch_that_is_being_written_is_awaited),
         cmocka_unit_test(test_a_stuck_offload_differs_from_an_unfinished_sync),
+        cmocka_unit_test(test_a_sync_must_reach_its_receiver),
+        cmocka_unit_test(test_an_earlier_sync_does_not_count),
+        cmocka_unit_test(test_the_end_of_an_older_servers_sync_suffices),
         cmocka_unit_test(test_an_earlier_scan_does_not_count),
         cmocka_unit_test(test_idle_workers_prove_nothing_while_checks_are_delayed),
         cmocka_unit_test(test_a_throttled_worker_is_busy),

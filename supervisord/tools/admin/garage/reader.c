@@ -13,6 +13,10 @@
 #include "base/text/ascii.h"
 #include "supervisord/settings/managed_store.h"
 
+/* Lines of a sync worker's status, from the patch "sync-report". */
+#define SYNC_ID_PREFIX     "Full sync: "
+#define UNDELIVERED_PREFIX "Not delivered to "
+
 struct json_object *admin_reader_get(struct json_object *object, const char *key)
 {
     struct json_object *member = NULL;
@@ -179,7 +183,38 @@ static void read_busy_sync_worker(struct json_object *worker, struct admin_worke
         sync->has_other_work = true;
 }
 
-bool admin_reader_read_workers(struct json_object *list, struct admin_workers *ret_workers)
+static void read_delivery_line(const char *line, const char *receiver_id,
+                               struct admin_workers_delivery *delivery)
+{
+    if (string_has_prefix(line, SYNC_ID_PREFIX)) {
+        const uint64_t id = strtoull(line + strlen(SYNC_ID_PREFIX), NULL, 10);
+
+        delivery->oldest_sync_id = delivery->is_reported ? MIN(delivery->oldest_sync_id, id) : id;
+        delivery->newest_sync_id = MAX(delivery->newest_sync_id, id);
+        delivery->is_reported = true;
+    } else if (string_has_prefix(line, UNDELIVERED_PREFIX)) {
+        const char *id = line + strlen(UNDELIVERED_PREFIX);
+
+        /* Garage's own commands abbreviate an ID in this way. */
+        if (!receiver_id || string_has_prefix(id, receiver_id))
+            strbuf_format_message(delivery->failure, sizeof(delivery->failure), "server %.16s%s",
+                                  id, id + strcspn(id, ":"));
+    }
+}
+
+static void read_delivery(struct json_object *lines, const char *receiver_id,
+                          struct admin_workers_delivery *delivery)
+{
+    for (size_t i = 0; i < admin_reader_count(lines); i++) {
+        struct json_object *line = json_object_array_get_idx(lines, i);
+
+        if (json_object_is_type(line, json_type_string))
+            read_delivery_line(json_object_get_string(line), receiver_id, delivery);
+    }
+}
+
+bool admin_reader_read_workers(struct json_object *list, const char *receiver_id,
+                               struct admin_workers *ret_workers)
 {
     bool has_sync_worker = false, has_resync_worker = false;
 
@@ -201,6 +236,8 @@ bool admin_reader_read_workers(struct json_object *list, struct admin_workers *r
         } else if (is_table_worker(name, "sync")) {
             has_sync_worker = true;
             ret_workers->is_syncing |= strcmp(state, "idle") != 0;
+            read_delivery(admin_reader_get(worker, "freeform"), receiver_id,
+                          &ret_workers->delivery);
         } else if (strcmp(name, "Block repair worker") == 0) {
             ret_workers->is_scanning |= strcmp(state, "done") != 0;
             ret_workers->last_scan_id = MAX(ret_workers->last_scan_id, id);

@@ -25,8 +25,9 @@ char *admin_reader_format_record(const struct admin_layout_record *record);
 /* Fills the version and the servers from the answer to GetClusterStatus. */
 bool admin_reader_read_status(struct json_object *answer, struct admin_layout_status *status);
 
-/* Reads one server's list in the answer to ListWorkers. */
-bool admin_reader_read_workers(struct json_object *list, struct admin_workers *ret_workers);
+/* Reads one server's list in the answer to ListWorkers. `receiver_id` is as in resync.h. */
+bool admin_reader_read_workers(struct json_object *list, const char *receiver_id,
+                               struct admin_workers *ret_workers);
 
 /* Whether the answer to InspectObject has this version, and its upload was completed. */
 bool admin_reader_has_complete_version(struct json_object *answer, const char *version_id);

@@ -105,7 +105,7 @@ static int list_workers(const struct admin_resync *resync, const struct admin_la
     const int r = admin_api_call_server(
         resync->api, (struct admin_api_server_call){"ListWorkers", role->id, "{}"}, &answer, err);
 
-    if (r == 0 && !admin_reader_read_workers(answer, ret_workers))
+    if (r == 0 && !admin_reader_read_workers(answer, resync->receiver_id, ret_workers))
         return err_set(err, EPROTO, "Garage on %s does not list its sync and resync workers",
                        role->node);
     return r;
@@ -175,6 +175,11 @@ static int wait_for_workers(const struct admin_resync *resync, const struct admi
             return 0;
         if (verdict == ADMIN_WORKERS_SCAN_LOST)
             return err_set(err, EIO, "Garage on %s does not scan its blocks", role->node);
+        if (verdict == ADMIN_WORKERS_SYNC_LOST)
+            return err_set(err, EIO, "Garage on %s does not sync its metadata", role->node);
+        if (verdict == ADMIN_WORKERS_UNDELIVERED)
+            return err_set(err, ENODATA, "metadata of %s has not reached %s", role->node,
+                           workers.delivery.failure);
         const int64_t pause_ns =
             admin_workers_choose_pause_ns(&wait, wait.idle_count > idle_count, now);
         (void)poll(NULL, 0, (int)(pause_ns / NS_PER_MS));
@@ -202,19 +207,40 @@ static int check_servers_are_up(const struct admin_layout_status *status, struct
     return 0;
 }
 
+static int start_sync(const struct admin_resync *resync, const struct admin_layout_role *role,
+                      enum admin_workers_goal *goal, uint64_t *ret_previous_id, struct err *err)
+{
+    const bool is_receiver = !resync->receiver_id || strcmp(role->id, resync->receiver_id) == 0;
+    struct admin_workers workers = {.is_syncing = false};
+    const int r = list_workers(resync, role, &workers, err);
+
+    if (r < 0)
+        return r;
+    /* An older Garage can refuse a row until its upgrade, which this must not block. */
+    if (is_receiver && !workers.delivery.is_reported)
+        *goal = ADMIN_WORKERS_SYNCED_TABLES;
+    *ret_previous_id = workers.delivery.newest_sync_id;
+    return call_server(resync, role, "LaunchRepairOperation", "{\"repairType\":\"tables\"}", err);
+}
+
 int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err)
 {
     const struct selection all = select_roles(resync->status, NULL);
     const struct admin_workers_wait hashing = begin_wait(ADMIN_WORKERS_HASHED_TABLES);
+    enum admin_workers_goal goal = ADMIN_WORKERS_DELIVERED_TABLES;
+    uint64_t previous_ids[ADMIN_LAYOUT_SERVERS_MAX] = {0};
     int r = check_servers_are_up(resync->status, err);
 
     for (size_t i = 0; r == 0 && i < all.count; i++)
         r = wait_for_workers(resync, all.roles[i], hashing, err);
     for (size_t i = 0; r == 0 && i < all.count; i++)
-        r = call_server(resync, all.roles[i], "LaunchRepairOperation",
-                        "{\"repairType\":\"tables\"}", err);
-    for (size_t i = 0; r == 0 && i < all.count; i++)
-        r = wait_for_workers(resync, all.roles[i], begin_wait(ADMIN_WORKERS_SYNCED_TABLES), err);
+        r = start_sync(resync, all.roles[i], &goal, &previous_ids[i], err);
+    for (size_t i = 0; r == 0 && i < all.count; i++) {
+        struct admin_workers_wait wait = begin_wait(goal);
+
+        wait.previous_sync_id = previous_ids[i];
+        r = wait_for_workers(resync, all.roles[i], wait, err);
+    }
     return r;
 }
 
@@ -368,10 +394,13 @@ int admin_resync_run(const struct admin_api *api, const struct admin_layout_stat
 {
     const struct admin_resync resync = {.api = api, .status = status, .out = out};
     const struct selection all = select_roles(status, NULL);
-    int r = admin_resync_sync_metadata(&resync, err);
+    struct err sync_err;
+    const int sync_result = admin_resync_sync_metadata(&resync, &sync_err);
 
-    if (r == 0)
-        r = scan_all_servers(&resync, err);
+    /* The caller may accept -ENODATA, and then needs the blocks of all other rows. */
+    if (sync_result < 0 && sync_result != -ENODATA)
+        return err_set(err, -sync_result, "%s", sync_err.text);
+    int r = scan_all_servers(&resync, err);
     for (size_t i = 0; r == 0 && i < all.count; i++) {
         uint32_t count = 0;
 
@@ -381,5 +410,5 @@ int admin_resync_run(const struct admin_api *api, const struct admin_layout_stat
                         "%s could not fetch %" PRIu32 " blocks; run `reghactl verify --deep`",
                         all.roles[i]->node, count);
     }
-    return r;
+    return r == 0 && sync_result < 0 ? err_set(err, ENODATA, "%s", sync_err.text) : r;
 }

@@ -19,12 +19,16 @@
 struct admin_resync {
     const struct admin_api *api;
     const struct admin_layout_status *status;
+    const char *receiver_id; /* The server that needs the metadata; NULL selects all. */
     FILE *out;               /* For the progress; may be NULL. */
     uint32_t rpc_timeout_ms; /* Of the servers that fetch blocks; 0 is Garage's default. */
     uint64_t *queue_length;  /* Receives the progress while blocks are fetched; may be NULL. */
 };
 
-/* Involves all servers, because a server only sends metadata and never requests any. */
+/*
+ * Involves all servers, because a server only sends metadata and never requests any. Returns -ENODATA
+ * if a receiver may still lack rows. With an older Garage on either side, the sync's end suffices.
+ */
 int admin_resync_sync_metadata(const struct admin_resync *resync, struct err *err);
 
 /* Combines the servers that have a role with those that are leaving and still run. */
@@ -52,7 +56,7 @@ int admin_resync_count_missing(const struct admin_resync *resync,
                                const struct admin_layout_role *role, uint32_t known_count,
                                uint32_t *ret_count, struct err *err);
 
-/* Runs the steps for all servers. Returns -ENODATA if one could not fetch a block of an image. */
+/* Runs the steps for all servers. Returns -ENODATA if one lacks rows, or a block of an image. */
 int admin_resync_run(const struct admin_api *api, const struct admin_layout_status *status,
                      FILE *out, struct err *err);
 

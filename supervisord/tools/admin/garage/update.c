@@ -133,7 +133,7 @@ static int finish(struct update *update, struct err *err)
         r = admin_cache_contents_create_saved_buckets(update->call->out, err);
     if (r == 0 && update->status.version > 1)
         r = admin_resync_run(&update->files.api, &update->status, update->call->out, err);
-    /* Only a server that is about to be switched off can still have such a block. */
+    /* Only a server that is about to be switched off can still have such a row or block. */
     if (r == -ENODATA && (!record.is_removal || update->call->is_forced)) {
         fprintf(update->call->out, "Warning: %s\n", err->text);
         r = 0;

@@ -16,6 +16,7 @@
 /* Under constant pushes the hashing never ends, but the older entries are done by then. */
 #define HASHING_WAIT_MAX_NS    (15 * NS_PER_S)
 #define SCAN_START_TIMEOUT_NS  (5 * NS_PER_MINUTE)
+#define SYNC_START_TIMEOUT_NS  (30 * NS_PER_S)
 #define DEFAULT_RPC_TIMEOUT_MS 300000U
 #define BLOCK_DELAY_MARGIN_NS  (15 * NS_PER_S)
 /* A scan costs four flushed transactions per block, or one if blocks are queued in batches. */
@@ -91,6 +92,7 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
         return workers->is_hashing &&
                (workers->has_hashing_failed || elapsed_ns < HASHING_WAIT_MAX_NS);
     case ADMIN_WORKERS_SYNCED_TABLES:
+    case ADMIN_WORKERS_DELIVERED_TABLES:
         return workers->is_syncing;
     case ADMIN_WORKERS_DELAYED_BLOCKS:
         return has_delayed_checks;
@@ -102,6 +104,15 @@ static bool has_work_ahead(const struct admin_workers_wait *wait,
         break;
     }
     return false;
+}
+
+static enum admin_workers_verdict evaluate_delivery(const struct admin_workers_wait *wait,
+                                                    const struct admin_workers_delivery *delivery,
+                                                    int64_t elapsed_ns)
+{
+    if (delivery->oldest_sync_id <= wait->previous_sync_id)
+        return elapsed_ns < SYNC_START_TIMEOUT_NS ? ADMIN_WORKERS_BUSY : ADMIN_WORKERS_SYNC_LOST;
+    return delivery->failure[0] == '\0' ? ADMIN_WORKERS_DONE : ADMIN_WORKERS_UNDELIVERED;
 }
 
 enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wait,
@@ -120,6 +131,8 @@ enum admin_workers_verdict admin_workers_evaluate(struct admin_workers_wait *wai
     }
     if (wait->goal == ADMIN_WORKERS_HASHED_TABLES)
         return ADMIN_WORKERS_DONE;
+    if (wait->goal == ADMIN_WORKERS_DELIVERED_TABLES && workers->delivery.is_reported)
+        return evaluate_delivery(wait, &workers->delivery, elapsed_ns);
     /* The idle polls need not be consecutive, because newer pushes keep adding blocks. */
     if (is_about_blocks && workers->is_queueing)
         return ADMIN_WORKERS_BUSY;

@@ -21,11 +21,19 @@ struct admin_workers_sync {
     bool has_other_failure;
 };
 
+/* The latest full syncs of the images' tables. Garage reports them since 2.5.0+regha4. */
+struct admin_workers_delivery {
+    bool is_reported;
+    uint64_t oldest_sync_id, newest_sync_id; /* The tables share one counter. */
+    char failure[128];                       /* Why a receiver may still lack rows, or empty. */
+};
+
 struct admin_workers {
     bool is_hashing;         /* A sync would overlook entries that are not in a Merkle tree yet. */
     bool has_hashing_failed; /* As on a full disk. The worker then pauses for up to a minute. */
     bool is_syncing;
     struct admin_workers_sync sync;
+    struct admin_workers_delivery delivery;
     bool is_scanning;      /* A block repair has not yet queued all blocks. */
     uint64_t last_scan_id; /* 0 if there was none. A repair is listed only after its first step. */
     bool is_queueing;      /* A batch of blocks is being written to the queue. */
@@ -38,7 +46,8 @@ struct admin_workers {
 
 enum admin_workers_goal {
     ADMIN_WORKERS_HASHED_TABLES,
-    ADMIN_WORKERS_SYNCED_TABLES,
+    ADMIN_WORKERS_SYNCED_TABLES,    /* The sync has ended, for which a quorum suffices. */
+    ADMIN_WORKERS_DELIVERED_TABLES, /* The receivers also have all rows. */
     ADMIN_WORKERS_DUE_BLOCKS,
     ADMIN_WORKERS_DELAYED_BLOCKS, /* All checks that were queued at the start. */
     ADMIN_WORKERS_QUEUED_BLOCKS,  /* A scan has put all blocks into the queue. */
@@ -48,7 +57,7 @@ enum admin_workers_goal {
 struct admin_workers_wait {
     enum admin_workers_goal goal;
     struct monotime started_at;
-    uint64_t previous_scan_id;
+    uint64_t previous_scan_id, previous_sync_id;
     bool is_queue_cleared;   /* The scan has begun with an empty queue. */
     uint32_t rpc_timeout_ms; /* The server's setting; 0 is Garage's default. */
     unsigned idle_count;     /* Initially 0. */
@@ -58,6 +67,8 @@ enum admin_workers_verdict {
     ADMIN_WORKERS_BUSY,
     ADMIN_WORKERS_DONE,
     ADMIN_WORKERS_SCAN_LOST, /* The server has probably restarted. */
+    ADMIN_WORKERS_SYNC_LOST, /* Likewise. */
+    ADMIN_WORKERS_UNDELIVERED,
 };
 
 /* The ways to have a server fetch the blocks that it lacks. */

@@ -111,7 +111,7 @@ static int look_for_lost_files(const struct admin_resync *resync, const struct g
     return r;
 }
 
-/* Garage only logs a partition that one server has not received, so a stale server gets two passes. */
+/* An older Garage only logs what a server has not received, so a stale server gets two passes. */
 static int sync_metadata(const struct admin_resync *resync, bool is_stale, struct err *err)
 {
     const int r = admin_resync_sync_metadata(resync, err);
@@ -156,6 +156,7 @@ int admin_monitor_copies_advance(struct admin_monitor_copies_task task,
                                         : (struct garage_toml){.rpc_timeout_ms = 0};
     const struct admin_resync resync = {.api = &api,
                                         .status = &status,
+                                        .receiver_id = status.own_id,
                                         .rpc_timeout_ms = toml.rpc_timeout_ms,
                                         .queue_length = &counts->queue_length};
     int r = read_token(&api, err);
