@@ -32,6 +32,7 @@ from nspawn_machine import wait_for
 from recommended import VIP, RecommendedCluster
 from registry_client import Command, digest
 from single_registry import CONFIG_DIRECTORY, MB, Side, compare, count_failed_probes, start_single_registry
+from storage_steps import garage_metric
 
 MIB = 1 << 20
 IMAGE_LAYER_BYTES = [int(megabytes * MB) for megabytes in (120, 70, 50, 30, 18, 8, 3, 0.9, 0.1, 0.001)]
@@ -53,13 +54,11 @@ def delay_flushes(nodes, milliseconds):
 
 def wait_for_garage(nodes):
     """Garage updates its Merkle trees and deletes references after it has answered."""
-    queue = r"^table_(?:merkle_updater_todo|insert)_queue_length\S* (\d+)"
-    request = r"exec 3<>/dev/tcp/127.0.0.1/3903; printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3; cat <&3"
 
     def is_idle(node):
-        lengths = re.findall(queue, node.shell(request), re.M)
-        assert lengths, "Garage reports no queues"
-        return set(lengths) == {"0"}
+        lengths = [garage_metric(node, f"table_{queue}_queue_length") for queue in ("merkle_updater_todo", "insert")]
+        assert None not in lengths, "Garage reports no queues"
+        return not any(lengths)
 
     wait_for("Garage's queues", lambda: all(map(is_idle, nodes)), 1200, 1)
 

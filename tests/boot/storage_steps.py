@@ -48,6 +48,13 @@ def refuses(node, command, reason):
     assert status != 0 and re.search(reason, output), output
 
 
+def garage_metric(node, name, label=""):
+    """The sum of the series whose labels contain that text. None if there is none, or the server is down."""
+    request = r"exec 3<>/dev/tcp/127.0.0.1/3903; printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3; cat <&3"
+    values = re.findall(rf"^{name}\S*{re.escape(label)}\S* (\S+)$", node.try_shell(request)[1], re.M)
+    return sum(map(float, values)) if values else None
+
+
 def layer_blocks(node):
     return {file.relative_to(node.disk.path) for file in garage.block_files(node.disk.path, LAYER_BYTES)}
 
