@@ -23,6 +23,7 @@ from operate import follow, inline, under_load
 from recommended import DIRECTORY, garage_package
 from registry_client import REQUEST_ERRORS
 from run import host_pid
+from storage_steps import garage_metric
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20
@@ -220,12 +221,21 @@ def running_garages(cluster):
     return set(re.findall(r'"garageVersion": "(.*)"', cluster.members[0].shell("garage json-api GetClusterStatus")))
 
 
+def delete_long_tag(cluster):
+    """Returns the node that collects the deleted objects' rows. With 2.5.0+regha3, it cannot store this one."""
+    image = "r" * 216, "t" * 128
+    cluster.push(*image)
+    cluster.client.delete(image[0], cluster.client.resolve(*image))
+    return max(cluster.members, key=lambda node: garage_metric(node, "table_gc_todo_queue_length", '"object"') or 0)
+
+
 def change_garage(cluster, build, repository):
     """Gives the nodes a Garage of the lab's BUILDS under load. Returns images that were pushed after each node."""
     package, images = garage_package(garage.require(build)), []
     version = run("dpkg-deb", "--field", package, "Version").strip()
+    stuck = delete_long_tag(cluster)
     with under_load(cluster):
-        for node in cluster.members:
+        for node in sorted(cluster.members, key=lambda node: node is stuck):
             server = node.pid("garage")
             shutil.copy(package, node.root / "root/garage_NEW.deb")
             follow("Upgrade the storage", node)

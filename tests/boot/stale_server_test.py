@@ -15,6 +15,7 @@ import time
 import pytest
 
 import faults
+from garage_damage import damage_objects
 from nspawn_machine import run, wait_for
 from operate import follow, inline
 from recommended import DIRECTORY
@@ -162,6 +163,21 @@ def test_server_from_a_database_snapshot_loses_no_push(cluster):
     assert f"{newest.parent.name}: incomplete" in recovery.result()
     assert_none_lost(cluster, acknowledged)
     assert_start_was_delayed(restored)
+
+
+def test_server_that_cannot_store_a_row_has_not_caught_up(cluster):
+    first, _, damaged = cluster.members
+    if "+regha" not in first.shell("garage --version"):
+        pytest.skip("an unpatched Garage does not report undelivered rows; set REGHA_GARAGE=crate")
+    push_through(cluster, damaged, "row", {"moved": make_image("before")})
+    damaged.shell("garage meta snapshot; systemctl stop garage")
+    assert damage_objects(damaged.disk.path, "/row/_manifests/tags/moved/current/") == 1
+    acknowledged = push_through(cluster, first, "row", {"moved": make_image("after")})
+    damaged.shell("systemctl start garage")
+    wait_for_issue(damaged, r"(?s)cannot catch up yet.*has not reached.*decode")
+    refuses(first, "reghactl wait 10s redundant", "")
+    follow("Recover Garage's metadata", damaged)
+    assert_none_lost(cluster, acknowledged)
 
 
 def assert_start_was_delayed(node):

@@ -14,7 +14,7 @@ import tempfile
 TREE = pathlib.Path(sys.argv[1]).resolve()
 SCRIPT = TREE / "etc/garage-package"
 SKIPPED = 77
-TESTED_CRATES = ("garage_api_s3", "garage_block", "garage_net", "garage_table")
+TESTED_CRATES = ("garage_api_s3", "garage_block", "garage_net", "garage_rpc", "garage_table")
 
 
 def read_patches(directory):

@@ -209,7 +209,8 @@ add_test(NAME lab/gc_hostile_redis COMMAND Python3::Interpreter
 set_tests_properties(lab/gc_hostile lab/gc_hostile_redis PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
 add_test(NAME lab/cancel COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/cancel_test.py ${CMAKE_BINARY_DIR} --seed 1 --count 150 --overwrites 200)
-set_tests_properties(lab/cancel PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 20)
+add_test(NAME lab/garage_sync COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/garage_sync_test.py --short)
+set_tests_properties(lab/cancel lab/garage_sync PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 20)
 add_test(NAME supervisord/gc/mutants_apply COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_mutants.py ${CMAKE_BINARY_DIR} --check-only)
 set_tests_properties(supervisord/gc/mutants_apply PROPERTIES TIMEOUT 60 LABELS "slow;plain")
