@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     assert(text);
     struct json_object *answer = json_tokener_parse(text);
+    (void)admin_reader_may_have_stuck_server(answer);
     (void)admin_reader_read_workers(answer, NULL, &workers);
     (void)admin_reader_has_complete_version(answer, "");
     (void)admin_reader_get_metric(text, "block", "=");

@@ -167,6 +167,19 @@ static void test_patched_server_is_recognized_by_its_build_info(void **unused)
     assert_false(admin_reader_is_patched(""));
 }
 
+static void test_one_server_with_regha3_may_be_stuck(void **unused)
+{
+    struct json_object *status =
+        json_tokener_parse("{'nodes': [{'isUp': true, 'garageVersion': 'v2.5.0+regha4'},"
+                           "{'isUp': true, 'garageVersion': 'v2.5.0+regha3'}]}");
+
+    (void)unused;
+    assert_true(admin_reader_may_have_stuck_server(status));
+    json_object_array_del_idx(admin_reader_get(status, "nodes"), 1, 1);
+    assert_false(admin_reader_may_have_stuck_server(status));
+    json_object_put(status);
+}
+
 static void test_a_busy_server_is_polled_rarely(void **unused)
 {
     const struct admin_workers_wait wait = {.goal = ADMIN_WORKERS_SYNCED_TABLES};
@@ -301,6 +314,7 @@ int main(void)
         cmocka_unit_test(test_an_interrupted_upload_is_no_image),
         cmocka_unit_test(test_metrics_are_read_in_each_form),
         cmocka_unit_test(test_patched_server_is_recognized_by_its_build_info),
+        cmocka_unit_test(test_one_server_with_regha3_may_be_stuck),
         cmocka_unit_test(test_a_busy_server_is_polled_rarely),
     };
 

@@ -323,6 +323,17 @@ static int abort_uploads(const struct admin_api *api, struct json_object *bucket
     return admin_api_call(api, "CleanupIncompleteUploads", body, NULL, err);
 }
 
+static int check_aborts_are_safe(const struct admin_api *api, struct err *err)
+{
+    CLEANUP(admin_api_free_answer) struct json_object *status = NULL;
+    const int r = admin_api_call(api, "GetClusterStatus", NULL, &status, err);
+
+    if (r == 0 && admin_reader_may_have_stuck_server(status))
+        return err_set(err, EPERM,
+                       "Garage 2.5.0+regha3 could abort a finished upload; upgrade the storage");
+    return r;
+}
+
 int admin_api_abort_uploads(const struct admin_api *api, const char *bucket, uint32_t age_s,
                             struct err *err)
 {
@@ -330,11 +341,12 @@ int admin_api_abort_uploads(const struct admin_api *api, const char *bucket, uin
 
     if (!is_plain_word(bucket))
         return err_set(err, EINVAL, "config.yml has a bucket that Garage does not accept");
-    const int r = get_bucket(api, bucket, &info, err);
+    int r = get_bucket(api, bucket, &info, err);
     /* Garage would scan the whole bucket. */
     if (r < 0 || admin_reader_get_number(info, "unfinishedUploads") == 0)
         return r;
-    return abort_uploads(api, info, age_s, err);
+    r = check_aborts_are_safe(api, err);
+    return r < 0 ? r : abort_uploads(api, info, age_s, err);
 }
 
 int admin_api_delete_bucket(const struct admin_api *api, const char *name, struct err *err)

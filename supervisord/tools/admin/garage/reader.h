@@ -41,4 +41,7 @@ uint32_t admin_reader_get_metric(const char *text, const char *name, const char 
 /* Whether these metrics are from a server that has etc/garage-patches. */
 bool admin_reader_is_patched(const char *metrics);
 
+/* Whether a server in the answer to GetClusterStatus can stay behind without regha noticing it. */
+bool admin_reader_may_have_stuck_server(struct json_object *status);
+
 #endif
