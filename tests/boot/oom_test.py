@@ -27,6 +27,12 @@ def node(open_cluster):
         yield node
 
 
+@pytest.fixture(autouse=True)
+def known_processes(node):
+    """A process counts once it was in two of reghad's samples, which no interface shows."""
+    node.shell("reghactl wait 2m ready; sleep 3")
+
+
 def find_process(node, pattern):
     """Returns the oldest process with such a command line, as the test sees it."""
     start_times = {}
@@ -59,7 +65,6 @@ def test_other_kills_are_not_reported(node):
 )
 def test_limit_of_the_machine(node, pattern, name):
     """The kernel chooses the process with the raised score, and then the one that fills the memory."""
-    node.shell("reghactl wait 2m ready; sleep 3")  # A process counts once it was in two samples.
     expected = victims(node) | {name}
     pathlib.Path(f"/proc/{find_process(node, pattern)}/oom_score_adj").write_text("1000")
     node.try_shell(f"systemd-run --wait --collect dd if=/dev/zero of=/dev/null count=1 bs={MEMORY_MIB}M")
