@@ -6,6 +6,7 @@ import copy
 import functools
 import hashlib
 import itertools
+import json
 import os
 import pathlib
 import re
@@ -46,6 +47,12 @@ class Node(Server):
     def run(self, *words):
         argv = [self.program, "-c", self.config, *words]
         return subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
+
+    def try_connect(self, identities):
+        """Garage counts a connection to a killed server as open until a write fails, so only an answer is proof."""
+        self.run("json-api", "ConnectClusterNodes", json.dumps(identities))
+        answers = self.run("json-api", "GetNodeInfo", json.dumps({"node": "*", "body": None}))
+        return answers.returncode == 0 and len(json.loads(answers.stdout)["success"]) == len(identities)
 
     def try_request(self, method, key="", query=None, body=b"", headers=None):
         return Minio.request(self, method, f"/{garage.BUCKET}/{key}", query, body, headers)
@@ -122,15 +129,16 @@ class GarageTrio(contextlib.ExitStack):
             print(f"server {number}, exit status {node.process.poll()}:\n{node.log.read_text()[-2000:]}")
 
     def connect(self):
-        for node, other in itertools.permutations(self.nodes, 2):
-            identity = other.run("node", "id", "-q").stdout.strip()
-            wait_for("a connection", lambda: node.run("node", "connect", identity).returncode == 0, 60)
+        identities = [node.run("node", "id", "-q").stdout.strip() for node in self.nodes]
+        for node in self.nodes:
+            wait_for("an answer of each server", lambda: node.try_connect(identities), 120)
         for node in self.nodes:
             wait_for("a whole cluster", lambda: b"fully operational" in node.fetch_health().body, 60)
 
     def restart(self, programs):
-        for node, program in zip(self.nodes, programs, strict=True):
+        for node in self.nodes:
             node.stop()
+        for node, program in zip(self.nodes, programs, strict=True):
             node.start(program)
         self.connect()
 
