@@ -93,6 +93,8 @@ def wait_for_release(node, block):
 
 @pytest.fixture(scope="module")
 def cluster(open_cluster):
+    if garage.find() != garage.find_cached("crate"):
+        pytest.skip("regha aborts uploads only on its own build of Garage; set REGHA_GARAGE=crate")
     with open_cluster() as cluster:
         cluster.can_delay_flushes = True
         first = cluster.create().members[0]

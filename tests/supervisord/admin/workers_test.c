@@ -167,17 +167,30 @@ static void test_patched_server_is_recognized_by_its_build_info(void **unused)
     assert_false(admin_reader_is_patched(""));
 }
 
-static void test_one_server_with_regha3_may_be_stuck(void **unused)
+static bool may_be_stuck_beside_regha4(const char *version)
 {
-    struct json_object *status =
-        json_tokener_parse("{'nodes': [{'isUp': true, 'garageVersion': 'v2.5.0+regha4'},"
-                           "{'isUp': true, 'garageVersion': 'v2.5.0+regha3'}]}");
+    char text[160];
 
-    (void)unused;
-    assert_true(admin_reader_may_have_stuck_server(status));
-    json_object_array_del_idx(admin_reader_get(status, "nodes"), 1, 1);
-    assert_false(admin_reader_may_have_stuck_server(status));
+    snprintf(text, sizeof(text),
+             "{'nodes': [{'isUp': true, 'garageVersion': 'v2.5.0+regha4'},"
+             "{'isUp': true, 'garageVersion': %s}]}",
+             version);
+    struct json_object *status = json_tokener_parse(text);
+    assert_non_null(status);
+    const bool may_be_stuck = admin_reader_may_have_stuck_server(status);
     json_object_put(status);
+    return may_be_stuck;
+}
+
+static void test_one_server_before_regha4_may_be_stuck(void **unused)
+{
+    (void)unused;
+    assert_true(may_be_stuck_beside_regha4("'v2.5.0+regha3'"));
+    assert_true(may_be_stuck_beside_regha4("'v2.5.0+regha2'"));
+    assert_true(may_be_stuck_beside_regha4("'v2.2.0'"));
+    assert_true(may_be_stuck_beside_regha4("null"));
+    assert_false(may_be_stuck_beside_regha4("'v2.5.0+regha4'"));
+    assert_false(may_be_stuck_beside_regha4("'v2.6.0+regha10'"));
 }
 
 static void test_a_busy_server_is_polled_rarely(void **unused)
@@ -314,7 +327,7 @@ int main(void)
         cmocka_unit_test(test_an_interrupted_upload_is_no_image),
         cmocka_unit_test(test_metrics_are_read_in_each_form),
         cmocka_unit_test(test_patched_server_is_recognized_by_its_build_info),
-        cmocka_unit_test(test_one_server_with_regha3_may_be_stuck),
+        cmocka_unit_test(test_one_server_before_regha4_may_be_stuck),
         cmocka_unit_test(test_a_busy_server_is_polled_rarely),
     };
 

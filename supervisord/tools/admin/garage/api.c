@@ -329,8 +329,9 @@ static int check_aborts_are_safe(const struct admin_api *api, struct err *err)
     const int r = admin_api_call(api, "GetClusterStatus", NULL, &status, err);
 
     if (r == 0 && admin_reader_may_have_stuck_server(status))
-        return err_set(err, EPERM,
-                       "Garage 2.5.0+regha3 could abort a finished upload; upgrade the storage");
+        return err_set(
+            err, EPERM,
+            "Garage before 2.5.0+regha4 could abort a finished upload; upgrade the storage");
     return r;
 }
 

@@ -291,16 +291,25 @@ bool admin_reader_is_patched(const char *metrics)
     return admin_reader_get_metric(metrics, "build_info", MANAGED_STORE_PATCHED_SUFFIX) > 0;
 }
 
-/* That build refuses the deletion of a long key, and with it all later syncs. */
+/* Returns 0 for a build without regha's patches. */
+static unsigned long get_patch_level(struct json_object *server)
+{
+    const char *suffix =
+        strstr(admin_reader_get_text(server, "garageVersion"), MANAGED_STORE_PATCHED_SUFFIX);
+
+    return suffix ? strtoul(suffix + strlen(MANAGED_STORE_PATCHED_SUFFIX), NULL, 10) : 0;
+}
+
 bool admin_reader_may_have_stuck_server(struct json_object *status)
 {
+    const unsigned long first_level_with_sync_report = 4;
     struct json_object *servers = admin_reader_get(status, "nodes");
 
     for (size_t i = 0; i < admin_reader_count(servers); i++) {
         struct json_object *server = json_object_array_get_idx(servers, i);
 
         if (json_object_get_boolean(admin_reader_get(server, "isUp")) &&
-            strcmp(admin_reader_get_text(server, "garageVersion"), "v2.5.0+regha3") == 0)
+            get_patch_level(server) < first_level_with_sync_report)
             return true;
     }
     return false;
