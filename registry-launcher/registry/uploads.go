@@ -70,7 +70,8 @@ func (queue *uploadQueue) track(_ *configuration.Configuration, next http.Handle
 		u.place.isMultiplexed = request.ProtoMajor > 1
 		request = request.WithContext(context.WithValue(request.Context(), uploadKey{}, u))
 		request.Body = u
-		defer queue.leave(&u.place) // After some errors, Distribution does not close the writer.
+		// A PUT with a layer keeps its place during the commit, so that containerd's commits do not pile up.
+		defer queue.leave(&u.place)
 		next.ServeHTTP(response, request)
 		if u.place.isEvicted.Load() {
 			panic(http.ErrAbortHandler) // Clients retry after a broken connection, but not all do after status 499.
@@ -99,27 +100,10 @@ func (u *upload) wait(ctx context.Context) error {
 type queuedDriver struct{ driver.StorageDriver }
 
 func (d queuedDriver) Writer(ctx context.Context, path string, isAppend bool) (driver.FileWriter, error) {
-	u, ok := ctx.Value(uploadKey{}).(*upload)
-	if !ok {
-		return d.StorageDriver.Writer(ctx, path, isAppend)
+	if u, ok := ctx.Value(uploadKey{}).(*upload); ok {
+		if err := u.wait(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if err := u.wait(ctx); err != nil {
-		return nil, err
-	}
-	writer, err := d.StorageDriver.Writer(ctx, path, isAppend)
-	if err != nil {
-		return nil, err
-	}
-	return queuedWriter{writer, u}, nil
-}
-
-type queuedWriter struct {
-	driver.FileWriter
-	upload *upload
-}
-
-// Close frees the place early, because the request may go on to copy the layer.
-func (w queuedWriter) Close() error {
-	defer w.upload.queue.leave(&w.upload.place)
-	return w.FileWriter.Close()
+	return d.StorageDriver.Writer(ctx, path, isAppend)
 }

@@ -62,7 +62,6 @@ func (u *testUpload) ServeHTTP(_ http.ResponseWriter, request *http.Request) {
 		<-request.Context().Done()
 	case request.URL.Path == "/slow-commit":
 		writer.Close()
-		writer.Close()
 		<-request.Context().Done()
 	default:
 		io.Copy(io.Discard, request.Body)
@@ -183,12 +182,20 @@ func TestUploadsFollowAvailableMemory(t *testing.T) {
 
 func TestEveryEndOfAnUploadFreesOnePlace(t *testing.T) {
 	withUploadBed(t, func(bed *uploadBed) {
-		for _, path := range []string{"/store-error", "/unclosed", "/panic", "/slow-commit"} {
+		for _, path := range []string{"/store-error", "/unclosed", "/panic"} {
 			bed.begin(3, path, unknownLength)
 		}
 		bed.begin(1, "/", unknownLength)[0].hangUp()
 		bed.request(http.MethodPatch, "/", unknownLength, "") // It sends no data, so it gets no place.
 		bed.expect(largePlaces, 0, bed.begin(30, "/", unknownLength)...)
+	})
+}
+
+func TestCommitKeepsItsPlace(t *testing.T) {
+	withUploadBed(t, func(bed *uploadBed) {
+		uploads := bed.begin(30, "/slow-commit", unknownLength)
+		time.Sleep(time.Hour)
+		bed.expect(largePlaces, 0, uploads...)
 	})
 }
 
