@@ -12,6 +12,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"runtime"
 	"strings"
 	"time"
 
@@ -22,6 +23,8 @@ import (
 
 const (
 	defaultPartBytes = 10 << 20
+	// So many uploads from fast clients saturate a CPU.
+	storingPerCPU = 3
 	// What Garage needs for one upload, including the copies that the other nodes' uploads send to it.
 	storeBytesPerUpload = 8 << 20
 	// A shorter body, such as an image's configuration, never waits. docker sends it without a Content-Length.
@@ -39,6 +42,7 @@ func limitUploads(config *configuration.Configuration) {
 	_, _ = fmt.Sscanf(fmt.Sprint(config.Storage.Parameters()["chunksize"]), "%d", &partBytes)
 	queue := &uploadQueue{
 		bytesPerUpload: 2*partBytes + storeBytesPerUpload, // Go's heap grows to twice the live data.
+		storingMax:     storingPerCPU * runtime.GOMAXPROCS(0),
 		readMemory:     func() memory { return readMemory(os.DirFS("/")) },
 	}
 	registry.RegisterHandler(queue.track)

@@ -65,12 +65,14 @@ type place struct {
 	interrupt     func() // Makes the read from the client fail.
 	progress      progress
 	enteredAt     time.Time
+	startedAt     time.Time
 	isEvicted     atomic.Bool
 	granted       chan struct{} // nil outside the queue.
 }
 
 type uploadQueue struct {
 	bytesPerUpload int64
+	storingMax     int // Large uploads that wait for the store, not for their clients.
 	readMemory     func() memory
 
 	lock             sync.Mutex
@@ -131,6 +133,7 @@ func (queue *uploadQueue) update(change func()) {
 func (queue *uploadQueue) start(p *place) {
 	queue.waiting[p.lane] = without(queue.waiting[p.lane], p)
 	queue.running[p.lane] = append(queue.running[p.lane], p)
+	p.startedAt = time.Now()
 	close(p.granted)
 }
 
@@ -139,10 +142,28 @@ func (queue *uploadQueue) hasRoom(l lane, percent int64) bool {
 	if len(queue.running[l]) < placesMin {
 		return true
 	}
+	if l == largeLane && queue.isStoreBusy() {
+		return false
+	}
 	laneBytes := int64(len(queue.running[l])+1) * queue.bytesPerUpload
 	allBytes := int64(len(slices.Concat(queue.running[:]...))+1) * queue.bytesPerUpload
 	amount := queue.readMemory()
 	return laneBytes <= amount.total/100*percent && allBytes <= amount.available-marginBytes
+}
+
+func countReading(places []*place) (count int) {
+	for _, p := range places {
+		if p.progress.stalledAt.Load() != nil {
+			count++
+		}
+	}
+	return count
+}
+
+// More uploads would not make a busy store faster, but delay every request. Huge layers must not block all others.
+func (queue *uploadQueue) isStoreBusy() bool {
+	running := queue.running[largeLane]
+	return len(running)-countReading(running) >= queue.storingMax && time.Since(running[len(running)-1].startedAt) < longWait
 }
 
 // An unread stream of HTTP/2 uses up the window of its whole connection (RFC 9113 section 6.9.1).
@@ -161,16 +182,9 @@ func (queue *uploadQueue) handlePoll() {
 	}
 }
 
-// If the store is the bottleneck instead, more uploads would only delay the pulls.
 func (queue *uploadQueue) isHeldUpByClients(l lane) bool {
-	readingCount := 0
-	for _, p := range queue.running[l] {
-		if p.progress.stalledAt.Load() != nil {
-			readingCount++
-		}
-	}
-	waiting := queue.waiting[l]
-	return len(waiting) > 0 && time.Since(waiting[0].enteredAt) > longWait && 4*readingCount > 3*len(queue.running[l])
+	running, waiting := queue.running[l], queue.waiting[l]
+	return len(waiting) > 0 && time.Since(waiting[0].enteredAt) > longWait && 4*countReading(running) > 3*len(running)
 }
 
 // evictStalled ends at most one stalled upload for each waiting one.

@@ -127,7 +127,7 @@ func withUploadBed(t *testing.T, test func(*uploadBed)) {
 	synctest.Test(t, func(t *testing.T) {
 		bed := &uploadBed{T: t}
 		bed.availableMiB.Store(1800)
-		bed.queue.bytesPerUpload = 28 << 20
+		bed.queue.bytesPerUpload, bed.queue.storingMax = 28<<20, 100
 		bed.queue.readMemory = func() memory { return memory{2 << 30, bed.availableMiB.Load() << 20} }
 		test(bed)
 	})
@@ -188,6 +188,29 @@ func TestEveryEndOfAnUploadFreesOnePlace(t *testing.T) {
 		bed.begin(1, "/", unknownLength)[0].hangUp()
 		bed.request(http.MethodPatch, "/", unknownLength, "") // It sends no data, so it gets no place.
 		bed.expect(largePlaces, 0, bed.begin(30, "/", unknownLength)...)
+	})
+}
+
+func TestBusyStoreGetsFewUploads(t *testing.T) {
+	withUploadBed(t, func(bed *uploadBed) {
+		bed.queue.storingMax = 6
+		bed.expect(8, 0, bed.begin(8, "/", unknownLength)...) // They wait for their clients.
+		uploads := bed.begin(30, "/slow-store", unknownLength)
+		bed.expect(6, 0, uploads...)
+		bed.expect(4, 0, bed.begin(4, "/slow-store", smallBodyBytesMax)...)
+		uploads[0].hangUp()
+		bed.expect(7, 0, uploads...)
+	})
+}
+
+func TestLongUploadsToABusyStoreBlockNobody(t *testing.T) {
+	withUploadBed(t, func(bed *uploadBed) {
+		bed.queue.storingMax = 6
+		uploads := bed.begin(30, "/slow-store", unknownLength)
+		time.Sleep(longWait + pollInterval)
+		bed.expect(7, 0, uploads...)
+		uploads[6].hangUp()
+		bed.expect(8, 0, uploads...)
 	})
 }
 
