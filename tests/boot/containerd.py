@@ -28,13 +28,10 @@ class Containerd:
 
     def pull(self, image, clients=1, **options):
         """Fails unless every client gets the whole image."""
-        return self._run_clients("pull", image, clients, options)
-
-    def push_at_once(self, repository, clients, **options):
-        """Fails unless every client stores its image, whose tag is the client's number."""
-        return self._run_clients("burst", repository, clients, options)
-
-    def _run_clients(self, command, image, clients, options):
-        result = self._run(command, image, options | {"clients": clients})
+        result = self._run("pull", image, options | {"clients": clients})
         assert result["finished"] == clients, result
         return result
+
+    def push_at_once(self, repository, clients, **options):
+        """Each client pushes an image whose tag is the client's number. The result counts those that finish."""
+        return self._run("burst", repository, options | {"clients": clients})

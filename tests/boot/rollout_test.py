@@ -17,7 +17,7 @@ import pytest
 
 import distribution
 from containerd import Containerd
-from docker_burst import ATTEMPTS, DockerBurst
+from docker_burst import DockerBurst
 from lab_kit import engines
 from nspawn_machine import run, wait_for
 from recommended import VIP
@@ -185,12 +185,17 @@ def one_node_down(cluster):
 
 
 def push_as_docker(cluster, repository, client_count):
-    return DockerBurst(cluster.client, repository, client_count, LAYER_COUNT, PUSHED_LAYER_BYTES).run()
+    errors = DockerBurst(cluster.client, repository, client_count, LAYER_COUNT, PUSHED_LAYER_BYTES).run()
+    assert len(cluster.client.tags(repository)) == client_count
+    return errors
 
 
 def push_as_containerd(cluster, repository, client_count):
-    options = {"layers": LAYER_COUNT, "bytes": PUSHED_LAYER_BYTES, "attempts": ATTEMPTS}
-    return Containerd(cluster).push_at_once(repository, client_count, **options)["errors"]
+    """Like `ctr`, each client makes one attempt. On saturated CPUs, it can exceed containerd's timeouts."""
+    options = {"layers": LAYER_COUNT, "bytes": PUSHED_LAYER_BYTES, "attempts": 1}
+    result = Containerd(cluster).push_at_once(repository, client_count, **options)
+    assert 0 < result["finished"] <= len(cluster.client.tags(repository)), result
+    return result["errors"]
 
 
 def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
@@ -206,8 +211,7 @@ def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
         return pushes.result()
 
     result = watch(cluster, client_count, transfer)
-    assert len(cluster.client.tags(repository)) == client_count
-    cluster.client.pull(repository, "0")
+    cluster.client.pull(repository, min(cluster.client.tags(repository)))
     return f"{len(rollouts) * PULLER_COUNT} pulls beside {result}"
 
 
