@@ -46,6 +46,7 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_BOOL_FIELD(registry_desired_state, params.overrides_drain_timeout),
     WIRE_BOOL_FIELD(registry_desired_state, wants_drain_status),
     WIRE_INT_FIELD(registry_desired_state, users_item),
+    WIRE_BOOL_FIELD(registry_desired_state, params.has_created_store),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -94,6 +94,7 @@ struct registry_params {
      * can start at once.
      */
     bool supports_overlapping_restart;
+    bool has_created_store; /* See REGISTRY_ENVIRONMENT_CREATED_STORE. */
     struct registry_restart_policy restart_policy;
     /* host:port that the registry binds; used to check that it is free. */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];

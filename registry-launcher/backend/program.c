@@ -155,6 +155,9 @@ static bool add_env_vars_for_start_options(const struct registry_backend_start_p
     else if (!registry_environment_has_name_with_prefix(environment,
                                                         REGISTRY_ENVIRONMENT_OTEL_PREFIX))
         (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_TRACING);
+    /* This only saves time, so a full environment or the operator's own value is no error. */
+    if (start_params->params->has_created_store)
+        (void)registry_environment_add(environment, REGISTRY_ENVIRONMENT_CREATED_STORE);
     return result == REGISTRY_ENVIRONMENT_OK;
 }
 

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"io"
+	"slices"
 
 	"github.com/distribution/distribution/v3/configuration"
 	"github.com/distribution/distribution/v3/registry/storage/driver"
@@ -13,13 +14,15 @@ import (
 
 // extend installs everything that differs from upstream: storage middleware with wrapStorage, and HTTP middleware with
 // registry.RegisterHandler. None of it is in config.yml, which the stock program and Distribution 2.8 must accept.
-func extend(config *configuration.Configuration) error {
+func extend(config *configuration.Configuration) {
 	if config.Middleware == nil {
 		config.Middleware = map[string][]configuration.Middleware{}
 	}
+	innermost := registerStorage("created-store", tuneForCreatedStore)
+	config.Middleware["storage"] = slices.Insert(config.Middleware["storage"], 0, innermost)
+	mergeLookups(config)
 	wrapStorage(config, "lists", newLister)
 	limitUploads(config)
-	return nil
 }
 
 type storageWrapper func(driver.StorageDriver) driver.StorageDriver

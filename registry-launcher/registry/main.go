@@ -67,14 +67,12 @@ func serveDebug(debug configuration.Debug) {
 // Its messages and exit codes are upstream's.
 func serve(command *cobra.Command, args []string) {
 	config, err := readConfiguration(args)
-	if err == nil {
-		err = extend(config)
-	}
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "configuration error: %v\n", err)
 		_ = command.Usage()
 		os.Exit(1)
 	}
+	extend(config)
 	server, err := registry.NewRegistry(dcontext.WithVersion(dcontext.Background(), version.Version()), config)
 	if err != nil {
 		logrus.Fatalln(err)

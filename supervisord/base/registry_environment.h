@@ -98,6 +98,11 @@ registry_environment_add_file(struct registry_environment *environment, char *by
 #define REGISTRY_ENVIRONMENT_OTEL_PREFIX "OTEL_"
 #define REGISTRY_ENVIRONMENT_NO_TRACING  REGISTRY_ENVIRONMENT_OTEL_PREFIX "TRACES_EXPORTER=none"
 /*
+ * The endpoint that setup gives a Garage that it creates. Only towards that endpoint does regha's
+ * build of Distribution omit the SHA-256 of uploaded parts. Other registries ignore the variable.
+ */
+#define REGISTRY_ENVIRONMENT_CREATED_STORE "REGHA_CREATED_STORE=http://127.0.0.1:3900"
+/*
  * Variable that passes the path of the registry's executable to regha-gc, which uses it to find out
  * the registry's version.
  */

@@ -80,6 +80,13 @@ def test_crane_and_a_build_need_only_the_printed_commands(recommended):
         client.run_job(f"{JOBS['crane']}; {JOBS['build']}")
 
 
+def test_registry_knows_the_endpoint_of_the_created_store(recommended):
+    for node in recommended.members:
+        environments = node.shell("cat /proc/[0-9]*/environ 2>/dev/null | grep -az ^REGHA_CREATED_STORE= | xargs -0")
+        endpoint = re.search(r"regionendpoint: \W?([\w:/.]+)", node.read(CONFIG_YML))[1]
+        assert f"REGHA_CREATED_STORE={endpoint}" in environments.split()
+
+
 def test_add_limit_and_remove_a_user(cluster):
     n1, n2, n3 = cluster.members
     n1.write("/root/password.txt", f"{CI_LOGIN[1]}\n", 0o600)

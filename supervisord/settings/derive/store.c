@@ -160,10 +160,12 @@ void settings_store_describe_uploads(const struct defaults_context *defaults,
     struct url url;
 
     snprintf(uploads->bucket, sizeof(uploads->bucket), "%s", info->bucket);
-    uploads->is_on_created_garage =
-        defaults->settings->registries[0].store.managed_directory[0] != '\0' &&
-        url_parse(info->s3_url, &url) == URL_OK && url.port == MANAGED_STORE_S3_PORT &&
-        settings_breaker_is_storage_on_nodes(defaults, url.host);
+    registry->params.has_created_store =
+        defaults->settings->registries[0].store.managed_directory[0] != '\0';
+    uploads->is_on_created_garage = registry->params.has_created_store &&
+                                    url_parse(info->s3_url, &url) == URL_OK &&
+                                    url.port == MANAGED_STORE_S3_PORT &&
+                                    settings_breaker_is_storage_on_nodes(defaults, url.host);
     uploads->is_purged = info->purges_uploads || registry->gc.interval_ns > 0;
     uploads->max_age_ns = MAX(info->upload_max_age_ns, registry->gc.min_blob_age_ns);
 }
