@@ -2,8 +2,8 @@
 """Measures how the join of a fourth node delays a pushing and a pulling client, and what uses the machines. Needs root.
 
 Each row covers one interval: the pulls and pushes that ended in it, the flushes of each node's storage disk, the
-calls of Garage's admin API that need its token, and the CPU seconds of the busiest programs. On a machine's disk,
-only Garage and the monitor's test flush. A program that has ended counts for its parent.
+seconds in calls of Garage's admin API, and the CPU seconds of the busiest programs. On a machine's disk, only Garage
+and the monitor's test flush. A program that has ended counts for its parent.
 """
 
 import argparse
@@ -29,15 +29,20 @@ from traffic import in_namespace
 INTERVAL_S, BASELINE_S, PAUSE_S = 5, 20, 0.3
 
 
-def count_admin_calls(node):
+def read_admin_seconds(node):
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", garage.ADMIN_PORT, timeout=60)) as connection:
         try:
             in_namespace(node.name, connection.request, "GET", "/metrics")
         except ConnectionRefusedError:
-            return 0
+            return {}
         text = connection.getresponse().read().decode()
-    series = re.findall(r'^\w*api_admin_request_count\w*\{.*?api_endpoint="(\w+)".*\} (\d+)$', text, re.M)
-    return sum(int(count) for name, count in series if name not in ("Health", "Metrics"))
+    series = re.findall(r'api_admin_request_duration_sum\{api_endpoint="/v2/(\w+)"\} (\S+)', text)
+    assert series or "/v2/" not in text, "Garage has renamed the metric"
+    return {f"{node.node_name} {name}": float(seconds) for name, seconds in series}
+
+
+def format_largest(seconds_by_name, count):
+    return ", ".join(f"{name} {seconds:.1f}" for name, seconds in seconds_by_name.most_common(count))
 
 
 class Meter:
@@ -58,18 +63,21 @@ class Meter:
         nodes = self.cluster.nodes
         counts = collections.Counter({name: node.disk.flush_count() for name, node in nodes.items()})
         counts.update({kind: len(times) for kind, times in self.durations.items()})
-        counts.update(calls=sum(map(count_admin_calls, nodes.values())), seconds=time.monotonic())
-        return counts, cpu_seconds(nodes.values())
+        counts.update(seconds=time.monotonic())
+        calls = collections.Counter()
+        for node in nodes.values():
+            calls.update(read_admin_seconds(node))
+        return counts, cpu_seconds(nodes.values()), calls
 
     def print_row(self, title, before, after):
-        counts, cpu = after[0] - before[0], after[1] - before[1]
+        counts, cpu, calls = (new - old for old, new in zip(before, after, strict=True))
         row = f"{title:>8} {counts['seconds']:4.0f} s"
         for kind, durations in self.durations.items():
             times = durations[before[0][kind] : after[0][kind]] or [float("nan")]
             row += f" | {kind} median {statistics.median(times):.3f} max {max(times):.3f}"
         flushes = " ".join(str(counts[name]) for name in self.cluster.nodes)
-        programs = ", ".join(f"{name} {seconds:.1f}" for name, seconds in cpu.most_common(5))
-        print(f"{row} | flushes {flushes} | {counts['calls']} calls | {programs}", flush=True)
+        row += f" | flushes {flushes} | calls {calls.total():.1f} ({format_largest(calls, 2)})"
+        print(f"{row} | {format_largest(cpu, 5)}", flush=True)
 
     def watch(self, title, job):
         first = previous = self.sample()
