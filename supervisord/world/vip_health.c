@@ -33,6 +33,13 @@ bool world_vip_health_is_registry_busy(const struct world *world,
            is_transferring_layers(world, registry, now);
 }
 
+/* Under a long load, the readiness probe passes now and then, which ends the verdict "slow". */
+static bool has_recent_timeout(const struct world_registry *registry, struct monotime now)
+{
+    return registry->hang.last_timeout_at.ns != 0 &&
+           monotime_since(registry->hang.last_timeout_at, now) < WORLD_VIP_HEALTH_BUSY_GRACE_NS;
+}
+
 /* Nodes do not report why their probe of the VIP is down. */
 static bool is_failure_caused_by_load(const struct world *world,
                                       const struct world_registry *registry,
@@ -42,7 +49,8 @@ static bool is_failure_caused_by_load(const struct world *world,
                            result->failure_streak_age_ns < WORLD_VIP_HEALTH_BUSY_GRACE_NS;
 
     return registry->hang.verdict == HANG_VERDICT_SLOW ||
-           (is_recent && world_vip_health_is_registry_busy(world, registry, now));
+           ((is_recent || has_recent_timeout(registry, now)) &&
+            world_vip_health_is_registry_busy(world, registry, now));
 }
 
 enum world_vip_health world_vip_health_evaluate(const struct world *world,

@@ -463,6 +463,10 @@ static void test_transfers_show_that_a_registry_is_only_busy(void **state)
     expect_issue(1, "[registry-slow]");
     fixture.peers[0].status.probes[0].failure_streak_age_ns = WORLD_VIP_HEALTH_BUSY_GRACE_NS;
     expect_issue(2, "[vip-not-served]");
+    registry->hang.last_timeout_at = fixture.now;
+    expect_issue(1, "[registry-slow]");
+    registry->hang.last_timeout_at.ns -= WORLD_VIP_HEALTH_BUSY_GRACE_NS;
+    expect_issue(2, "[vip-not-served]");
     fixture.peers[0].status.probes[0].failure_streak_age_ns = 0;
     port->last_bulk_transfer_at.ns -= 10 * NS_PER_S;
     expect_issue(2, "[vip-not-served]");
