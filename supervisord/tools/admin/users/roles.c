@@ -19,9 +19,8 @@
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/login.h"
 
-#define ISSUER_START_TIMEOUT_NS (5 * NS_PER_S) /* reghad may just have started. */
-#define HTTP_PORT               80
-#define HTTPS_PORT              443
+#define HTTP_PORT  80
+#define HTTPS_PORT 443
 
 static bool is_port_used(const struct admin_target *target, uint16_t port)
 {
@@ -157,21 +156,14 @@ int admin_roles_update_realm(struct admin_target *target, struct err *err)
 
 static int check_nodes(const struct settings *settings, struct err *err)
 {
-    const struct monotime deadline = monotime_add(monotime_now(), ISSUER_START_TIMEOUT_NS);
+    char node[SETTINGS_NAME_BYTES];
 
-    for (;; admin_daemon_pause()) {
-        CLEANUP(cleanup_free_string) char *node = NULL;
-        const int r = admin_daemon_command(settings, &node, err, "bundle admin no-issuer");
-
-        if (r == -ECONNREFUSED || (r == 0 && strcmp(node, "-\n") == 0))
-            return 0;
-        if (monotime_is_deadline_reached(deadline, monotime_now()))
-            return err_set(err, EPERM,
-                           "node %.*s runs an older release of regha, or regha-issuer does not run "
-                           "there; roles need it on every node",
-                           r == 0 ? (int)strcspn(node, "\n") : SETTINGS_NAME_BYTES,
-                           r == 0 ? node : settings_get_local_node_name(settings));
-    }
+    if (!admin_daemon_find_unsupporting_node(settings, "no-issuer", node))
+        return 0;
+    return err_set(err, EPERM,
+                   "node %s runs an older release of regha, or regha-issuer does not run "
+                   "there; roles need it on every node",
+                   node);
 }
 
 static int turn_on(struct admin_target *target, const struct admin_roles_realm *realm,
