@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/settings/proxy_report.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/file.h"
 #include "base/fnv.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 
 /* Three lines: the hashes, nginx's error and the web interface's error. */
@@ -33,7 +32,6 @@ static void add_line(struct strbuf *text, const char *line)
 
 int proxy_report_save(const struct proxy_report *report, struct err *err)
 {
-    const struct file_replace_params params = {.path = REPORT_PATH, .mode = 0644};
     const struct proxy_report_hashes *hashes = &report->hashes;
     char buffer[REPORT_BYTES];
     struct strbuf text = strbuf_from_buffer(buffer, sizeof(buffer));
@@ -43,8 +41,7 @@ int proxy_report_save(const struct proxy_report *report, struct err *err)
                   hashes->local_web);
     add_line(&text, report->nginx_err.text);
     add_line(&text, report->web_err.text);
-    const int r = file_replace(AT_FDCWD, &params, buffer, text.length);
-    return r < 0 ? err_set(err, -r, "cannot write " REPORT_PATH ": %s", strerror(-r)) : 0;
+    return file_save_text(REPORT_PATH, buffer, 0644, 0, err);
 }
 
 static void take_line(char **rest, struct err *ret_err)

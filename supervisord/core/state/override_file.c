@@ -2,12 +2,11 @@
 #include "supervisord/core/state/override_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 
 #define WRITE_RETRY_INTERVAL_NS (5 * NS_PER_S)
@@ -200,15 +199,11 @@ static size_t format_overrides(const struct operator_overrides *overrides, char 
 int override_file_write(const char *path, const struct operator_overrides *overrides,
                         struct err *err)
 {
-    const struct file_replace_params replace_params = {.path = path,
-                                                       .mode = 0600,
-                                                       .flags = FILE_REPLACE_FSYNC_FILE |
-                                                                FILE_REPLACE_FSYNC_DIRECTORY};
+    const struct file_replace_params params = {
+        .path = path, .mode = 0600, .flags = FILE_SAVE_DURABLE};
     char text[FILE_BYTES_MAX];
-    const int r = file_replace(AT_FDCWD, &replace_params, text,
-                               format_overrides(overrides, text, sizeof(text)));
 
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    return file_save_bytes(&params, text, format_overrides(overrides, text, sizeof(text)), err);
 }
 
 /* Writing the overrides file in a child process. */

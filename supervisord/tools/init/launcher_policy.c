@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "base/file.h"
 #include "base/log.h"
+#include "base/os/file_save.h"
 #include "supervisord/tools/init/spawn.h"
 
 #define POLICY_GENERATION_TIMEOUT_NS (10 * NS_PER_S)
@@ -34,8 +34,7 @@ static int replace_policy_file(const struct init_launcher_policy_generator *gene
      */
     snprintf(temp_path, sizeof(temp_path), "%s.%d.%lld", generator->path, (int)getpid(),
              (long long)monotime_now().ns);
-    const int r = file_replace(AT_FDCWD, &target, generator->text, generator->used_bytes);
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", generator->path, strerror(-r)) : 0;
+    return file_save_bytes(&target, generator->text, generator->used_bytes, err);
 }
 
 static int save_policy_if_successful(const struct init_launcher_policy_generator *generator,

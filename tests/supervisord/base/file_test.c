@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "base/file.h"
+#include "base/os/file_save.h"
 
 #define PATH_BYTES 64
 
@@ -116,10 +117,26 @@ static void test_replace(void **state)
     assert_int_equal(rmdir(directory), 0); /* no temporary file is left */
 }
 
+static void test_save_creates_directories_only_on_request(void **state)
+{
+    char directory[] = "/tmp/regha-file-XXXXXX";
+    struct err err;
+
+    (void)state;
+    assert_non_null(mkdtemp(directory));
+    assert_int_equal(chdir(directory), 0);
+    assert_int_equal(file_save_text("a/b/file", "one", 0600, FILE_SAVE_DURABLE, &err), -ENOENT);
+    assert_string_equal(err.text, "cannot write a/b/file: No such file or directory");
+    assert_int_equal(file_save_text("a/b/file", "one", 0600, FILE_SAVE_MAKE_PARENTS, &err), 0);
+    expect_file("a/b/file", "one", 0600);
+    assert_false(unlink("a/b/file") || rmdir("a/b") || rmdir("a") || rmdir(directory));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_reads_only_small_regular_files),
-                                       cmocka_unit_test(test_replace)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_reads_only_small_regular_files), cmocka_unit_test(test_replace),
+        cmocka_unit_test(test_save_creates_directories_only_on_request)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

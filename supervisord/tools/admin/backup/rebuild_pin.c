@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/backup/rebuild_pin.h"
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "supervisord/tools/admin/config/snapshot.h"
 
 /* The file contains the snapshot's name. */
@@ -22,16 +21,11 @@ static bool names_snapshot(const char *path, const char *snapshot)
 
 int admin_rebuild_pin_begin(const char *snapshot, bool is_explicit, struct err *err)
 {
-    const struct file_replace_params params = {.path = PENDING_PATH, .mode = 0600};
-
     unlink(PENDING_PATH);
     unlink(RESTORED_PATH);
     if (is_explicit)
         return 0;
-    int r = file_make_parent_dirs(PENDING_PATH);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, snapshot, strlen(snapshot));
-    return r < 0 ? err_set(err, -r, "cannot write " PENDING_PATH ": %s", strerror(-r)) : 0;
+    return file_save_text(PENDING_PATH, snapshot, 0600, FILE_SAVE_MAKE_PARENTS, err);
 }
 
 int admin_rebuild_pin_release(const char *snapshot, struct err *err)

@@ -9,9 +9,9 @@
 #include <sys/file.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/fnv.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "base/wall_clock.h"
@@ -124,9 +124,8 @@ static int write_file(const char *path, const char *text, mode_t mode, gid_t gro
                                                .flags = FILE_REPLACE_SET_OWNER |
                                                         FILE_REPLACE_IGNORE_UMASK,
                                                .group = group};
-    const int r = file_replace(AT_FDCWD, &params, text, strlen(text));
 
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    return file_save_bytes(&params, text, strlen(text), err);
 }
 
 static void remove_exchanged_files(void)

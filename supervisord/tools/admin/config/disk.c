@@ -16,8 +16,8 @@
 #include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/duration.h"
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
@@ -407,21 +407,18 @@ static gid_t find_group(const struct settings *settings, const struct admin_file
 int admin_disk_write_file(const struct settings *settings, const struct admin_file *file,
                           struct err *err)
 {
-    const struct file_replace_params params = {
-        .path = file->path,
-        .mode = file->mode & 0755,
-        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
-                 FILE_REPLACE_IGNORE_UMASK,
-        .owner = find_owner(settings, file),
-        .group = find_group(settings, file)};
+    const struct file_replace_params params = {.path = file->path,
+                                               .mode = file->mode & 0755,
+                                               .flags = FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS |
+                                                        FILE_REPLACE_SET_OWNER |
+                                                        FILE_REPLACE_IGNORE_UMASK,
+                                               .owner = find_owner(settings, file),
+                                               .group = find_group(settings, file)};
 
     if (admin_snapshot_is_below(file->path, ADMIN_CREDENTIALS_DIR) &&
         file_make_parent_dirs(ADMIN_CREDENTIALS_DIR) == 0)
         (void)mkdir(ADMIN_CREDENTIALS_DIR, 0700);
-    int r = file_make_parent_dirs(file->path);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, file->data, file->length);
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", file->path, strerror(-r)) : 0;
+    return file_save_bytes(&params, file->data, file->length, err);
 }
 
 static bool can_daemon_read(const struct admin_file *file)

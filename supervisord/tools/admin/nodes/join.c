@@ -2,12 +2,11 @@
 #include "supervisord/tools/admin/nodes/join.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -338,7 +337,7 @@ static int write_join_file(const char *path, const struct admin_snapshot *files,
     const struct file_replace_params params = {
         .path = path,
         .mode = 0600,
-        .flags = FILE_REPLACE_SET_OWNER,
+        .flags = FILE_REPLACE_SET_OWNER | FILE_SAVE_MAKE_PARENTS,
         .owner = sudo_uid ? (uid_t)strtoul(sudo_uid, NULL, 10) : geteuid(),
         .group = getegid()};
     char *text = NULL;
@@ -347,11 +346,10 @@ static int write_join_file(const char *path, const struct admin_snapshot *files,
 
     if (stream)
         admin_join_file_format(files, stream);
-    int r = stream && fclose(stream) == 0 ? file_make_parent_dirs(path) : -ENOMEM;
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, text, length);
+    const int r = stream && fclose(stream) == 0 ? file_save_bytes(&params, text, length, err)
+                                                : err_set(err, ENOMEM, "out of memory");
     request_crypto_wipe_and_free(text, length);
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    return r;
 }
 
 int admin_join_write_file(const char *path, struct err *err)

@@ -2,12 +2,11 @@
 #include "supervisord/tools/admin/revisions/archive.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/stage.h"
@@ -120,10 +119,7 @@ static int write_file(const struct admin_archive *archive, const struct admin_sn
     }
     if (r == 0)
         r = admin_generation_encode(&stored, &file.bytes, &file.length_bytes, err);
-    if (r < 0)
-        return r;
-    r = file_replace(AT_FDCWD, &params, file.bytes, file.length_bytes);
-    return r < 0 ? err_set(err, -r, "cannot write " ARCHIVE_PATH ": %s", strerror(-r)) : 0;
+    return r < 0 ? r : file_save_bytes(&params, file.bytes, file.length_bytes, err);
 }
 
 static int open_archive(struct admin_archive *archive, const struct admin_snapshot *files,

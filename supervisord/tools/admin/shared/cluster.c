@@ -2,7 +2,6 @@
 #include "supervisord/tools/admin/shared/cluster.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
+#include "base/os/file_save.h"
 #include "base/os/privileges.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -158,11 +158,10 @@ int admin_cluster_offer(const struct admin_state *state, const struct admin_clus
 
     if (r == 0)
         r = privileges_lookup_user(PROCESS_REGHAD_USER, &params.owner, &params.group, err);
+    if (r == 0)
+        r = file_save_bytes(&params, sealed.bytes, sealed.length_bytes, err);
     if (r < 0)
         return r;
-    r = file_replace(AT_FDCWD, &params, sealed.bytes, sealed.length_bytes);
-    if (r < 0)
-        return err_set(err, -r, "cannot write " BUNDLE_SHARED_OFFER_PATH ": %s", strerror(-r));
     r = admin_daemon_command(state->settings, NULL, err, "bundle admin offer %s", cluster->digest);
     (void)unlink(BUNDLE_SHARED_OFFER_PATH);
     return r == 0 ? 0 : -EAGAIN;

@@ -2,13 +2,12 @@
 #include "supervisord/tools/admin/shared/epoch.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/digest.h"
-#include "base/file.h"
 #include "base/integer.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "supervisord/bundle/epoch.h"
 #include "supervisord/tools/admin/shared/descent.h"
@@ -18,14 +17,10 @@
 
 static int write_file(const char *path, const char *text, struct err *err)
 {
-    const struct file_replace_params params = {.path = path,
-                                               .mode = 0644,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY |
-                                                        FILE_REPLACE_IGNORE_UMASK};
-    const int r = file_replace(AT_FDCWD, &params, text, strlen(text));
+    const int r =
+        file_save_text(path, text, 0644, FILE_SAVE_DURABLE | FILE_REPLACE_IGNORE_UMASK, err);
 
-    return r == 0 || r == -ENOENT ? 0 : err_set(err, -r, "cannot write %s: %s", path, strerror(-r));
+    return r == -ENOENT ? 0 : r;
 }
 
 int admin_epoch_publish(const struct admin_snapshot *files, struct err *err)
