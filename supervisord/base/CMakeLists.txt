@@ -10,8 +10,8 @@ add_library(base STATIC net/address.c arena.c ipc/bundle_builder.c ipc/channel.c
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})
 target_link_libraries(base PUBLIC supervisord_base_pure strict
   PRIVATE ${EV_LIBRARY} PkgConfig::CAPNG PkgConfig::SODIUM PkgConfig::SYSTEMD)
-# Separate, so that only the programs that send S3 requests link libcurl.
-add_library(s3 STATIC net/ca_store_curl.c net/s3.c net/trace_curl.c)
+# Separate, so that only the programs that send HTTP requests link libcurl.
+add_library(s3 STATIC net/ca_store_curl.c net/http_client.c net/s3.c net/trace_curl.c)
 target_link_libraries(s3 PUBLIC base PkgConfig::CURL PRIVATE PkgConfig::CRYPTO PkgConfig::SODIUM)
 target_compile_definitions(s3 PRIVATE OPENSSL_API_COMPAT=0x10100000L) # MD5() is deprecated in 3.0.
 # Separate, so that only the programs that read certificates link libcrypto.

@@ -10,8 +10,7 @@
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/net/curl_options.h"
-#include "base/net/trace_curl.h"
+#include "base/net/http_client.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
 #include "supervisord/settings/managed_store.h"
@@ -27,54 +26,15 @@ void admin_api_free_answer(struct json_object **answer)
     *answer = NULL;
 }
 
-static size_t receive(char *bytes, size_t size, size_t count, void *stream)
-{
-    return ftell(stream) < ANSWER_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
-}
-
-static CURLcode perform(const struct admin_api *api, const char *call, const char *body,
-                        FILE *stream, long *ret_status)
-{
-    CURL *curl = curl_easy_init();
-    char url[ADMIN_API_CALL_BYTES + 32];
-
-    if (!curl)
-        return CURLE_OUT_OF_MEMORY;
-    snprintf(url, sizeof(url), "http://127.0.0.1:%d%s%s", MANAGED_STORE_ADMIN_PORT,
-             call[0] == '/' ? "" : "/v2/", call);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-    curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, api->token);
-    if (body)
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, stream);
-    const CURLcode code = curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, ret_status);
-    trace_curl_write(curl, code, false);
-    curl_easy_cleanup(curl);
-    return code;
-}
-
 bool admin_api_is_port_open(const char *host, uint16_t port)
 {
-    CURL *curl = curl_easy_init();
     char url[ADMIN_API_CALL_BYTES];
+    const struct http_client_request request = {.url = url, .timeout_s = 2, .connects_only = true};
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
+    struct err ignored_err;
 
-    if (!curl)
-        return false;
     snprintf(url, sizeof(url), strchr(host, ':') ? "http://[%s]:%d" : "http://%s:%d", host, port);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_CONNECT_ONLY, 1L);
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, 2L);
-    const CURLcode code = curl_easy_perform(curl);
-    curl_easy_cleanup(curl);
-    return code == CURLE_OK;
+    return http_client_send(&request, &response, &ignored_err) == 0;
 }
 
 static int fail(struct err *err, int code, const char *call, const char *message)
@@ -88,36 +48,38 @@ static int fail(struct err *err, int code, const char *call, const char *message
     return r;
 }
 
-/* Returns the HTTP status. `call` may also be an absolute path. The caller always frees the text. */
-static int fetch_text(const struct admin_api *api, const char *call, const char *body,
-                      char **ret_text, struct err *err)
+/* `call` may also be an absolute path. The caller always frees the response. */
+static int send_call(const struct admin_api *api, const char *call, const char *body,
+                     struct http_client_response *ret_response, struct err *err)
 {
-    size_t length;
-    long status = 0;
-    FILE *stream = open_memstream(ret_text, &length);
+    char url[ADMIN_API_CALL_BYTES + 32];
+    const struct http_client_request request = {.url = url,
+                                                .body = body,
+                                                .token = api->token,
+                                                .timeout_s = TIMEOUT_S,
+                                                .response_bytes_max = ANSWER_BYTES_MAX};
 
-    if (!stream)
-        return err_set(err, ENOMEM, "out of memory");
-    const CURLcode code = perform(api, call, body, stream, &status);
-    const bool is_stored = fclose(stream) == 0;
-    if (code == CURLE_WRITE_ERROR)
+    snprintf(url, sizeof(url), "http://127.0.0.1:%d%s%s", MANAGED_STORE_ADMIN_PORT,
+             call[0] == '/' ? "" : "/v2/", call);
+    if (http_client_send(&request, ret_response, err) == 0)
+        return 0;
+    if (ret_response->result == CURLE_WRITE_ERROR)
         return err_set(err, EMSGSIZE, "Garage's answer to %.*s is too long",
                        (int)strcspn(call, "?"), call);
-    if (!is_stored || code != CURLE_OK)
-        return err_set(err, ECONNREFUSED,
-                       "this node's storage server does not answer (%s); see journalctl -u garage",
-                       curl_easy_strerror(code));
-    return (int)status;
+    return err_set(err, ECONNREFUSED,
+                   "this node's storage server does not answer (%s); see journalctl -u garage",
+                   curl_easy_strerror(ret_response->result));
 }
 
 int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *ret_counts,
                          struct err *err)
 {
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    const int status = fetch_text(api, "/metrics", NULL, &text, err);
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
+    const int r = send_call(api, "/metrics", NULL, &response, err);
 
-    if (status < 0)
-        return status;
+    if (r < 0)
+        return r;
+    const char *text = response.body;
     ret_counts->block_count = admin_reader_get_metric(text, "block_rc_size", "");
     ret_counts->corrupt_block_count = admin_reader_get_metric(text, "block_corruption_count", "");
     ret_counts->object_count = admin_reader_get_metric(text, "table_size", "table_name=\"object\"");
@@ -128,14 +90,14 @@ int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *r
 int admin_api_call(const struct admin_api *api, const char *call, const char *body,
                    struct json_object **ret_answer, struct err *err)
 {
-    CLEANUP(cleanup_free_string) char *text = NULL;
-    const int status = fetch_text(api, call, body, &text, err);
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
+    const int r = send_call(api, call, body, &response, err);
 
-    if (status < 0)
-        return status;
-    CLEANUP(admin_api_free_answer) struct json_object *answer = json_tokener_parse(text);
-    if (status / 100 != 2)
-        return fail(err, status == 404 ? ENOENT : EIO, call,
+    if (r < 0)
+        return r;
+    CLEANUP(admin_api_free_answer) struct json_object *answer = json_tokener_parse(response.body);
+    if (response.status / 100 != 2)
+        return fail(err, response.status == 404 ? ENOENT : EIO, call,
                     admin_reader_get_text(answer, "message"));
     if (ret_answer)
         *ret_answer = json_object_get(answer);

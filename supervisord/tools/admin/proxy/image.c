@@ -5,7 +5,7 @@
 
 #include "base/cleanup.h"
 #include "base/digest.h"
-#include "base/net/curl_options.h"
+#include "base/net/http_client.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/issuer/token.h"
@@ -28,34 +28,12 @@ struct request {
     const char *header, *body; /* A download has no body. */
     size_t body_bytes;
     long expected_status;
-    FILE *response;           /* Receives the body, unless it is NULL. */
-    char location[URL_BYTES]; /* Receives that header, relative to REPOSITORY_PATH. */
+    struct http_client_response response;
 };
 
-static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+static void free_request(struct request *request)
 {
-    struct request *request = owner;
-    char line[URL_BYTES];
-
-    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) < 0)
-        return size * count;
-    line[strcspn(line, "\r\n")] = '\0';
-    const char *path = strstr(line, REPOSITORY_PATH);
-    if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
-        snprintf(request->location, sizeof(request->location), "%s",
-                 path + strlen(REPOSITORY_PATH));
-    return size * count;
-}
-
-static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
-{
-    const struct request *request = owner;
-
-    if (!request->response)
-        return size * count;
-    if ((size_t)ftell(request->response) + size * count > ADMIN_TAR_BYTES_MAX)
-        return 0;
-    return fwrite(bytes, 1, size * count, request->response);
+    http_client_free_response(&request->response);
 }
 
 static char *sign_token(const struct admin_proxy_config *config, bool may_push)
@@ -79,50 +57,30 @@ static char *sign_token(const struct admin_proxy_config *config, bool may_push)
  * Certificates are not verified: a push stays on this host, a download is verified by its digest,
  * and its token permits only that download of public files.
  */
-static void set_options(CURL *curl, struct request *request)
+static int transfer(struct request *request, const char *url, const char *token, struct err *err)
 {
-    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
-    curl_easy_setopt(curl, CURLOPT_HEADERDATA, request);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, request);
-    if (request->body) {
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)request->body_bytes);
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
-        return;
-    }
-    curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 1L); /* To the storage. */
-    curl_easy_setopt(curl, CURLOPT_MAXREDIRS, 3L);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, PULL_STALL_TIMEOUT_S);
-}
+    const struct http_client_request http = {
+        .url = url,
+        .method = request->method,
+        .headers = {"Accept: " OCI_TYPE "manifest.v1+json", request->header},
+        .body = request->body,
+        .body_bytes = request->body_bytes,
+        .token = token,
+        .verification = HTTP_CLIENT_VERIFY_NOTHING,
+        .timeout_s = TIMEOUT_S,
+        .connect_timeout_s = CONNECT_TIMEOUT_S,
+        .stall_timeout_s = request->body ? 0 : PULL_STALL_TIMEOUT_S,
+        .redirects_max = request->body ? 0 : 3, /* To the storage. */
+        .response_bytes_max = ADMIN_TAR_BYTES_MAX};
+    struct http_client_response *response = &request->response;
 
-static CURLcode transfer(struct request *request, const char *url, const char *token,
-                         long *ret_status)
-{
-    struct curl_slist *headers = curl_slist_append(NULL, "Accept: " OCI_TYPE "manifest.v1+json");
-    CURL *curl = curl_easy_init();
-    CURLcode result = CURLE_OUT_OF_MEMORY;
-
-    if (curl && headers && (!request->header || curl_slist_append(headers, request->header))) {
-        set_options(curl, request);
-        curl_easy_setopt(curl, CURLOPT_URL, url);
-        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
-        result = curl_easy_perform(curl);
-        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, ret_status);
-    }
-    curl_easy_cleanup(curl);
-    curl_slist_free_all(headers);
-    return result;
+    http_client_free_response(response);
+    if (http_client_send(&http, response, err) == 0)
+        return 0;
+    if (response->result == CURLE_COULDNT_CONNECT && response->status == 0)
+        return err_set(err, ECONNREFUSED, "the registry is not running on this node");
+    return err_set(err, EIO, "a request to the registry failed: %s",
+                   curl_easy_strerror(response->result));
 }
 
 static int send_request(const struct admin_proxy_config *config, struct request *request,
@@ -131,19 +89,16 @@ static int send_request(const struct admin_proxy_config *config, struct request 
     CLEANUP(cleanup_free_string) char *token = sign_token(config, request->body != NULL);
     const char *host = request->host ? request->host : admin_proxy_get_registry_host(&config->info);
     char url[URL_BYTES];
-    long status = 0;
 
     if (!token)
         return err_set(err, EIO, "cannot sign a token with %s", config->info.signing_key_path);
     if (strbuf_format_exact(url, sizeof(url), "https://%s" REPOSITORY_PATH "%s",
                             url_format_authority(host, config->info.port).text, request->path) < 0)
         return err_set(err, ENAMETOOLONG, "the registry's URL is too long");
-    const CURLcode result = transfer(request, url, token, &status);
-    if (result == CURLE_COULDNT_CONNECT && status == 0)
-        return err_set(err, ECONNREFUSED, "the registry is not running on this node");
-    if (result != CURLE_OK)
-        return err_set(err, EIO, "a request to the registry failed: %s",
-                       curl_easy_strerror(result));
+    const int r = transfer(request, url, token, err);
+    if (r < 0)
+        return r;
+    const long status = request->response.status;
     if (status == 405)
         return err_set(err, EPERM, "the registry is read-only");
     if (status != request->expected_status)
@@ -155,23 +110,28 @@ static int send_request(const struct admin_proxy_config *config, struct request 
 static int push_blob(const struct admin_proxy_config *config, const char *digest, const char *bytes,
                      size_t length, struct err *err)
 {
+    CLEANUP(free_request)
     struct request start = {.method = "POST",
                             .path = "blobs/uploads/",
                             .header = BLOB_HEADER,
                             .body = "",
                             .expected_status = 202};
+    CLEANUP(free_request)
     struct request finish = {.method = "PUT",
                              .header = BLOB_HEADER,
                              .body = bytes,
                              .body_bytes = length,
                              .expected_status = 201};
+    char location[URL_BYTES];
     const int r = send_request(config, &start, err);
 
     if (r < 0)
         return r;
-    if (!strchr(start.location, '?') ||
-        strbuf_format_exact(finish.path, sizeof(finish.path), "%s&digest=sha256:%s", start.location,
-                            digest) < 0)
+    (void)http_client_get_header(&start.response, "Location", location, sizeof(location));
+    const char *path = strstr(location, REPOSITORY_PATH);
+    if (!path || !strchr(path, '?') ||
+        strbuf_format_exact(finish.path, sizeof(finish.path), "%s&digest=sha256:%s",
+                            path + strlen(REPOSITORY_PATH), digest) < 0)
         return err_set(err, EIO, "the registry returned no usable URL for the upload");
     return send_request(config, &finish, err);
 }
@@ -204,6 +164,7 @@ int admin_image_push(const struct admin_proxy_config *config, const char *digest
                      const struct file *archive, struct err *err)
 {
     struct image image;
+    CLEANUP(free_request)
     struct request request = {.method = "PUT",
                               .header = "Content-Type: " OCI_TYPE "manifest.v1+json",
                               .body = image.manifest,
@@ -219,29 +180,27 @@ int admin_image_push(const struct admin_proxy_config *config, const char *digest
 }
 
 /* Depending on its mode, the registry may run only on the Active node. */
-static int download(const struct admin_proxy_config *config, const char *digest, FILE *out,
+static int download(const struct admin_proxy_config *config, struct request *request,
                     struct err *err)
 {
     const struct settings *settings = config->state->settings;
     const struct settings_router *router =
         settings_find_router(settings, settings->registries[0].router_name);
-    struct request request = {.method = "GET", .expected_status = 200, .response = out};
     char vip[ADDRESS_TEXT_BYTES];
+    const int r = send_request(config, request, err);
 
-    snprintf(request.path, sizeof(request.path), "blobs/sha256:%s", digest);
-    const int r = send_request(config, &request, err);
     if (r != -ECONNREFUSED || !router || router->params.address_count == 0)
         return r;
-    request.host = address_format_host(vrrp_params_client_facing_address(&router->params), vip);
-    return send_request(config, &request, err);
+    request->host = address_format_host(vrrp_params_client_facing_address(&router->params), vip);
+    return send_request(config, request, err);
 }
 
 /* The expected manifest gets status 304, which causes no pull notification. */
 bool admin_image_is_lost(const struct admin_proxy_config *config, const char *digest,
                          size_t archive_bytes)
 {
-    CLEANUP(file_free) struct file other = {.bytes = NULL};
     char manifest_digest[DIGEST_TEXT_BYTES], condition[128];
+    CLEANUP(free_request)
     struct request request = {.method = "GET", .header = condition, .expected_status = 200};
     struct image image;
     struct err ignored_err;
@@ -250,28 +209,23 @@ bool admin_image_is_lost(const struct admin_proxy_config *config, const char *di
     digest_compute(image.manifest, strlen(image.manifest), manifest_digest);
     snprintf(condition, sizeof(condition), "If-None-Match: \"sha256:%s\"", manifest_digest);
     snprintf(request.path, sizeof(request.path), "manifests/%.*s", TAG_LENGTH, digest);
-    request.response = open_memstream(&other.bytes, &other.length_bytes);
-    if (!request.response)
-        return false;
     const int r = send_request(config, &request, &ignored_err);
-    if (fclose(request.response) != 0)
-        return false;
-    return r == -ENOENT || (r == 0 && !strstr(other.bytes, digest));
+    return r == -ENOENT || (r == 0 && !strstr(request.response.body, digest));
 }
 
 int admin_image_pull(const struct admin_proxy_config *config, const char *digest,
                      struct file *ret_archive, struct err *err)
 {
-    FILE *out = open_memstream(&ret_archive->bytes, &ret_archive->length_bytes);
+    CLEANUP(free_request) struct request request = {.method = "GET", .expected_status = 200};
     char actual[DIGEST_TEXT_BYTES];
 
-    if (!out)
-        return err_set(err, ENOMEM, "out of memory");
-    const int r = download(config, digest, out, err);
-    if (fclose(out) != 0)
-        return err_set(err, ENOMEM, "out of memory");
+    snprintf(request.path, sizeof(request.path), "blobs/sha256:%s", digest);
+    const int r = download(config, &request, err);
     if (r < 0)
         return r;
+    ret_archive->bytes = request.response.body;
+    ret_archive->length_bytes = request.response.body_bytes;
+    request.response.body = NULL;
     digest_compute(ret_archive->bytes, ret_archive->length_bytes, actual);
     if (strcmp(actual, digest) != 0)
         return err_set(err, EBADMSG,

@@ -9,10 +9,10 @@
 #include <sys/file.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/monotime.h"
-#include "base/net/curl_options.h"
+#include "base/net/http_client.h"
 #include "base/net/url.h"
+#include "base/os/file_save.h"
 #include "base/os/privileges.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/model/router_family.h"
@@ -24,7 +24,7 @@
 #include "supervisord/tools/admin/config/stage.h"
 
 #define PROXY_USER        "regha-proxy"
-#define RULES_HEADER      "Regha-Rules: "
+#define RULES_HEADER      "Regha-Rules"
 #define CHECK_TIMEOUT_S   10L
 #define FILTER_TIMEOUT_NS (10 * NS_PER_S)
 #define REQUIREMENTS_TEXT                                                                          \
@@ -41,11 +41,10 @@ static int update_file(const struct admin_call *call, const char *path, const ch
 
     if (r < 0 || admin_disk_has_file(&file))
         return r;
-    r = file_replace(AT_FDCWD, &params, text, file.length);
-    if (r < 0)
-        return err_set(err, -r, "cannot write %s: %s", path, strerror(-r));
-    fprintf(call->out, "%s\n", path);
-    return 0;
+    r = file_save_bytes(&params, text, file.length, err);
+    if (r == 0)
+        fprintf(call->out, "%s\n", path);
+    return r;
 }
 
 /* One file has the certificate and the key, so that nginx never reads half of a renewal. */
@@ -209,56 +208,26 @@ int admin_proxy_run(struct admin_call *call, struct err *err)
     return r;
 }
 
-static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
-{
-    uint32_t *rules_hash = owner;
-    char line[32];
-
-    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) == 0 &&
-        strncasecmp(line, RULES_HEADER, strlen(RULES_HEADER)) == 0)
-        *rules_hash = (uint32_t)strtoul(line + strlen(RULES_HEADER), NULL, 16);
-    return size * count;
-}
-
-/* The expected response has no body, so any body ends the transfer. */
-static size_t refuse_body(const char *bytes, size_t size, size_t count, void *owner)
-{
-    (void)bytes;
-    (void)size;
-    (void)count;
-    (void)owner;
-    return 0;
-}
-
 /*
  * Returns the HTTP status, or 0 without a response. The request has no secret, and the certificate
  * need not contain the node's address, so it is not verified.
  */
 static long request_health(const struct address *address, uint32_t *ret_rules_hash)
 {
-    char host[ADDRESS_TEXT_BYTES], url[PROBE_URL_BYTES];
-    CURL *curl = curl_easy_init();
-    long status = 0;
+    char host[ADDRESS_TEXT_BYTES], url[PROBE_URL_BYTES], hash[16];
+    const struct http_client_request request = {
+        .url = url, .verification = HTTP_CLIENT_VERIFY_NOTHING, .timeout_s = CHECK_TIMEOUT_S};
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
+    struct err ignored_err;
 
-    *ret_rules_hash = proxy_report_hash("");
-    if (!curl)
-        return 0;
     snprintf(url, sizeof(url), "https://%s%s",
              url_format_authority(address_format_host(address, host), NODE_PROXY_PORT).text,
              url_split(NODE_PROXY_HEALTH_URL).path_and_query);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, CHECK_TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, refuse_body);
-    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
-    curl_easy_setopt(curl, CURLOPT_HEADERDATA, ret_rules_hash);
-    (void)curl_easy_perform(curl);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
-    curl_easy_cleanup(curl);
-    return status;
+    (void)http_client_send(&request, &response, &ignored_err);
+    *ret_rules_hash = http_client_get_header(&response, RULES_HEADER, hash, sizeof(hash))
+                          ? (uint32_t)strtoul(hash, NULL, 16)
+                          : proxy_report_hash("");
+    return response.status;
 }
 
 uint32_t admin_proxy_query_rules(void)
