@@ -20,11 +20,11 @@ PACKAGE_SCRIPT = ROOT / "etc/distribution-package"
 MAIN_PACKAGE = ROOT / "registry-launcher/registry"
 
 
-def cache_directory():
+def cache_directory(is_quick=False):
     """Has the script's output, and the unpacked package in root/. Any other input gets another directory."""
     sources = sorted(path for path in MAIN_PACKAGE.glob("*.go") if not path.name.endswith("_test.go"))
     inputs = b"".join(path.read_bytes() for path in (PACKAGE_SCRIPT, ROOT / "etc/registry-user", *sources))
-    return golang.FOLDER / f"distribution-{hashlib.sha256(inputs).hexdigest()[:12]}"
+    return golang.FOLDER / f"distribution-{hashlib.sha256(inputs).hexdigest()[:12]}{'-quick' * is_quick}"
 
 
 def go_environment():
@@ -34,32 +34,37 @@ def go_environment():
     return {**os.environ, "PATH": f"{os.path.dirname(go)}:{os.environ['PATH']}"}
 
 
-def make_package(directory):
+def make_package(directory, is_quick):
     say("packaging Distribution 3: some minutes, once")
-    done = subprocess.run([PACKAGE_SCRIPT], cwd=directory, env=go_environment(), capture_output=True, text=True)
+    command = [PACKAGE_SCRIPT, "--quick"] if is_quick else [PACKAGE_SCRIPT]
+    done = subprocess.run(command, cwd=directory, env=go_environment(), capture_output=True, text=True)
     if done.returncode != 0:
         raise LabError(f"etc/distribution-package failed: {done.stderr.strip()[-400:]}")
     subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=directory, check=True)
 
 
-def fill_cache():
+def fill_cache(is_quick):
     if os.geteuid() != 0:
         raise LabError(f"Distribution 3 is not in {golang.FOLDER}, and only root can put it there")
     golang.FOLDER.mkdir(parents=True, exist_ok=True)
     with open(golang.FOLDER / "distribution.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not cache_directory().exists():
+        if not cache_directory(is_quick).exists():
             output = pathlib.Path(work, "output")
             output.mkdir()
-            make_package(output)
-            output.rename(cache_directory())
+            make_package(output, is_quick)
+            output.rename(cache_directory(is_quick))
 
 
 def package():
-    """The .deb file of Distribution 3 that users get, which is built once. Its source archive is beside it."""
-    if not cache_directory().exists():
-        fill_cache()
-    return next(cache_directory().glob("*.deb"))
+    """The .deb file of Distribution 3 that users get, which is built once. Its source archive is beside it.
+
+    Until that file exists, REGHA_DISTRIBUTION=any selects the script's quick build.
+    """
+    is_quick = os.environ.get("REGHA_DISTRIBUTION") == "any" and not cache_directory().exists()
+    if not cache_directory(is_quick).exists():
+        fill_cache(is_quick)
+    return next(cache_directory(is_quick).glob("*.deb"))
 
 
 def check_main_package():
@@ -100,7 +105,10 @@ def selected_version():
 
 def find_without_building(version):
     """The path of a version's program on this host, or None."""
-    return shutil.which(PROGRAMS[2] if version == 2 else f"{cache_directory()}/root{PROGRAMS[3]}")
+    if version == 2:
+        return shutil.which(PROGRAMS[2])
+    complete, quick = (shutil.which(f"{cache_directory(is_quick)}/root{PROGRAMS[3]}") for is_quick in (False, True))
+    return complete or quick
 
 
 def program(version=None):
