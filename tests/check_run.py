@@ -15,6 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 MARK = f"REGHA_CHECK={os.getpid()}"
 LONGEST = 16  # steps and scenarios that the summary names
 LAST_WORDS_S = 30  # from the end of a step to the end of its output
+ACTIVE_STEPS: list[str] = []  # of all threads
 
 
 def say_now(line: str) -> None:
@@ -38,9 +39,11 @@ class Summary:
     @contextlib.contextmanager
     def timed(self, name: str) -> Iterator[None]:
         begun = time.monotonic()
+        ACTIVE_STEPS.append(name)
         try:
             yield
         finally:
+            ACTIVE_STEPS.remove(name)
             self.spans.append((time.monotonic() - begun, name))
 
     def ok(self, name: str, text: str = "") -> None:
@@ -80,15 +83,15 @@ class Summary:
 
 def environment() -> dict[str, str]:
     # Without bytecode files, each of several hundred Python processes compiles the lab's modules again.
-    ignored = ("CFLAGS", "CXXFLAGS", "LDFLAGS", "CC", "PYTHONDONTWRITEBYTECODE")
+    ignored = ("CFLAGS", "CXXFLAGS", "LDFLAGS", "CC", "PYTHONPATH", "PYTHONDONTWRITEBYTECODE")
     clean = {key: value for key, value in os.environ.items() if key not in ignored}
     return {**clean, "REGHA_CHECK": MARK.partition("=")[2], "PATH": "/usr/sbin:/usr/bin:/sbin:/bin:" +
             os.environ.get("PATH", "")}
 
 
-def end(process: subprocess.Popen[str]) -> None:
+def end(process: subprocess.Popen[str], first_signal: int = signal.SIGTERM) -> None:
     """All of its session; what does not listen is killed."""
-    for number, patience in ((signal.SIGTERM, 20), (signal.SIGKILL, 20)):
+    for number, patience in ((first_signal, 20), (signal.SIGKILL, 20)):
         try:
             os.killpg(process.pid, number)
             process.wait(patience)

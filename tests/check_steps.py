@@ -17,8 +17,9 @@ import time
 
 import check_prepare
 import check_pytest
-from check_run import MARK, ROOT, RUNNING, Aside, Summary, end, last, run
+from check_run import ACTIVE_STEPS, MARK, ROOT, RUNNING, Aside, Summary, end, last, run
 from check_schedule import longest_first, run_in_lanes
+from progress import Progress
 from vrrp.stalls import Stalls
 
 PYTHON = "/usr/bin/python3"
@@ -307,6 +308,8 @@ def steps(summary, options):
     needs_cache = not options.quick and not options.only
     if not options.quick and not options.full:
         os.environ.setdefault("REGHA_GARAGE", "any")
+    if needs_cache and not options.full:
+        os.environ.setdefault("REGHA_DISTRIBUTION", "any")
     if options.full and os.geteuid() == 0:
         os.environ.setdefault("REGHA_GARAGE", "crate")  # the one that ships
         check_prepare.use_compiler_cache()
@@ -330,16 +333,16 @@ def steps(summary, options):
 
 
 def main():
-    parser = argparse.ArgumentParser(description="Builds, lints, and runs the unit tests and the main scenarios.")
-    size = parser.add_mutually_exclusive_group()
-    size.add_argument("--full", action="store_true", help="all tests except the long ones, as in CI")
-    size.add_argument("--quick", action="store_true", help="build, unit tests and lint only")
-    size.add_argument("--only", help="only lab and boot scenarios whose name contains this")
+    parser = argparse.ArgumentParser(prog="tests/check")
+    parser.add_argument("--full", action="store_true")
+    parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--only")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     summary, before, stalls = Summary(), snapshot(), Stalls()
     try:
-        steps(summary, options)
+        with Progress(lambda: ", ".join(ACTIVE_STEPS) or "listing the scenarios", 60 if options.full else 15):
+            steps(summary, options)
         nothing_left(summary, before)
     except KeyboardInterrupt:
         summary.fail("check", "interrupted")

@@ -22,5 +22,5 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases.
       - run: git config --system safe.directory "$PWD"
-      - run: tests/bootstrap && tests/check # This builds regha and Garage.
+      - run: tests/bootstrap && REGHA_DISTRIBUTION=package tests/check # This builds regha and its servers.
       - run: tests/lab/long --part "$((GITHUB_RUN_NUMBER % 21 + 1))/21"

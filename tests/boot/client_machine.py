@@ -97,9 +97,12 @@ class FreshMachine(contextlib.ExitStack):
             echo 127.0.0.1 localhost {name} >hosts; echo nameserver 127.0.0.1 >resolv.conf""")
         return self
 
+    def enter(self, *argv):
+        return ["nsenter", "-t", str(self.pid), "-m", "-u", "-i", "-n", "-p", *argv]
+
     def try_shell(self, script, text_in=""):
         """Returns the exit status and the output."""
-        words = ["nsenter", "-t", str(self.pid), "-m", "-u", "-i", "-n", "-p", "bash", "-eo", "pipefail", "-c", script]
+        words = self.enter("bash", "-eo", "pipefail", "-c", script)
         options = {"input": text_in, "text": True, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         done = subprocess.run(words, env=self.environment, timeout=self.timeout_s, check=False, **options)
         return done.returncode, done.stdout

@@ -5,16 +5,17 @@ import argparse
 import concurrent.futures
 import contextlib
 import pathlib
-import shutil
 import signal
 import sys
 import tempfile
 import textwrap
 import time
 
+import playground
 from client_machine import DOCKERD, ClientMachine, printed_commands
 from lab_kit import LabError, real_clients
 from nspawn_machine import MachineError, run, wait_for
+from progress import Progress
 from recommended import VIP, RecommendedCluster
 from takeover import seconds_until_served
 from traffic import Traffic
@@ -31,6 +32,7 @@ def sent_bytes(node):
 class Demo:
     def __init__(self, cluster):
         self.cluster, self.started = cluster, time.monotonic()
+        self.activity = "booting the machines and running setup"
 
     def log(self, text):
         print(f"[{time.monotonic() - self.started:5.1f} s] {text}", flush=True)
@@ -47,6 +49,7 @@ class Demo:
         self.log(f"n1# {self.cluster.setup_command()}")
         first = self.cluster.create().members[0]
         self.reghactl(first, "show cluster")
+        self.activity = "starting docker and pushing an image"
         self.client = ClientMachine(real_clients.search_path("docker"))
         self.cluster.enter_context(self.client).start(self.cluster.lan, "10.0.0.201")
         self.client.start_daemon(DOCKERD, "docker version")
@@ -57,11 +60,13 @@ class Demo:
         self.log(f"docker has pushed {IMAGE}, {LAYER_MB} MB")
 
     def wait_for_return(self, node):
+        self.activity = f"waiting for the storage of {node.node_name} to catch up"
         self.cluster.wait_healthy()
         self.log(f"{node.node_name} has power again, and its storage has caught up")
 
     def power_off_during_pull(self):
         print("\n== The node that sends a pull loses power")
+        self.activity = "docker is pulling"
         before = {node: sent_bytes(node) for node in self.cluster.members}
         for node in before:
             run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
@@ -77,12 +82,14 @@ class Demo:
             pull.result()
         self.log("docker has finished the pull from another node")
         self.reghactl(self.other_than(sender), "show cluster")
+        self.activity = f"booting {sender.node_name}"
         sender.power_on()
         self.wait_for_return(sender)
 
     def power_off_active_node(self):
         print("\n== The Active node loses power")
         active = self.cluster.active()
+        self.activity = f"switching {active.node_name} off and on"
         self.cluster.push("small", "1")
         seconds = seconds_until_served(self.cluster, "small", "1")
         self.log(f"{seconds:.2f} s after the loss of {active.node_name}, a client had logged in and read a manifest")
@@ -91,6 +98,7 @@ class Demo:
     def planned_maintenance(self):
         print("\n== The Active node is drained")
         active = self.cluster.active()
+        self.activity = f"draining {active.node_name}"
         with contextlib.closing(Traffic(self.cluster)) as traffic:
             self.reghactl(active, "drain")
             self.reghactl(active, "ready")
@@ -105,24 +113,34 @@ class Demo:
             run(*browser.split(), "--hide-scrollbars", "--window-size=1100,760", f"--screenshot={path}", url)
         self.log(f"{path} shows the status page")
 
+    def keep(self):
+        nodes = {
+            node.node_name: playground.Controls(node.enter, node.cut_power, node.power_on)
+            for node in self.cluster.members
+        }
+        variables = map("=".join, self.client.environment.items())
+        client = self.client.enter("env", "-i", *(each for each in variables if not each.startswith("PASSWORD=")))
+        playground.keep(nodes, client, f"docker rmi {IMAGE}; docker pull {IMAGE}")
+
 
 def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
-    parser.epilog = "--store minio|garage|folder runs a lighter cluster, without systemd, TLS or a login."
-    parser.add_argument("--picture", type=pathlib.Path, metavar="PNG", help="save the status page; needs Chromium")
+    parser.add_argument("--keep", action="store_true")
+    parser.add_argument("--picture", type=pathlib.Path)
     options = parser.parse_args()
-    if options.picture and not shutil.which("chromium"):
-        parser.error("--picture needs the package chromium")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
     with RecommendedCluster() as cluster:
         demo = Demo(cluster)
-        demo.set_up()
-        if options.picture:
-            demo.save_status_page(options.picture.resolve())
-        demo.power_off_during_pull()
-        demo.power_off_active_node()
-        demo.planned_maintenance()
+        with Progress(lambda: demo.activity):
+            demo.set_up()
+            if options.picture:
+                demo.save_status_page(options.picture.resolve())
+            demo.power_off_during_pull()
+            demo.power_off_active_node()
+            demo.planned_maintenance()
+        if options.keep:
+            demo.keep()
     print("\nAll machines have been removed.")
 
 

@@ -12,6 +12,7 @@ import itertools
 import json
 import os
 import pathlib
+import platform
 import re
 import shutil
 import signal
@@ -31,6 +32,8 @@ PACKAGES_DIGEST = hashlib.sha256(" ".join(PACKAGES).encode()).hexdigest()[:8]
 MASKED = ("docker-registry.service", "apt-daily.timer", "apt-daily-upgrade.timer",
           "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service", "fstrim.timer",
           "systemd-tmpfiles-clean.timer", "console-getty.service")
+# dpkg's defaults, without a flush for each file. cached() flushes a finished root once.
+WITHOUT_FLUSHES = {"DPKG_FORCE": "security-mac,downgrade,unsafe-io"}
 
 BOOT_TIMEOUT_S = 120  # four machines may boot at once, beside another lab
 NUMBERS = itertools.count(1)  # of what this process makes
@@ -71,10 +74,9 @@ def wait_for(what, condition, seconds=PATIENCE_S, every=0.02):
 
 
 def codename():
-    for line in pathlib.Path("/etc/os-release").read_text().splitlines():
-        if line.startswith("VERSION_CODENAME="):
-            return line.partition("=")[2].strip('"')
-    return "bookworm"
+    """The Debian release of the machines. It is the host's if possible, because they run what the host compiles."""
+    release = platform.freedesktop_os_release()
+    return release.get("VERSION_CODENAME", "bookworm") if release["ID"] == "debian" else "bookworm"
 
 
 def debian_mirror():
@@ -83,7 +85,7 @@ def debian_mirror():
 
 def in_root(root, *argv, seconds=1800):
     return run("chroot", root, *argv, seconds=seconds,
-               env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"})
+               env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive", **WITHOUT_FLUSHES})
 
 
 @contextlib.contextmanager
@@ -109,6 +111,7 @@ def cached(name, wanted, say, fill):
         shutil.rmtree(partial, ignore_errors=True)
         try:
             fill(partial)
+            run("sync", "--file-system", partial, seconds=1800)
             (partial / "regha-stamp").write_text(json.dumps(wanted))
             shutil.rmtree(folder, ignore_errors=True)
             partial.rename(folder)
@@ -121,7 +124,7 @@ def fresh_root(say, release, *debootstrap_options):
     """As Debian's installer leaves a server, as far as it matters here: no compiler, no polkit."""
     def fill(folder):
         run("debootstrap", "--variant=minbase", f"--include={BASE}", *debootstrap_options, release, folder,
-            debian_mirror(), seconds=1800)
+            debian_mirror(), seconds=1800, env=os.environ | WITHOUT_FLUSHES)
         (folder / "etc/machine-id").write_text("")
         (folder / "etc/hostname").unlink(missing_ok=True)
     return cached(f"fresh-{release}{''.join(debootstrap_options)}", [BASE], say, fill)

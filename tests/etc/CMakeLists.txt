@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What is shipped for other programs: alert rules, dashboard, completion.
 foreach(name alerts build_packages build_release completion dashboard garage_package garage_patches garage_unit
-    distribution_package join_nodes preset purge scripts)
+    distribution_package first_try join_nodes preset purge scripts)
   add_test(NAME etc/${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
     ${CMAKE_SOURCE_DIR})
   set_tests_properties(etc/${name} PROPERTIES TIMEOUT 600 LABELS "unit;plain")
 endforeach()
+set_tests_properties(etc/first_try PROPERTIES LABELS "root;plain")
 set_tests_properties(etc/preset PROPERTIES SKIP_RETURN_CODE 77)
 add_test(NAME etc/prefix COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/prefix_test.py
   ${CMAKE_COMMAND} ${CMAKE_BINARY_DIR})

@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs a regha cluster in network namespaces, injects faults, and prints what the clients see."""
 import argparse
+import contextlib
+import functools
 import shutil
+import signal
 import sys
 import time
 
@@ -11,9 +14,11 @@ import garage
 import golang
 import kernel
 import minio
+import playground
 from cluster import REGISTRY
 from lab import VIP
-from machine import LabError, wait_for
+from machine import ENVIRONMENT, LabError, wait_for
+from progress import Progress
 from pullers import Everywhere
 from scenario import require
 from shared_directory import DirectoryCluster
@@ -34,6 +39,7 @@ def installed_stores():
 class Demo:
     def __init__(self, cluster, started):
         self.cluster, self.started, self.results = cluster, started, []
+        self.activity = "starting regha and pushing two images"
 
     def log(self, text):
         print(f"[{time.monotonic() - self.started:5.1f} s] {text}", flush=True)
@@ -62,7 +68,7 @@ class Demo:
 
     def begin(self, title):
         print(f"\n== {title}", flush=True)
-        self.title = title
+        self.title, self.activity = title, "waiting for the client"
 
     def end(self, result):
         self.log(result)
@@ -74,6 +80,7 @@ class Demo:
         return reader
 
     def restore_power(self, node):
+        self.activity = f"waiting for {node.name} to serve again"
         self.cluster.revive(node)
         self.wait_until_all_serve()
         self.log(f"{node.name} has power again and serves")
@@ -133,21 +140,44 @@ class Demo:
         for title, result in self.results:
             print(f"{title.ljust(width)}  {result}")
 
+    def power_on(self, node):
+        """Unlike restore_power(), this does not wait for the storage, because other nodes may be off."""
+        self.cluster.forget_link(node)
+        node.power_on()
+        self.cluster.minio.start(node)
+        self.cluster.start([node])
+
+    def keep(self):
+        def enter(machine):
+            return machine.enter_words(["env", "-i", *map("=".join, ENVIRONMENT.items())])
+
+        nodes = {node.name: playground.Controls(functools.partial(enter, node), node.power_off,
+                                                functools.partial(self.power_on, node)) for node in self.cluster.nodes}
+        example = f"skopeo inspect --tls-verify=false docker://{REGISTRY}/lab/{self.large.name}"
+        playground.keep(nodes, enter(self.cluster.client), example)
+
 
 def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--store", choices=STORES, default=next(installed_stores()),
                         help="default: MinIO if installed, otherwise a shared directory")
-    store, started = parser.parse_args().store, time.monotonic()
-    if store == "minio" and not minio.find():
-        raise LabError("MinIO is not in PATH, and could not be built; try --store folder")
-    with STORES[store]() as cluster:
+    parser.add_argument("--keep", action="store_true")
+    options, started = parser.parse_args(), time.monotonic()
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    with contextlib.ExitStack() as stack:
+        with Progress(lambda: f"preparing the store ({options.store})"):
+            if options.store == "minio" and not minio.find():
+                raise LabError("MinIO is not in PATH, and could not be built; try --store folder")
+            cluster = stack.enter_context(STORES[options.store]())
         demo = Demo(cluster, started)
-        demo.start()
-        demo.power_off_during_pull()
-        demo.power_off_active_node()
-        demo.planned_maintenance()
-        demo.print_summary()
+        with Progress(lambda: demo.activity):
+            demo.start()
+            demo.power_off_during_pull()
+            demo.power_off_active_node()
+            demo.planned_maintenance()
+            demo.print_summary()
+        if options.keep:
+            demo.keep()
     print("\nAll namespaces and processes have been removed.")
 
 
