@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Converts the manual to HTML pages that need no server, with Sphinx.
 
-Sphinx's search finds pages, so each chapter of a long man page becomes a page of its own.
+Sphinx's search finds pages, so each task of the front page and each chapter of a long man page becomes one.
 """
 
 import argparse
@@ -12,22 +12,38 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import typing
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-README = ROOT / "README.md"
+FRONT_PAGE = ROOT / "man/README.md"
 METRICS = ROOT / "man/regha-metrics.7.md"
-OTHER_DOCUMENTS = {ROOT / "NEWS.md": "news", ROOT / "tests/bench/README.md": "benchmarks"}
+OTHER_DOCUMENTS = {ROOT / "README.md": "about", ROOT / "NEWS.md": "news", ROOT / "tests/bench/README.md": "benchmarks"}
 FRONT_CHAPTERS = ("NAME", "SYNOPSIS", "DESCRIPTION")
 LONG_PAGE_WORDS = 2000
 LINK = re.compile(r"\[([^][]+)\]\(([^():#]*)(?:#([\w-]+))?\)")
 SKIPS_NUMBERS = r"queryTerm.match(/^\d+$/)"
 
 
+class Task(typing.NamedTuple):
+    group: str
+    name: str
+
+
 def name_documents():
-    """Returns each document's name on the site, in the order of README's table."""
-    listed = [ROOT / path for path in re.findall(r"^\| \[.*?\]\((man/.*?)\)", README.read_text(), re.M)]
-    pages = [*listed, *sorted(ROOT.glob("man/*.md"))]
-    return {README: "index"} | {page: page.stem.replace(".", "-") for page in pages} | OTHER_DOCUMENTS
+    """Returns each document's name on the site, in the order of the front page's table."""
+    listed = re.findall(r"^\| \[.*?\]\((regha.*?)\)", FRONT_PAGE.read_text(), re.M)
+    pages = [*map(FRONT_PAGE.with_name, listed), *sorted(ROOT.glob("man/*.[1-8].md"))]
+    return {FRONT_PAGE: "index"} | {page: page.stem.replace(".", "-") for page in pages} | OTHER_DOCUMENTS
+
+
+def read_tasks(names: dict[pathlib.Path, str]) -> dict[str, Task]:
+    """The items of the front page's lists, by the name of their page on the site."""
+    tasks = {}
+    for group, items in re.findall(r"^## (.*)\n\n((?:- .*\n)+)", FRONT_PAGE.read_text(), re.M):
+        for text, path, anchor in LINK.findall(items):
+            document = names[FRONT_PAGE.with_name(path)]
+            tasks[f"{document}_{anchor}" if anchor else document] = Task(group, text)
+    return tasks
 
 
 def anchor_of(heading):
@@ -38,14 +54,25 @@ def table_of_contents(entries, options=":maxdepth: 2"):
     return ["", "```{toctree}", options, "", *entries, "```"]
 
 
+def navigation(names: dict[pathlib.Path, str], tasks: dict[str, Task]) -> list[str]:
+    groups: dict[str, list[str]] = {}
+    for page, task in tasks.items():
+        groups.setdefault(task.group, []).append(f"{task.name} <{page}>")
+    groups["Reference"] = [name for path, name in names.items() if path != FRONT_PAGE and name not in tasks]
+    tables = (table_of_contents(entries, f":hidden:\n:caption: {group}") for group, entries in groups.items())
+    return [line for table in tables for line in table]
+
+
 class Document:
     """Converts one Markdown file to Sphinx's sources in `directory`."""
 
-    def __init__(self, path, names, directory):
-        self.path, self.names, self.directory = path, names, directory
+    def __init__(self, path, names, tasks, directory):
+        self.path, self.names, self.tasks, self.directory = path, names, tasks, directory
         self.name = names[path]
         self.front = self.current = []
-        self.chapters = {}
+        self.pages = {self.name: self.front}
+        self.open_pages = {1: self.front}  # by the level of their first heading
+        self.chapters = []
         self.anchors = set()
         self.title = ""
         self.is_split = False
@@ -60,15 +87,27 @@ class Document:
         shutil.copy(target, self.directory)
         return f"[{text}]({target.name})"
 
+    def begin_page(self, level: int, heading: str, anchor: str) -> None:
+        name = f"{self.name}_{anchor}"
+        if level == 2:
+            self.chapters.append(f"{heading} <{name}>")
+        else:
+            self.open_pages[max(self.open_pages)] += [f"**[{heading}]({self.name}-{anchor})**", ""]
+        self.open_pages[level] = self.pages[name] = []
+
     def add_heading(self, level, heading):
         anchor = anchor_of(heading)
+        task = self.tasks.get(self.name if level == 1 else f"{self.name}_{anchor}")
+        is_chapter = level == 2 and self.is_split and heading not in FRONT_CHAPTERS
+        self.open_pages = {top: lines for top, lines in self.open_pages.items() if top < max(level, 2)}
         if level == 1:
             self.title, anchor = heading, "top"
-        elif level == 2 and self.is_split and heading not in FRONT_CHAPTERS:
-            self.current = self.chapters[heading] = []
-            heading += f" · {self.title}"
-        if self.current is not self.front:
-            level -= 1
+        elif task or is_chapter:
+            self.begin_page(level, heading, anchor)
+        if task or is_chapter:
+            heading = f"{task.name if task else heading} · {self.title}"
+        top = max(self.open_pages)
+        self.current, level = self.open_pages[top], level - top + 1
         if anchor not in self.anchors:
             self.anchors.add(anchor)
             self.current += ["", f"({self.name}-{anchor})="]
@@ -88,26 +127,19 @@ class Document:
             else:
                 self.current.append(LINK.sub(self.convert_link, line))
 
-    def write_page(self, name, lines):
-        (self.directory / f"{name}.md").write_text("\n".join(lines) + "\n")
-
     def write(self):
-        entries = []
-        for heading, lines in self.chapters.items():
-            name = f"{self.name}_{anchor_of(heading)}"
-            self.write_page(name, lines)
-            entries.append(f"{heading} <{name}>")
-        if self.path == README:
-            self.front += table_of_contents([name for name in self.names.values() if name != self.name], ":hidden:")
-        elif entries:
-            self.front += ["", "## CONTENTS", *table_of_contents(entries)]
-        self.write_page(self.name, self.front)
+        if self.path == FRONT_PAGE:
+            self.front += navigation(self.names, self.tasks)
+        elif self.chapters:
+            self.front += ["", "## CONTENTS", *table_of_contents(self.chapters)]
+        for name, lines in self.pages.items():
+            (self.directory / f"{name}.md").write_text("\n".join(lines) + "\n")
 
 
-def let_search_find_numbers(site):
+def adapt_search(site):
     """Sphinx indexes numbers, but drops them from a query. Operators search for ports and HTTP statuses."""
-    script = site / "_static/searchtools.js"
-    script.write_text(script.read_text().replace(SKIPS_NUMBERS, "false"))
+    script, ranking = site / "_static/searchtools.js", ROOT / "man/site/ranking.js"
+    script.write_text(script.read_text().replace(SKIPS_NUMBERS, "false") + ranking.read_text())
 
 
 def embed_imports(file, pattern, directory):
@@ -130,16 +162,17 @@ def main():
         sys.exit(f"{metrics} is missing; install lowdown, and build the target manual")
     version = subprocess.check_output([ROOT / "etc/build-version"], text=True).strip()
     names = name_documents()
+    tasks = read_tasks(names)
     with tempfile.TemporaryDirectory(prefix="regha-site-") as directory:
         for path in names:
-            document = Document(path, names, pathlib.Path(directory))
+            document = Document(path, names, tasks, pathlib.Path(directory))
             document.read((metrics if path == METRICS else path).read_text())
             document.write()
         sphinx = [sys.executable, "-m", "sphinx", "-q", "-W", "--keep-going", "-c", ROOT / "man/site"]
         sphinx += ["-D", f"html_title=regha {version}", "-d", f"{directory}/.doctrees", directory, options.site]
         if subprocess.run(sphinx, check=False).returncode != 0:
             sys.exit("Sphinx has failed; it needs the packages python3-sphinx, python3-myst-parser and furo")
-    let_search_find_numbers(options.site)
+    adapt_search(options.site)
     bundle_theme(options.site / "_static")
 
 

@@ -33,6 +33,12 @@ class Site(unittest.TestCase):
     def test_search_finds_a_generated_metric(self):
         self.assertIn("regha-metrics-7_fields-and-metrics", self.search("regha_peers_expected"))
 
+    def test_search_ranks_the_task_first(self):
+        self.assertEqual(self.search("change+IP+address")[0], "regha-operate-7_change-the-address-of-a-node")
+
+    def test_every_page_has_the_tasks_as_navigation(self):
+        self.assertIn('_add-a-node.html">Add a node</a>', (self.site / "reghad-8.html").read_text())
+
     def test_search_finds_a_number(self):
         self.assertIn("regha-install-7_firewall", self.search("9652"))
 

@@ -75,8 +75,8 @@ def check_link_destinations(source, built):
 
 
 def main(root, built):
-    sources = sorted((root / "man").glob("*.md"))
-    findings = [finding for page in (*sources, *root.glob("*.md"))
+    sources = sorted((root / "man").glob("*.[1-8].md"))
+    findings = [finding for page in (*sources, root / "man/README.md", *root.glob("*.md"))
                 for finding in (*check_references(page, root / "man"), *check_paragraphs(page))]
     manual = "".join(page.read_text() for page in sources)
     findings += [f"man:1: no page explains {topic} (/{pattern}/)" for topic, pattern in TOPICS.items()
