@@ -239,7 +239,7 @@ void setup_check_warn_memory(void)
     if (total_mib < GARAGE_MEMORY_MIB)
         fprintf(stderr,
                 "Warning: this machine has %llu MiB of memory, but a node with Garage needs 2 GiB "
-                "for 100 clients.\n",
+                "if three nodes should serve 100 clients.\n",
                 total_mib);
 }
 
