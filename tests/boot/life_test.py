@@ -62,7 +62,9 @@ def check_answers(cluster, client):
     response, name = client.get("/v2/"), client.host.partition(":")[0]
     assert response.certificate == read_certificate(cluster.members[0])
     assert f'realm="https://{name}/auth/token"' in response.headers["WWW-Authenticate"]
-    assert client.using(source=DENIED_ADDRESS).get("/v2/").status == 403
+    assert response.headers["X-Robots-Tag"] == "noindex"
+    with pytest.raises(TimeoutError):
+        client.using(source=DENIED_ADDRESS, timeout_s=2).get("/v2/")
     assert not [path for path, text in WEB_FILES.items() if client.get(f"/{path}").body != text.encode()]
     with pytest.raises(StatusError, match="status 401"):
         client.using(login=cluster.ci_login).push("other/app", "v1", make_image("refused"))

@@ -14,7 +14,7 @@ from dialogue import converse
 from disk import Disk
 from lab_kit import guide
 from nspawn_machine import run
-from operate import blocks, printed_password
+from operate import REGHA_CONF, blocks, printed_password
 from pebble import SERVER, Pebble
 from production_root import make_production_root
 from recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
@@ -25,6 +25,8 @@ from traffic import in_namespace
 PAGE, HEADING = guide.PAGE.with_name("regha-start.7.md"), "A PRODUCTION CLUSTER"
 COMMANDS = "".join(blocks(HEADING, "sh", PAGE)).replace("\\\n", "").splitlines()
 (RULES,) = blocks(HEADING, "nginx", PAGE)
+NETWORKS, RETENTION = blocks(HEADING, "text", PAGE)
+INSTALL = COMMANDS[0]
 DENIED_ADDRESS = "192.0.2.1"
 WEB_FILES = {"index.html": "<title>Registry</title>\n", "js/app.js": random.Random(0).randbytes(1_200_000).hex()}
 METADATA_DIRECTORY, BACKUP_DIRECTORY = "/srv/ssd", "/srv/backup"
@@ -79,6 +81,12 @@ class ProductionNode(Node):
         status, output = converse(self, f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}", ANSWERS)
         expect(status == 0, f"{self.node_name}: {script[:200]}: status {status}: {output[-1500:]}")
         return output
+
+    def add_below(self, pattern, line):
+        """Edits regha.conf."""
+        text, count = re.subn(rf"{pattern}.*\n", lambda found: found[0] + line, self.read(REGHA_CONF), count=1)
+        expect(count == 1, f"no {pattern} in: {text}")
+        self.path(REGHA_CONF).write_text(text)
 
     def resolve_names_to(self, address):
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n{address} {NAME} {NEW_NAME}\n")
@@ -146,7 +154,13 @@ class ProductionCluster(RecommendedCluster):
         first.write("/root/rules.conf", RULES)
         for name, text in WEB_FILES.items():
             first.write(f"/root/dist/{name}", text)
-        self._take_secrets("".join(map(first.type, COMMANDS)))
+        output = ""
+        for command in COMMANDS:
+            if command == "reghactl apply":
+                first.add_below(r"\bconfig = ", NETWORKS)
+                first.add_below(r"\bgc = \{", RETENTION)
+            output += first.type(command)
+        self._take_secrets(output)
         self.wait_healthy()
         return self
 

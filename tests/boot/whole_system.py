@@ -16,7 +16,6 @@ import sys
 import tempfile
 import time
 
-from operate import REGHA_CONF
 from package import make_package
 from production import ProductionCluster
 from recommended import RecommendedCluster
@@ -24,8 +23,6 @@ from system import backups, checker, report, rounds
 from system.cache import Cache
 from system.history import History
 from system.runner import WRITER_PAUSE_S, Runner
-
-SUBNET = "10.0.0.0/24"
 
 
 def parse_options():
@@ -64,17 +61,11 @@ def open_cluster(stack, options):
     return ProductionCluster(pathlib.Path(os.environ.get("REGHA_PACKAGE") or make_package(work)))
 
 
-def admit_only_the_subnet(cluster):
-    key = f'allowed_networks = ( "{SUBNET}" );'
-    cluster.members[0].shell(rf"sed -i 's|\bconfig = |{key} &|' {REGHA_CONF}; reghactl apply")
-
-
 def record(options):
     with contextlib.ExitStack() as stack, open_cluster(stack, options) as cluster:
         cluster.create()
         cache = None
         if options.production:
-            admit_only_the_subnet(cluster)
             cache = cluster.enter_context(Cache(cluster))
         runner = Runner(cluster, options.seed, options.pause, cache)
         try:
