@@ -161,3 +161,27 @@ class ClientMachine(FreshMachine):
         self.write("/run/pods/app.json", json.dumps(pod))
         self.write("/run/kubelet.json", json.dumps(kubelet.CONFIG))
         self.start_daemon("kubelet --config /run/kubelet.json", 'curl -s 127.0.0.1:10255/pods | grep "running.:"')
+
+
+class DockerMachine(ClientMachine):
+    """Pushes and pulls tags of docker/app. Those methods return the image's ID."""
+
+    def __init__(self):
+        super().__init__(find_basic_programs())
+
+    def push_new(self, tag):
+        image = f"$REGISTRY/docker/app:{tag}"
+        image_id = self.shell(f"cd /opt; head -c 2M /dev/urandom >data; tar -c data | docker import - {image}")
+        self.shell(f"docker push {image}")
+        return image_id
+
+    def pull(self, tag):
+        image = f"$REGISTRY/docker/app:{tag}"
+        self.shell(f"docker image prune --all --force; docker pull {image}")
+        return self.shell("docker image inspect --format '{{.Id}}' " + image)
+
+    def check(self):
+        """Pulls the tag `first`, and a new image after its push."""
+        self.pull("first")
+        tag = f"v{next(NUMBERS)}"
+        expect(self.push_new(tag) == self.pull(tag), f"docker has pulled another image as {tag}")

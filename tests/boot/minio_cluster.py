@@ -32,7 +32,7 @@ MINIO_ROOT_PASSWORD={SECRET_KEY}
 
 
 class MinioNode(BootedNode):
-    def prepare(self, minio_program, regha):
+    def prepare(self, minio_program, regha, needs_registry):
         """Boots a machine that runs MinIO, and installs `regha`, which is a package or a build directory."""
         self.open()
         (self.folder / "minio").mkdir()
@@ -42,8 +42,18 @@ class MinioNode(BootedNode):
         self.write("/etc/systemd/system/minio.service", MINIO_UNIT)
         in_root(self.root, "systemctl", "enable", "minio")
         self.boot()
-        distribution.install(self)
+        if needs_registry:
+            distribution.install(self)
         self.install_regha(regha)
+
+    def cut_power(self):
+        self.unplug()
+        self.power_off(orderly=False)
+        self._clear_network()
+
+    def power_on(self):
+        self._connect()
+        self.boot()
 
     def wipe(self):
         """Leaves the machine as if regha had just been installed. Its storage server keeps running."""
@@ -60,17 +70,18 @@ class MinioNode(BootedNode):
 class MinioCluster(BootedCluster):
     """Four machines with a distributed MinIO. regha is installed on all, and `members` have joined."""
 
-    def __init__(self, regha=BUILD):
+    def __init__(self, regha=BUILD, minimal_root=None):
+        """With `minimal_root`, `regha` is the self-contained package."""
         super().__init__()
-        self.regha = regha
+        self.regha, self.minimal_root = regha, minimal_root
 
     def open(self):
-        root, program = make_root(lambda text: say("   " + text)), minio()
+        root, program = self.minimal_root or make_root(lambda text: say("   " + text)), minio()
         self.lan = Lan(self, CLIENT_ADDRESS)
         for name in ADDRESSES:
             self.nodes[name] = MinioNode(name, root, self.lan)
             self.callback(self.nodes[name].close)
-        self.on_all(lambda node: node.prepare(program, self.regha), self.nodes.values())
+        self.on_all(lambda node: node.prepare(program, self.regha, not self.minimal_root), self.nodes.values())
         for address in ADDRESSES.values():
             url = f"http://{address}:9000/minio/health/cluster"
             wait_for(f"MinIO at {address}", lambda: self._curl(url).returncode == 0, 120, 0.2)

@@ -93,6 +93,30 @@ class BootedNode(Machine):
     def show_json(self, *words):
         return json.loads(self.run("reghactl", "-j", "show", *words))
 
+    def has_vip(self):
+        return f" {VIP}/" in run("ip", "-n", self.name, "-4", "address", "show", "dev", "eth0")
+
+    def _configure_network(self, *commands):
+        run("ip", "netns", "exec", self.name, "sh", "-ec", "; ".join(commands))
+
+    def _connect(self):
+        """The clients' machine is the gateway."""
+        self._configure_network(
+            f"ip address replace {self.address}/24 dev eth0",
+            "ip link set eth0 up",
+            f"ip route replace default via {CLIENT_ADDRESS}",
+            "sysctl -q net.ipv4.ping_group_range='0 65535'",
+        )
+
+    def _clear_network(self):
+        """The network namespace outlives the machine."""
+        self._configure_network(
+            "ip link set eth0 down", "ip address flush eth0", "ip address flush lo to 10.0.0.0/8", "nft flush ruleset"
+        )
+
+    def unplug(self):
+        run("ip", "-n", self.name, "link", "set", "eth0", "down")
+
 
 class Node(BootedNode):
     """Has Garage on a disk of its own. The disk and the power can fail."""
@@ -125,30 +149,6 @@ class Node(BootedNode):
         """The values of the metric's series whose labels contain that text."""
         pattern = rf"^{name}\{{.*{re.escape(label)}.*\}} (\S+)$"
         return [float(value) for value in re.findall(pattern, self.http_get("/metrics")[1], re.M)]
-
-    def has_vip(self):
-        return f" {VIP}/" in run("ip", "-n", self.name, "-4", "address", "show", "dev", "eth0")
-
-    def _configure_network(self, *commands):
-        run("ip", "netns", "exec", self.name, "sh", "-ec", "; ".join(commands))
-
-    def _connect(self):
-        """The clients' machine is the gateway."""
-        self._configure_network(
-            f"ip address replace {self.address}/24 dev eth0",
-            "ip link set eth0 up",
-            f"ip route replace default via {CLIENT_ADDRESS}",
-            "sysctl -q net.ipv4.ping_group_range='0 65535'",
-        )
-
-    def _clear_network(self):
-        """The network namespace outlives the machine."""
-        self._configure_network(
-            "ip link set eth0 down", "ip address flush eth0", "ip address flush lo to 10.0.0.0/8", "nft flush ruleset"
-        )
-
-    def unplug(self):
-        run("ip", "-n", self.name, "link", "set", "eth0", "down")
 
     def cut_power(self):
         """No connection is closed, and the storage disk loses its unflushed writes."""
@@ -210,6 +210,13 @@ class BootedCluster(contextlib.ExitStack):
             except MachineError as error:
                 raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
 
+    def active(self):
+        def only_holder():
+            holders = [node for node in self.members if node.has_vip()]
+            return holders[0] if len(holders) == 1 else None
+
+        return wait_for("one node with the VIP", only_holder, 60, 0.2)
+
     def journal_text(self, node):
         """The journal of all boots, without the registry's access log."""
         output = run("journalctl", f"--root={node.root}", "--output=short-precise", "--no-hostname", seconds=300)
@@ -267,13 +274,6 @@ class RecommendedCluster(BootedCluster):
 
     def pull(self, repository, tag):
         self.client.using(reuses_connection=False).pull(repository, tag)
-
-    def active(self):
-        def only_holder():
-            holders = [node for node in self.members if node.has_vip()]
-            return holders[0] if len(holders) == 1 else None
-
-        return wait_for("one node with the VIP", only_holder, 60, 0.2)
 
     def configure_gc(self, settings):
         """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
