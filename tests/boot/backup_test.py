@@ -1,27 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The manual's backup procedures on the recommended cluster. The last test loses that cluster."""
+"""The manual's backup procedures on the production cluster. The last test loses that cluster."""
 
 import json
 import re
-import tempfile
 import time
 
 import pytest
 
-from nspawn_machine import run, wait_for
+from nspawn_machine import wait_for
 from operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
-from recommended import DIRECTORY, FIRST_NODES, VIP
+from procedure_cluster import ProcedureCluster
+from recommended import DIRECTORY, FIRST_NODES
+from registry_client import digest, make_image
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 
 
 @pytest.fixture(scope="module")
-def cluster(open_cluster):
-    with (
-        tempfile.TemporaryDirectory(prefix="regha-backup-") as shared,
-        open_cluster(nspawn_options=[f"--bind={shared}:/srv/backup"]) as cluster,
-    ):
-        cluster.create().push("saved", "v1")
+def cluster(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        cluster.create(has_backup=False).push("saved", "v1")
         cluster.recovery_key = printed_recovery_key(follow("Back up", cluster.nodes["n2"]))
         yield cluster
 
@@ -111,17 +109,30 @@ def test_damage_is_healed_or_shows_on_all_nodes(cluster):
 def test_restore_the_images(cluster):
     node = cluster.nodes["n3"]
     node.shell(f"""sed -i 's/every = "5s"/every = "8760h"/' {REGHA_CONF}; reghactl apply; reghactl backup""")
-    digest = cluster.client.resolve("saved", "v1")
-    cluster.client.delete("saved", digest)
+    saved = cluster.client.resolve("saved", "v1")
+    cluster.client.delete("saved", saved)
     assert "restored saved:v1" in follow("Restore the images", node)
-    assert cluster.client.pull("saved", "v1") == digest
+    assert cluster.client.pull("saved", "v1") == saved
 
 
-def test_restore_a_lost_cluster(cluster, tmp_path):
+def test_import_images(cluster):
+    node, image, tree = cluster.nodes["n2"], make_image("imported"), "/var/lib/docker-registry/docker/registry/v2"
+    for data in (image.manifest, *image.blobs):
+        name, links = digest(data).removeprefix("sha256:"), "_layers" if data in image.blobs else "_manifests/revisions"
+        blob = node.path(f"{tree}/blobs/sha256/{name[:2]}/{name}/data")
+        blob.parent.mkdir(parents=True)
+        blob.write_bytes(data)
+        node.write(f"{tree}/repositories/imported/{links}/sha256/{name}/link", digest(data))
+    node.write(f"{tree}/repositories/imported/_manifests/tags/v1/current/link", image.digest)
+    follow("Import images", node)
+    node.shell(f"rm -r {tree}")
+    assert cluster.client.pull("imported", "v1") == image.digest
+
+
+def test_restore_a_lost_cluster(cluster):
     """Only the backup, the recovery key, and the client's CA and login survive."""
     set_up, finish, take_over = blocks("Restore a lost cluster", "sh")
-    set_up, node = f"echo {cluster.recovery_key} | {set_up}", cluster.nodes["n2"]
-    (tmp_path / "ca.crt").write_text(node.read("/etc/regha/ca.crt"))
+    set_up, node = f"echo {cluster.recovery_key} | {set_up.strip()} --open-firewall", cluster.nodes["n2"]
 
     def lose(each):
         each.cut_power()
@@ -136,9 +147,7 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
     assert "admin (admin)" in output
     cluster.paste_join_line(output, *(name for name in FIRST_NODES if name != node.node_name))
     node.shell(finish)
-    options = ("--src-cert-dir", tmp_path, "--src-creds", ":".join(cluster.client.login))
-    images = (f"docker://{VIP}:5000/saved:v1", f"dir:{tmp_path}/image")
-    run("ip", "netns", "exec", cluster.lan.name, "env", "-i", "/usr/bin/skopeo", "copy", *options, *images)
+    cluster.pull("saved", "v1")
     snapshots = json.loads(node.run("reghactl", "-j", "backup", "list"))["snapshots"]
     for snapshot in snapshots:
         node.shell(f"reghactl restore --confirm --snapshot {snapshot['name']}")

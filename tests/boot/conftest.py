@@ -72,3 +72,10 @@ def recommended(open_cluster):
     """The cluster of README, shared by the tests of a file."""
     with open_cluster() as cluster:
         yield cluster.create()
+
+
+@pytest.fixture
+def ends_with_docker(cluster):
+    """For a test on a ProcedureCluster."""
+    yield
+    cluster.check_docker()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recommended cluster's Garage: faults, and the manual's procedures for the storage as printed.
+"""The production cluster's Garage: faults, and the manual's procedures for the storage as printed.
 
 The tests share one cluster. test_take_over ends regha's control of its Garage.
 """
@@ -19,19 +19,21 @@ import pytest
 
 from lab_kit import garage, guide
 from nspawn_machine import run, wait_for
-from operate import follow, inline, under_load
+from operate import blocks, follow, inline, under_load
+from procedure_cluster import ProcedureCluster
+from production import METADATA_DIRECTORY
 from recommended import DIRECTORY, garage_package
-from registry_client import REQUEST_ERRORS
+from registry_client import REQUEST_ERRORS, make_image
 from run import host_pid
-from storage_steps import garage_metric
+from storage_steps import LAYER_BYTES, garage_metric, health, layer_blocks
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 MIB = 1 << 20
 
 
 @pytest.fixture(scope="module")
-def cluster(open_cluster):
-    with open_cluster(disk_mib=1024) as cluster:
+def cluster(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
         yield cluster.create()
 
 
@@ -85,7 +87,7 @@ def push_until_the_power_fails(cluster, repository):
         time.sleep(random.uniform(0, 3))
     finally:
         is_cut.set()
-    cluster.on_all(lambda node: node.disk.cut())
+    cluster.on_all(lambda node: (node.disk.cut(), node.metadata_disk.cut()))
     cluster.on_all(lambda node: node.cut_power())
     for pusher in pushers:
         pusher.join()
@@ -132,7 +134,10 @@ def test_power_failures_lose_no_acknowledged_push(cluster, repeat):
 
 def test_full_disk_loses_no_acknowledged_push(cluster):
     first, full = cluster.nodes["n1"], cluster.nodes["n3"]
-    reserve = sum(first.show_json("cluster")[2][key] for key in ("used_bytes", "free_bytes")) // 4
+    reserve = 1024 * MIB  # the default of store.reserve_mib
+    inspect, free_space, verify = blocks("Recover from a full disk", "sh")
+    cluster.push("ci/app", "pr-1")
+    cluster.push("ci/old", "v1")
     images, filler = [], full.disk.path / "filler"
     run("fallocate", "--length", shutil.disk_usage(full.disk.path).free - reserve - 4 * MIB, filler)
     for number in itertools.count():
@@ -148,7 +153,14 @@ def test_full_disk_loses_no_acknowledged_push(cluster):
     )
     for image in images:
         wait_for(f"a pull of {image}", lambda image=image: succeeds(cluster.pull, *image))
+    assert "ci/old" in first.shell(f"set +e; {inspect}")
+    for node in cluster.members:
+        wait_for("the end of the drain", lambda: not node.show_json("registries")[0]["draining_processes"], 120, 1)
+    first.shell(free_space)
+    assert not cluster.client.tags("ci/app") + cluster.client.tags("ci/old")
     filler.unlink()
+    wait_for("free space", lambda: "storage-full" not in health(first), 120, 1)
+    first.shell(verify)
     check_images(cluster, images + push_images(cluster, "resumed"))
     return f"{len(images)} images acknowledged before pushes were refused, 0 lost"
 
@@ -181,11 +193,27 @@ def check_copy(cluster, node, images):
 def test_replace_a_disk(cluster):
     images, node = push_images(cluster, "disk"), cluster.nodes["n3"]
     node.shell(inline("Replace a disk", "systemctl"))
-    node.shell(f"find {DIRECTORY} -mindepth 1 -delete")
+    node.shell(f"find {DIRECTORY} -mindepth 1 -delete; rm -r {METADATA_DIRECTORY}/meta")
     cluster.paste_join_line(follow("Replace a node", cluster.nodes["n1"]), "n3")
     node.shell(inline("Replace a node", "reghactl wait"))
     check_copy(cluster, node, images)
     check_images(cluster, images)
+
+
+def test_repair_a_damaged_image(cluster):
+    first, image = cluster.nodes["n1"], make_image("damaged", LAYER_BYTES)
+    verify, repair, remove, check = blocks("Repair damaged images", "sh")
+    before = set().union(*map(layer_blocks, cluster.members))
+    cluster.client.push("damaged", "v1", image)
+    for node in cluster.members:
+        for block in wait_for("the layer's block", lambda: layer_blocks(node) - before, 60, 0.2):
+            (node.disk.path / block).write_bytes(b"")
+    for command, expected in ((verify, "damaged:v1"), (repair, remove.strip()), (remove, "blobs: 1")):
+        # The nodes refuse a repair while Garage looks for the block.
+        wait_for(f"{expected} from {command}", lambda: expected in first.try_shell(command)[1], 300, 1)
+    cluster.client.push("damaged", "v1", image)
+    first.shell(check)
+    check_images(cluster, [("damaged", "v1")])
 
 
 def count_objects(node):

@@ -11,36 +11,41 @@ import pytest
 
 from nspawn_machine import PACKAGES_DIGEST, cached, codename, in_root, make_root, run, wait_for, without_services
 from operate import blocks, under_load
+from procedure_cluster import ProcedureCluster
+from production_root import make_production_root
 from run import say
 
 TAKE_OUT, SOURCES, UPGRADE, RETURN = blocks("Upgrade Debian 12 to 13", "sh")
 NODE_COUNT = int(os.environ.get("REGHA_UPGRADED_NODES", "3"))
 
-pytestmark = [pytest.mark.long, pytest.mark.steps]
+pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
 
 
 def root_with_downloads():
     """The machines reach no mirror, so the manual's change of the package sources happens here."""
 
     def fill(root):
-        run("cp", "-a", make_root(say), root, seconds=600)
+        run("cp", "-a", make_production_root(), root, seconds=600)
         shutil.copy("/etc/resolv.conf", root / "etc")
         (root / "etc/apt/apt.conf.d/90small").write_text('APT::Install-Recommends "false";\n')
         with without_services(root):
-            in_root(root, "apt-get", "purge", "-qy", "--autoremove", "podman", "crun", "openssh-server")
+            in_root(root, "apt-get", "purge", "-qy", "--autoremove", "podman", "crun")
+            in_root(root, "apt-get", "install", "-qy", "nginx")
+        in_root(root, "systemctl", "disable", "nginx")
+        shutil.copy(make_root(say) / "etc/apt/sources.list", root / "etc/apt")
         in_root(root, "sh", "-ec", SOURCES)
         for command in ("upgrade", "dist-upgrade"):
             in_root(root, "apt-get", command, "-qy", "--download-only")
         (root / "etc/resolv.conf").unlink()
 
-    return cached(f"upgrade-trixie-{PACKAGES_DIGEST}", [SOURCES], say, fill)
+    return cached(f"production-upgrade-trixie-{PACKAGES_DIGEST}", [SOURCES], say, fill)
 
 
 @pytest.fixture(scope="module")
 def cluster(open_cluster, package):
     if codename() != "bookworm":
         pytest.skip("needs a package that was built on Debian 12")
-    with open_cluster(regha=package, root=root_with_downloads()) as cluster:
+    with open_cluster(ProcedureCluster, regha=package, root=root_with_downloads()) as cluster:
         cluster.create().push("team/app", "before")
         yield cluster
 

@@ -13,16 +13,16 @@ import pytest
 
 from nspawn_machine import wait_for
 from operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inline
-from production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, NEW_NAME, WEB_FILES, ProductionCluster
+from procedure_cluster import ProcedureCluster
+from production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, INSTALL, NEW_NAME, WEB_FILES
 from push_ledger import Ledger
 from recommended import ADDRESSES, FIRST_NODES, find_join_line
 from registry_client import StatusError, make_image
 from storage_steps import health
 from system.monitors import DAEMONS
 
-pytestmark = [pytest.mark.long, pytest.mark.steps]
+pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
 
-INSTALL = COMMANDS[0]
 OTHER_VIP = "10.0.0.101"
 NOTICE_LIMIT_S = 300
 FEATURE_ISSUE = re.compile(r"\[(requirement-unmet|renewal-failed|restart-needed|proxy-[\w-]+)\]")
@@ -41,8 +41,8 @@ MANUAL_REPAIR = f"mount --bind /mnt {BACKUP_DIRECTORY}; umount /mnt; mv garage.t
 
 @pytest.fixture(scope="module")
 def cluster(open_cluster, package):
-    with open_cluster(ProductionCluster, regha=package) as cluster:
-        yield cluster.create()
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        yield cluster.create(uses_certbot=True)
 
 
 @pytest.fixture(scope="module")
@@ -113,8 +113,10 @@ def prepare_recovery(cluster, node):
 def test_at_most_twelve_commands_make_the_cluster(cluster, ledger):
     assert len(COMMANDS) <= 12
     assert not [command for command in COMMANDS if re.search("[;&|]", re.sub("'.*?'", "", command))]
+    turn_on, renew, rehearse = blocks("Renew with certbot", "sh")
+    assert {turn_on.strip(), renew.strip(), blocks("Serve a web interface", "sh")[1].strip()} <= set(COMMANDS)
     with step(cluster, ledger):
-        cluster.active().type("reghactl certificate renew --rehearse")
+        cluster.active().type(rehearse)
     return f"{len(COMMANDS)} commands"
 
 
@@ -168,7 +170,8 @@ def test_update_the_system(cluster, ledger):
         assert "reghad.service" in output.partition("being deferred")[2], output
         wait_for("the note", lambda: "[restart-needed]" in health(node), NOTICE_LIMIT_S, 1)
 
-    wait_for("one process per unit", lambda: len(list_processes()) == len(UNITS) * len(cluster.members), 120, 1)
+    unit_count = (len(UNITS) + 1) * len(cluster.members)  # The cache is a second registry.
+    wait_for("one process per unit", lambda: len(list_processes()) == unit_count, 120, 1)
     former = list_processes()
     with step(cluster, ledger):
         cluster.on_all(update)
@@ -237,7 +240,7 @@ def test_promote_a_second_site(cluster, ledger):
         follow("Run a second site", second)
     cluster.members[0].type("reghactl backup")
     cluster.destroy(*FIRST_NODES)
-    cluster.members = [second]
+    cluster.members, cluster.has_cache = [second], False
     second.type(inline("Promote the second site", "reghactl backup"))
     assert "retention" in follow("Promote the second site", second), "a setting is neither taken nor listed"
     cluster.point_names_to(OTHER_VIP)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recommended cluster loses two of its three copies, and recovers as the manual describes."""
+"""The production cluster loses two of its three copies, and recovers as the manual describes."""
 
 import re
 import time
@@ -9,14 +9,22 @@ import pytest
 from lab_kit import garage
 from nspawn_machine import wait_for
 from operate import CLUSTER_KEY, blocks, inline
+from procedure_cluster import ProcedureCluster
+from production import METADATA_DIRECTORY
 from recommended import DIRECTORY
 from traffic import LAYER_BYTES
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
+
+
+@pytest.fixture(scope="module")
+def cluster(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        yield cluster.create()
 
 
 def lose_disk(node):
-    node.shell(f"systemctl stop garage; find {DIRECTORY} -mindepth 1 -delete")
+    node.shell(f"systemctl stop garage; find {DIRECTORY} -mindepth 1 -delete; rm -r {METADATA_DIRECTORY}/meta")
 
 
 def lose_machine(node):
@@ -36,8 +44,8 @@ def layer_blocks(node):
 
 
 @pytest.mark.parametrize("lose", [lose_disk, lose_machine])
-def test_recovery(recommended, lose):
-    cluster, repository = recommended, lose.__name__
+def test_recovery(cluster, lose):
+    repository = lose.__name__
     survivor, *lost = cluster.members
     (command,) = blocks("Recover from one copy", "sh")
     cluster.push(repository, "saved")

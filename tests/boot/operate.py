@@ -9,7 +9,7 @@ import textwrap
 
 from lab_kit import changing_tree, engines, registry
 from nspawn_machine import run, wait_for
-from recommended import VIP
+from recommended import NAME, VIP
 from run import ROOT, expect
 from traffic import Traffic
 
@@ -114,7 +114,7 @@ def issue_certificate(cluster, node):
         cluster.client.tls.load_verify_locations(directory / "ca.pem")
     options = (
         f"-days 90 -subj /CN=registry -CA ca.pem -CAkey ca.key -keyout {node.root}/root/privkey.pem "
-        f"-addext subjectAltName=IP:{VIP} -addext basicConstraints=CA:FALSE"
+        f"-addext subjectAltName=IP:{VIP},DNS:{NAME} -addext basicConstraints=CA:FALSE"
     )
     certificate = run("sh", "-c", f"{request} {options}", cwd=directory)
     node.write("/root/fullchain.pem", certificate + (directory / "ca.pem").read_text())

@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The procedures of regha-operate(7) on the recommended cluster, while clients push and pull without retries.
+"""The procedures of regha-operate(7) on the production cluster, while clients push and pull without retries.
 
 created_store_test.py has those for the storage, outages and backups, and upgrade_test.py those for upgrades.
 """
 
 import contextlib
 import http.client
+import json
 import re
 import socket
+import subprocess
 
 import pytest
 
+import distribution
 from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
-from nspawn_machine import wait_for
+from nspawn_machine import run, wait_for
 from operate import (
     CLUSTER_KEY,
     CONFIG_YML,
@@ -26,7 +29,8 @@ from operate import (
     under_load,
     wait_for_registry_version,
 )
-from recommended import NAME, VIP
+from procedure_cluster import ProcedureCluster
+from recommended import CLIENT_ADDRESS, NAME, VIP
 from registry_client import StatusError, make_image
 from traffic import authorization, in_namespace
 
@@ -34,22 +38,23 @@ CI_LOGIN = ("ci", "a password of one's own")
 
 
 @pytest.fixture(scope="module")
-def recommended(open_cluster):
-    with open_cluster() as cluster:
-        yield cluster.create("--public-name", NAME)
+def production(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        yield cluster.create()
 
 
 @pytest.fixture
-def cluster(recommended):
-    with under_load(recommended):
-        yield recommended
+def cluster(production):
+    with under_load(production):
+        yield production
+    production.check_docker()
 
 
 def connect(cluster, node, port):
     """A verified connection to one node. The certificate names no node."""
     plain = in_namespace(cluster.lan.name, socket.create_connection, (node.address, port), 60)
-    connection = http.client.HTTPConnection(VIP, port)
-    connection.sock = cluster.client.tls.wrap_socket(plain, server_hostname=VIP)
+    connection = http.client.HTTPConnection(NAME, port)
+    connection.sock = cluster.client.tls.wrap_socket(plain, server_hostname=NAME)
     return contextlib.closing(connection)
 
 
@@ -61,33 +66,19 @@ def responses(cluster, port, path, login=None):
 
 
 def login_statuses(cluster, login):
-    return {response.status for response in responses(cluster, 5002, "/token?service=regha-issuer", login)}
+    port, path = (443, "/auth/token") if isinstance(cluster, ProcedureCluster) else (5002, "/token")
+    return {response.status for response in responses(cluster, port, f"{path}?service=regha-issuer", login)}
 
 
 def served_certificates(cluster):
     certificates = set()
     for node in cluster.members:
-        with connect(cluster, node, 5000) as connection:
+        with connect(cluster, node, 443) as connection:
             certificates.add(connection.sock.getpeercert(binary_form=True))
     return certificates
 
 
-def test_crane_and_a_build_need_only_the_printed_commands(recommended):
-    """clients_test.py has the other clients."""
-    with ClientMachine(find_basic_programs()) as client:
-        client.start(recommended.lan, "10.0.0.201").start_docker()
-        client.paste(printed_commands(recommended.members[1]), recommended.client.login[1])
-        client.run_job(f"{JOBS['crane']}; {JOBS['build']}")
-
-
-def test_registry_knows_the_endpoint_of_the_created_store(recommended):
-    for node in recommended.members:
-        environments = node.shell("cat /proc/[0-9]*/environ 2>/dev/null | grep -az ^REGHA_CREATED_STORE= | xargs -0")
-        endpoint = re.search(r"regionendpoint: \W?([\w:/.]+)", node.read(CONFIG_YML))[1]
-        assert f"REGHA_CREATED_STORE={endpoint}" in environments.split()
-
-
-def test_add_limit_and_remove_a_user(cluster):
+def add_limit_and_remove_a_user(cluster):
     n1, n2, n3 = cluster.members
     n1.write("/root/password.txt", f"{CI_LOGIN[1]}\n", 0o600)
     follow("Add a user or change a password", n1)
@@ -103,22 +94,80 @@ def test_add_limit_and_remove_a_user(cluster):
     assert login_statuses(cluster, CI_LOGIN) == {401}
 
 
+class TestRecommendedCluster:
+    """The plain check runs these, so they need no package."""
+
+    @pytest.fixture(scope="class")
+    def recommended(self, open_cluster):
+        with open_cluster() as cluster:
+            yield cluster.create("--public-name", NAME)
+
+    @pytest.fixture
+    def cluster(self, recommended):
+        with under_load(recommended):
+            yield recommended
+
+    def test_crane_and_a_build_need_only_the_printed_commands(self, recommended):
+        """clients_test.py has the other clients."""
+        with ClientMachine(find_basic_programs()) as client:
+            client.start(recommended.lan, "10.0.0.201").start_docker()
+            client.paste(printed_commands(recommended.members[1]), recommended.client.login[1])
+            client.run_job(f"{JOBS['crane']}; {JOBS['build']}")
+
+    def test_registry_knows_the_endpoint_of_the_created_store(self, recommended):
+        for node in recommended.members:
+            variables = node.shell("cat /proc/[0-9]*/environ 2>/dev/null | grep -az ^REGHA_CREATED_STORE= | xargs -0")
+            endpoint = re.search(r"regionendpoint: \W?([\w:/.]+)", node.read(CONFIG_YML))[1]
+            assert f"REGHA_CREATED_STORE={endpoint}" in variables.split()
+
+    def test_add_limit_and_remove_a_user(self, cluster):
+        add_limit_and_remove_a_user(cluster)
+
+    @pytest.mark.long
+    def test_change_the_registry_version(self, cluster):
+        """registry_upgrade_test.py has the packages, the refusals and the rollback."""
+        follow("Return to Distribution 2.8", cluster.members[0])
+        wait_for_registry_version(cluster, 2)
+        assert "[registry-unmaintained]" in cluster.members[0].shell("reghactl show health")
+        follow("Move to Distribution 3", cluster.members[1])
+        wait_for_registry_version(cluster, 3)
+
+
 @pytest.mark.long
-def test_change_the_registry_version(cluster):
-    """registry_upgrade_test.py has the packages, the refusals and the rollback."""
-    follow("Return to Distribution 2.8", cluster.members[0])
-    wait_for_registry_version(cluster, 2)
-    assert "[registry-unmaintained]" in cluster.members[0].shell("reghactl show health")
-    follow("Move to Distribution 3", cluster.members[1])
-    wait_for_registry_version(cluster, 3)
+def test_add_limit_and_remove_a_user(cluster):
+    add_limit_and_remove_a_user(cluster)
+
+
+@pytest.mark.long
+def test_prometheus_scrapes_every_node(cluster, tmp_path):
+    def count_targets():
+        query = [*in_lan, "promtool", "query", "instant", "http://127.0.0.1:9090", inline("MONITOR AND ALERT", "up{")]
+        return subprocess.run(query, capture_output=True, text=True, check=False).stdout.count(" => 1 ")
+
+    in_lan = ("ip", "netns", "exec", cluster.lan.name)
+    for shipped, name in (("alerts.yml", "alerts.yml"), ("scrape.yml", "prometheus.yml")):
+        (tmp_path / name).write_text(cluster.members[0].read(f"/usr/share/regha/prometheus/{shipped}"))
+    run(*inline("MONITOR AND ALERT", "promtool").split(), cwd=tmp_path)
+    options = ("--config.file=prometheus.yml", "--storage.tsdb.path=data")
+    with subprocess.Popen([*in_lan, "prometheus", *options], cwd=tmp_path) as server:
+        try:
+            wait_for("all nodes in Prometheus", lambda: count_targets() == len(cluster.members), 90, 1)
+        finally:
+            server.kill()
+
+
+@pytest.mark.long
+def test_setup_has_named_the_gateway(cluster):
+    for node in cluster.members:
+        assert re.search(r"(?m)^gateway .* up ", node.shell(inline("PREVENT SPLIT BRAIN", "reghactl show")))
 
 
 @pytest.mark.long
 def test_renew_the_certificate(cluster):
     before = served_certificates(cluster)
     follow("Renew the certificate", cluster.nodes["n2"])
-    (after,) = served_certificates(cluster)
-    assert after not in before
+    wait_for("nginx to reload", lambda: not served_certificates(cluster) & before, every=0.5)
+    assert len(served_certificates(cluster)) == 1
 
 
 @pytest.mark.long
@@ -127,17 +176,21 @@ def test_replace_the_ca(cluster):
     begin, finish = guide("Replace the CA")
     node.shell(begin)
     cluster.client.tls.load_verify_locations(cadata=node.run("reghactl", "certificate", "ca"))
+    cluster.paste_client_commands()
     cluster.nodes["n1"].shell(finish)
-    assert not served_certificates(cluster) & before
+    wait_for("nginx to reload", lambda: not served_certificates(cluster) & before, every=0.5)
+    cluster.check_docker()
+    cluster.paste_client_commands()
 
 
 @pytest.mark.long
 def test_install_a_certificate_and_its_successor(cluster):
     for node in cluster.members[1:]:
         certificate = issue_certificate(cluster, node)
+        cluster.give_docker_the_outside_ca()
         follow("Install your own certificate", node)
-        assert served_certificates(cluster) == {certificate}
-        assert {response.status for response in responses(cluster, 5000, "/v2/")} == {401}
+        wait_for("nginx to reload", lambda: served_certificates(cluster) == {certificate}, every=0.5)
+        assert {response.status for response in responses(cluster, 443, "/v2/")} == {401}
 
 
 @pytest.mark.long
@@ -154,7 +207,38 @@ def test_change_config_yml(cluster):
     node = cluster.nodes["n2"]
     node.shell(f"sed -i 's/^  headers:$/&\\n    X-Changed: [here]/' {CONFIG_YML}")
     follow("Change a configuration file", node)
-    assert {response.getheader("X-Changed") for response in responses(cluster, 5000, "/v2/")} == {"here"}
+    assert {response.getheader("X-Changed") for response in responses(cluster, 443, "/v2/")} == {"here"}
+
+
+@pytest.mark.long
+def test_roll_back_a_change(cluster):
+    node = cluster.nodes["n3"]
+    node.shell(f"sed -i 's/^  headers:$/&\\n    X-Mistake: [here]/' {CONFIG_YML}; reghactl apply")
+    new, old, *_ = json.loads(node.run("reghactl", "-j", "revision", "list"))["revisions"]
+    numbers = {"8": str(new["revision"]), "7": str(old["revision"])}
+    node.shell(re.sub(r"\d", lambda number: numbers[number[0]], blocks("Roll back a change", "")[0]))
+    assert {response.getheader("X-Mistake") for response in responses(cluster, 443, "/v2/")} == {None}
+
+
+@pytest.mark.long
+def test_discard_an_edit(cluster):
+    node = cluster.nodes["n2"]
+    node.shell(f"echo '# An edit' >>{REGHA_CONF}")
+    node.shell(inline("Recover or discard an edit", "reghactl apply --discard"))
+    assert node.read(f"{REGHA_CONF}.unpublished") == node.read(REGHA_CONF) + "# An edit\n"
+    node.path(f"{REGHA_CONF}.unpublished").unlink()
+
+
+@pytest.mark.long
+def test_upgrade_the_registry(cluster):
+    def runs_the_old_program(node):
+        return "registry (deleted)" in node.try_shell("readlink /proc/[0-9]*/exe")[1]
+
+    for node in cluster.members:
+        distribution.install(node)
+        assert runs_the_old_program(node)
+        node.shell(blocks("Upgrade the registry", "")[0])
+        wait_for("the old registries to exit", lambda: not runs_the_old_program(node), 120, 1)
 
 
 @pytest.mark.long
@@ -166,9 +250,8 @@ def test_change_the_s3_keys(cluster):
     node.write("/root/secret.txt", f"{secret_key}\n", 0o600)
     node.shell(blocks("Change the S3 keys", "sh")[0].replace("registry2", access_key))
     assert secret_key in node.read(CONFIG_YML)
-    drained = re.compile(r"^regha_registry_draining_processes\S* 0$", re.M)
     for member in cluster.members:
-        wait_for("the old registry to exit", lambda: drained.search(member.http_get("/metrics")[1]), 120, 0.5)
+        wait_for("the end of the drain", lambda: not member.show_json("registries")[0]["draining_processes"], 120, 0.5)
     node.shell(f"garage key delete --yes {old_key}")
 
 
@@ -209,7 +292,7 @@ def test_keep_the_newest_tags(cluster):
         cluster.push("team/app", tag)
     rule = re.search(r"retention = .*", blocks("Keep only the newest tags", "text")[0])[0]
     settings = f'{inline("Keep only the newest tags", "grace")} settle = "5s"; {rule}'
-    node.write(REGHA_CONF, node.read(REGHA_CONF).replace("gc = {", f"gc = {{ {settings}"))
+    node.write(REGHA_CONF, re.sub("retention = .*", settings, node.read(REGHA_CONF)))
     wait_for("the end of gc.grace", lambda: re.search(r"\bbuild1\b", node.shell("reghactl gc --preview")), 120, 2)
     follow("Keep only the newest tags", node)
     for repository, kept in {"ci/app": ["latest", "v1", *builds[2:]], "team/app": builds}.items():
@@ -219,9 +302,27 @@ def test_keep_the_newest_tags(cluster):
 
 
 @pytest.mark.long
+def test_delete_and_undo(cluster):
+    node, images = cluster.nodes["n2"], (("debian", "old"), ("ci/old", "v1"), ("ci/app", "v1"))
+    for image in images:
+        cluster.push(*image)
+    assert "ci/old" in follow("Find what takes the space", node)
+    delete = blocks("Delete an image", "sh")[0].replace(f"{VIP}:5000", NAME)
+    cluster.docker.shell(delete.replace("delete", f"delete --cert-dir /etc/docker/certs.d/{NAME}"))
+    cluster.configure_gc('grace = "10s"; settle = "5s"; keep_deleted = "72h";')
+    follow("Collect garbage", node)
+    wait_for("the end of gc.grace", lambda: node.try_shell(blocks("Delete a repository", "sh")[0])[0] == 0, 120, 2)
+    node.shell("reghactl gc --confirm --delete-tag ci/app:v1")
+    assert not [tag for repository, tag in images if tag in cluster.client.tags(repository)]
+    follow("Undo a deletion", node)
+    for image in images[1:]:
+        cluster.pull(*image)
+
+
+@pytest.mark.long
 @pytest.mark.steps
 def test_add_a_node(cluster):
-    cluster.boot("n4")
+    cluster.add_machine("n4")
     cluster.paste_join_line(follow("Add a node", cluster.nodes["n2"]), "n4")
     cluster.wait_healthy()
     assert login_statuses(cluster, cluster.client.login) == {200}
@@ -250,3 +351,28 @@ def test_add_a_witness(cluster):
     cluster.paste_join_line(follow("Add a witness", node), "n4")
     cluster.wait_healthy()
     assert re.search(r"^n4 +witness ", node.shell("reghactl show cluster"), re.M)
+
+
+@pytest.mark.long
+def test_change_the_address_of_a_node(production):
+    first, node = production.nodes["n1"], production.nodes["n3"]
+    replace, check = (inline("Change the address of a node", f"reghactl {verb}") for verb in ("node", "wait"))
+    node.address = "10.0.0.15"
+    node.shell(f"""ip address flush eth0; ip address add {node.address}/24 dev eth0
+        ip route replace default via {CLIENT_ADDRESS}""")
+    wait_for("the loss", lambda: re.search(r"n3 .*unreachable", first.shell("reghactl show cluster")), every=0.5)
+    production.paste_join_line(first.shell(replace.replace("NAME ADDRESS", f"n3 {node.address}")), "n3")
+    first.shell(check)
+    production.wait_healthy()
+    production.check_docker()
+
+
+@pytest.mark.long
+def test_uninstall_the_active_node(production):
+    node = production.active()
+    node.type(inline("UNINSTALL", "apt remove"))
+    assert production.active() is not node and node.path(REGHA_CONF).exists()
+    node.type(inline("UNINSTALL", "apt purge"))
+    assert node.path(CLUSTER_KEY).exists() and not node.path(REGHA_CONF).exists()
+    assert node.show("garage", "SubState") == "running"
+    production.check_docker()

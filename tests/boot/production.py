@@ -8,6 +8,7 @@ import random
 import re
 import shutil
 import socket
+import ssl
 import tempfile
 
 from dialogue import converse
@@ -26,12 +27,12 @@ PAGE, HEADING = guide.PAGE.with_name("regha-start.7.md"), "A PRODUCTION CLUSTER"
 COMMANDS = "".join(blocks(HEADING, "sh", PAGE)).replace("\\\n", "").splitlines()
 (RULES,) = blocks(HEADING, "nginx", PAGE)
 NETWORKS, RETENTION = blocks(HEADING, "text", PAGE)
+CERTBOT_COMMANDS = next(block for block in blocks(HEADING, "sh", PAGE) if "certbot" in block).splitlines()
 INSTALL = COMMANDS[0]
 DENIED_ADDRESS = "192.0.2.1"
 WEB_FILES = {"index.html": "<title>Registry</title>\n", "js/app.js": random.Random(0).randbytes(1_200_000).hex()}
 METADATA_DIRECTORY, BACKUP_DIRECTORY = "/srv/ssd", "/srv/backup"
 NEW_NAME = "images.example.org"
-ANSWERS = {r"(?i)\[y/n\] $": "y", r"^Daily backup to .*: $": BACKUP_DIRECTORY}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -75,10 +76,11 @@ class ProductionNode(Node):
     def install_regha(self, regha):
         shutil.copy(regha, self.path("/root/regha_1_all.deb"))
 
-    def type(self, script):
+    def type(self, script, backup=BACKUP_DIRECTORY):
         """Runs commands on a terminal, confirms their offers, and returns the output. Pebble is the ACME server."""
         script = script.replace("certificate certbot ", f"certificate certbot --server {SERVER} ")
-        status, output = converse(self, f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}", ANSWERS)
+        answers = {r"(?i)\[y/n\] $": "y", r"^Daily backup to .*: $": backup}
+        status, output = converse(self, f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}", answers)
         expect(status == 0, f"{self.node_name}: {script[:200]}: status {status}: {output[-1500:]}")
         return output
 
@@ -114,10 +116,10 @@ class ProductionNode(Node):
 
 
 class ProductionCluster(RecommendedCluster):
-    """`regha` is a native package. `client` uses port 443, and trusts only Pebble."""
+    """`regha` is a native package. `client` uses port 443, and trusts only Pebble or regha's CA."""
 
-    def __init__(self, regha):
-        super().__init__(regha, root=make_production_root())
+    def __init__(self, regha, root=None):
+        super().__init__(regha, root=root or make_production_root())
         self.nspawn_options = [f"--bind={self._make_directory()}:{BACKUP_DIRECTORY}"]
         self.pebble = self.enter_context(Pebble(self.lan.name, self._make_directory()))
 
@@ -146,7 +148,7 @@ class ProductionCluster(RecommendedCluster):
         for node in self.nodes.values():
             node.resolve_names_to(address)
 
-    def create(self):
+    def create(self, uses_certbot=True, has_backup=True):
         run("ip", "-n", self.lan.name, "address", "add", DENIED_ADDRESS, "dev", "lan")
         self.pebble.start()
         self.pebble.point_names_to(VIP)
@@ -159,12 +161,14 @@ class ProductionCluster(RecommendedCluster):
             if command == "reghactl apply":
                 first.add_below(r"\bconfig = ", NETWORKS)
                 first.add_below(r"\bgc = \{", RETENTION)
-            output += first.type(command)
-        self._take_secrets(output)
+            if uses_certbot or command not in CERTBOT_COMMANDS:
+                output += first.type(command, BACKUP_DIRECTORY if has_backup else "")
+        self.recovery_key = re.search(r"recovery key .*:\s+(\w{64})", output)[1] if has_backup else None
+        self.ci_login = ("ci", printed_password(output))
+        tls = self.pebble.trust() if uses_certbot else self.trust_own_ca()
+        self.client = NamedClient(self.lan.name, f"{NAME}:443", tls, ("admin", find_password(output)))
         self.wait_healthy()
         return self
 
-    def _take_secrets(self, output):
-        self.recovery_key = re.search(r"recovery key .*:\s+(\w{64})", output)[1]
-        self.ci_login = ("ci", printed_password(output))
-        self.client = NamedClient(self.lan.name, f"{NAME}:443", self.pebble.trust(), ("admin", find_password(output)))
+    def trust_own_ca(self):
+        return ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))

@@ -279,7 +279,7 @@ class RecommendedCluster(BootedCluster):
         """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
         node = self.members[0]
         group = r"\bgc = \{([^{}]|\{[^{}]*\})*\}"
-        text, count = re.subn(group, f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"))
+        text, count = re.subn(group, f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"), count=1)
         expect(count == 1, f"no group gc in: {text}")
         node.path("/etc/regha/regha.conf").write_text(text)
         node.shell("reghactl apply")

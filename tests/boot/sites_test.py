@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The manual's drill and second site beside the recommended cluster. The client is skopeo, and only its DNS changes."""
+"""The manual's drill and second site beside the production cluster. The client is skopeo, and only its DNS changes."""
 import json
 import os
 import re
-import tempfile
 import time
 
 import pytest
@@ -11,9 +10,10 @@ import pytest
 from client_machine import FreshMachine
 from nspawn_machine import wait_for
 from operate import REGHA_CONF, blocks, follow, printed_recovery_key
+from procedure_cluster import ProcedureCluster
 from recommended import ADDRESSES, NAME, VIP
 
-pytestmark = [pytest.mark.long, pytest.mark.steps]
+pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
 OTHER_VIP, REGISTRY = "10.0.0.101", f"{NAME}:5000"
 
 
@@ -43,12 +43,9 @@ class Client(FreshMachine):
 
 
 @pytest.fixture(scope="module")
-def cluster(open_cluster):
-    with (
-        tempfile.TemporaryDirectory(prefix="regha-sites-", dir="/dev/shm") as shared,
-        open_cluster(nspawn_options=[f"--bind={shared}:/srv/backup"]) as cluster,
-    ):
-        cluster.create("--public-name", NAME).boot("n4")
+def cluster(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        cluster.create(has_backup=False).add_machine("n4")
         for tag in ("v1", "v2", "v3"):
             cluster.push("base", tag)
         output = follow("Back up", cluster.nodes["n1"])
@@ -69,7 +66,8 @@ def client(cluster):
 
 
 def set_interval(node, interval):
-    node.shell(f"""sed -i 's/every = "[^"]*"/every = "{interval}"/' {REGHA_CONF}; reghactl apply""")
+    """Of the backup. The cache has its schedule on the line of its group."""
+    node.shell(f"""sed -i '/gc = /!s/every = "[^"]*"/every = "{interval}"/' {REGHA_CONF}; reghactl apply""")
 
 
 def test_drill(cluster, client):
@@ -78,8 +76,8 @@ def test_drill(cluster, client):
 
     spare, active = cluster.nodes["n4"], cluster.active()
     set_up, restore, end = blocks("Run a drill", "sh")
+    set_up = f"{set_up.strip()} --open-firewall\n"
     set_interval(active, "0s")
-    spare.shell(f"echo {VIP} {NAME} >>/etc/hosts")
     production = ", ".join([VIP, *(node.address for node in cluster.members)])
     spare.shell(f"""nft 'add table ip watch; add chain ip watch out {{ type filter hook output priority 0; }}
         add rule ip watch out ip daddr {{ {production} }} counter'""")
@@ -102,7 +100,7 @@ def test_drill(cluster, client):
 def test_image_reaches_the_second_site_within_three_minutes(cluster, client):
     main, second = cluster.nodes["n1"], cluster.nodes["n4"]
     options = f"--nodes {ADDRESSES['n4']} --vip {OTHER_VIP} --vrid 52 --directory /srv/images"
-    second.shell(f"reghactl setup --recommended --yes {options}")
+    second.type(f"reghactl setup --recommended --yes --node-proxy --open-firewall {options}")
     follow("Run a second site", second)
     for node in (main, second):
         set_interval(node, "1m")

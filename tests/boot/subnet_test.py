@@ -1,30 +1,47 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recommended cluster, with the Garage that setup created, moves to another subnet as the manual describes."""
+"""The production cluster, with the Garage that setup created, moves to another subnet as the manual describes."""
 
 import pytest
 
+from nspawn_machine import run
 from operate import REGHA_CONF, blocks, guide
+from procedure_cluster import DOCKER_ADDRESS, ProcedureCluster
+from production import NETWORKS
 from recommended import CLIENT_ADDRESS, VIP
 from renumbering import OLD_SUBNET, move_machines, moved
 
-pytestmark = pytest.mark.long
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 
 
-def test_images_and_logins_stay(recommended):
-    cluster, first = recommended, recommended.members[0]
+@pytest.fixture(scope="module")
+def cluster(open_cluster, package):
+    with open_cluster(ProcedureCluster, regha=package) as cluster:
+        yield cluster.create()
+
+
+def move_site(cluster):
+    move_machines(cluster)
+    run("ip", "-n", cluster.lan.name, "address", "add", CLIENT_ADDRESS, "dev", "lan")  # The cache's upstream stays.
+    cluster.docker.shell(f"ip address flush eth0; ip address add {moved(DOCKER_ADDRESS)}/24 dev eth0")
+
+
+def test_images_and_logins_stay(cluster):
+    first = cluster.members[0]
     stop, setup = blocks("Move to another subnet", "sh")
     cluster.push("app", "before")
     replace_ca, finish = guide("Replace the CA")
     first.shell(f"{replace_ca} --permit {moved(VIP)}\n{finish}")
-    cluster.log_in(cluster.client.login[1])
+    cluster.client = cluster.client.using(tls=cluster.trust_own_ca())
+    cluster.paste_client_commands()
 
     cluster.on_all(lambda node: node.shell(stop))
-    move_machines(cluster)
-    first.path(REGHA_CONF).write_text(first.read(REGHA_CONF).replace(CLIENT_ADDRESS, moved(CLIENT_ADDRESS)))
-    cluster.paste_join_line(first.shell(setup), "n2", "n3")
+    move_site(cluster)
+    for setting in (f'"{CLIENT_ADDRESS}"', NETWORKS):
+        first.path(REGHA_CONF).write_text(first.read(REGHA_CONF).replace(setting, moved(setting)))
+    cluster.paste_join_line(first.shell(f"{setup.strip()} --open-firewall"), "n2", "n3")
+    cluster.point_names_to(moved(VIP))
     cluster.wait_healthy()
 
-    cluster.client = cluster.client.using(host=moved(cluster.client.host))
     cluster.pull("app", "before")
     cluster.push("app", "after")
     for node in cluster.members:

@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An earlier release creates the recommended cluster, which is upgraded and downgraded node by node under load.
+"""An earlier release creates a cluster, which is upgraded and downgraded node by node under load.
 
+That is the production cluster or, with REGHA_FORMER, the recommended one, because older releases lack caches.
 If REGHA_FORMER names a build directory, the nodes install both releases from source, and no package is built.
 """
 
+import os
 import re
 import shutil
 
 import pytest
 
 from operate import CLUSTER_KEY, blocks, follow, guide, printed_password, running_version, under_load
+from procedure_cluster import ProcedureCluster
+from recommended import RecommendedCluster
 from run import BUILD
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
@@ -22,9 +26,18 @@ def current(request, former):
 
 @pytest.fixture(scope="module")
 def cluster(open_cluster, former):
-    with open_cluster(regha=former) as cluster:
+    kind = RecommendedCluster if "REGHA_FORMER" in os.environ else ProcedureCluster
+    with open_cluster(kind, regha=former) as cluster:
         cluster.create().push("team/app", "before")
+        cluster.on_all(lambda node: node.shell("rm -f regha_*.deb"))
         yield cluster
+
+
+@pytest.fixture(autouse=True)
+def ends_with_docker(cluster):
+    yield
+    if isinstance(cluster, ProcedureCluster):
+        cluster.check_docker()
 
 
 def install(node, regha, heading, file_name):

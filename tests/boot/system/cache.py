@@ -34,9 +34,10 @@ class Cache(contextlib.ExitStack):
         node.write("/root/upstream.crt", self.upstream.use_tls(directory, f"IP:{CLIENT_ADDRESS}").read_text())
         self.upstream.start()
         options = f"--port {PORT} --size {LIMIT_MIB}M --upstream-ca upstream.crt"
-        node.shell(f"reghactl cache add hub https://{CLIENT_ADDRESS}:{UPSTREAM_PORT} {options}")
+        output = node.shell(f"reghactl cache add hub https://{CLIENT_ADDRESS}:{UPSTREAM_PORT} {options}")
         self.cluster.on_all(lambda member: member.shell(f"ufw allow {PORT}/tcp"))
         self.cluster.wait_healthy()
+        return output
 
     def _get(self, path, headers):
         name = self.client.host.partition(":")[0]
