@@ -238,6 +238,7 @@ def test_upgrade_the_registry(cluster):
         distribution.install(node)
         assert runs_the_old_program(node)
         node.shell(blocks("Upgrade the registry", "")[0])
+        node.shell(inline("Upgrade the registry", "reghactl registry NAME").replace("NAME", "hub"))
         wait_for("the old registries to exit", lambda: not runs_the_old_program(node), 120, 1)
 
 

@@ -8,7 +8,7 @@ import socket
 import tempfile
 
 from lab_kit import upstream
-from recommended import CLIENT_ADDRESS
+from recommended import CLIENT_ADDRESS, COMMAND_TIMEOUT_S
 from registry_client import REQUEST_ERRORS, StatusError
 from system.history import CORRUPT
 from traffic import in_namespace
@@ -33,8 +33,9 @@ class Cache(contextlib.ExitStack):
         node = self.cluster.members[0]
         node.write("/root/upstream.crt", self.upstream.use_tls(directory, f"IP:{CLIENT_ADDRESS}").read_text())
         self.upstream.start()
-        options = f"--port {PORT} --size {LIMIT_MIB}M --upstream-ca upstream.crt"
-        output = node.shell(f"reghactl cache add hub https://{CLIENT_ADDRESS}:{UPSTREAM_PORT} {options}")
+        options = f"--port {PORT} --size {LIMIT_MIB}M --upstream-ca /root/upstream.crt"
+        command = f"reghactl cache add hub https://{CLIENT_ADDRESS}:{UPSTREAM_PORT} {options}"
+        output = node.run(*command.split(), seconds=COMMAND_TIMEOUT_S)
         self.cluster.on_all(lambda member: member.shell(f"ufw allow {PORT}/tcp"))
         self.cluster.wait_healthy()
         return output
