@@ -110,10 +110,12 @@ def test_container():
     with fresh_system("HEAD", has_micromamba=bool(shutil.which("micromamba"))) as root:
         podman = f"podman --root={root}.store --runroot={root}.run --storage-driver=vfs --cgroup-manager=cgroupfs"
         variables = shlex.join(f"--env={name}={value}" for name, value in network_settings().items())
-        options = f"{documented[1].replace(' -it', '')} --network=host --ulimit=host --cgroups=disabled {variables}"
+        options = f"{documented[1].replace(' -it', '')} --network=host --cgroups=disabled {variables}"
+        config = root.with_suffix(".conf")
+        config.write_text("[containers]\ndefault_ulimits = []\n")  # podman's may exceed this host's.
         # crun refuses a host with cgroups of both versions.
         script = f"""[ -e /sys/fs/cgroup/cgroup.procs ] || mount -t cgroup2 none /sys/fs/cgroup
             cd {root}/srv/regha; exec {podman} run {options} --rootfs {root} {documented[2]}"""
-        timing = time_output(["unshare", "--mount", "sh", "-ec", script], os.environ)
+        timing = time_output(["unshare", "--mount", "sh", "-ec", script], os.environ | {"CONTAINERS_CONF": config})
     assert timing.last_line.endswith("have been removed."), timing.last_line
     return str(timing)
