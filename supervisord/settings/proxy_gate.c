@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "supervisord/settings/proxy_report.h"
 
 #define WANTED_DIR        "/run/regha/proxy/wanted" /* Its mtime is that of the last change. */
@@ -50,16 +50,14 @@ int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err)
         return 0;
     }
     snprintf(path, sizeof(path), WANTED_FORMAT, proxy_report_hash(rules));
-    int r = file_make_parent_dirs(path);
-    if (r == 0)
-        r = create_if_missing(path);
+    const int r =
+        access(path, F_OK) == 0 ? 0 : file_save_text(path, "", 0644, FILE_SAVE_MAKE_PARENTS, err);
     if (r < 0)
-        return err_set(err, -r, "cannot create %s: %s", path, strerror(-r));
+        return r;
     remove_wanted_except(path);
     if (chmod(WANTED_DIR, 0755) < 0)
         return err_set_from_errno(err, "cannot chmod " WANTED_DIR);
-    r = is_forced ? create_if_missing(FORCED_PATH) : 0;
-    return r < 0 ? err_set(err, -r, "cannot create " FORCED_PATH ": %s", strerror(-r)) : 0;
+    return is_forced ? file_save_text(FORCED_PATH, "", 0644, 0, err) : 0;
 }
 
 bool proxy_gate_update(uint32_t loaded_hash)

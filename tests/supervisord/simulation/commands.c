@@ -227,8 +227,10 @@ static int run_export(struct command *command, struct admin_call *call, struct e
 static int install_join_file(struct admin_call *call, struct err *err)
 {
     struct admin_join *join = NULL;
-    int r = admin_join_open(JOIN_FILE_PATH, &join, err);
+    int r = admin_join_load(JOIN_FILE_PATH, &join, err);
 
+    if (r >= 0)
+        r = admin_join_compare(join, err);
     if (r == 0)
         r = admin_join_install(join, call, err);
     admin_join_free(join);

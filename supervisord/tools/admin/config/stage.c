@@ -2,7 +2,6 @@
 #include "supervisord/tools/admin/config/stage.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ftw.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -10,9 +9,9 @@
 #include <sys/mman.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/ipc/bundle_builder.h"
 #include "base/net/certificate.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/issuer/token.h"
@@ -214,18 +213,18 @@ static int copy_files(const struct stage *stage, struct err *err)
     char path[PATH_MAX];
 
     ADMIN_SNAPSHOT_FOR_EACH (file, stage->snapshot) {
-        const struct file_replace_params params = {
-            .path = path, .mode = file->mode, .flags = FILE_REPLACE_IGNORE_UMASK};
+        const struct file_replace_params params = {.path = path,
+                                                   .mode = file->mode,
+                                                   .flags = FILE_REPLACE_IGNORE_UMASK |
+                                                            FILE_SAVE_MAKE_PARENTS};
 
         if (!admin_snapshot_is_below(file->path, ADMIN_REGHA_DIR))
             continue;
-        int r = strbuf_format_exact(path, sizeof(path), "%s%s", stage->dir, file->path);
-        if (r == 0)
-            r = file_make_parent_dirs(path);
-        if (r == 0)
-            r = file_replace(AT_FDCWD, &params, file->data, file->length);
+        if (strbuf_format_exact(path, sizeof(path), "%s%s", stage->dir, file->path) < 0)
+            return err_set(err, ENAMETOOLONG, "the path is too long: %s", file->path);
+        const int r = file_save_bytes(&params, file->data, file->length, err);
         if (r < 0)
-            return err_set(err, -r, "cannot write to %s: %s", stage->dir, strerror(-r));
+            return r;
     }
     return 0;
 }

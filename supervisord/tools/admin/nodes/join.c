@@ -191,14 +191,6 @@ int admin_join_load(const char *source, struct admin_join **ret_join, struct err
     return finish_open(join, r, ret_join);
 }
 
-int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err)
-{
-    struct admin_join *join = NULL;
-    const int r = admin_join_load(source, &join, err);
-
-    return join ? finish_open(join, admin_join_compare(join, err), ret_join) : r;
-}
-
 int admin_join_load_text(const char *text, size_t length, struct admin_join **ret_join,
                          struct err *err)
 {

@@ -28,11 +28,10 @@ struct admin_join {
  * Loads the configuration without changing this node. `source` is a join file, or "-" for a token
  * on standard input.
  */
-int admin_join_open(const char *source, struct admin_join **ret_join, struct err *err);
-/* The two steps of admin_join_open(). Only the second looks at this node's own cluster. */
 int admin_join_load(const char *source, struct admin_join **ret_join, struct err *err);
+/* Checks the loaded configuration against this node's own cluster. */
 int admin_join_compare(struct admin_join *join, struct err *err);
-/* The first step for the content of a join file, which has a NUL after `length` bytes. */
+/* Loads the content of a join file, which has a NUL after `length` bytes. */
 int admin_join_load_text(const char *text, size_t length, struct admin_join **ret_join,
                          struct err *err);
 void admin_join_free(struct admin_join *join); /* Accepts NULL. */

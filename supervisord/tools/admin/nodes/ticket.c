@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +11,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/wall_clock.h"
 #include "supervisord/settings/host.h"
 
@@ -72,9 +71,7 @@ static int write_ticket(const struct admin_ticket_params *params,
     remove_tickets_expired_at(params->dirs.tickets, wall_clock_ns() / NS_PER_S);
     for (size_t i = 0; i < params->header.address_count; i++)
         join_server_revoke(&params->dirs, &params->header.addresses[i], false);
-    const int r = file_replace(AT_FDCWD, &file, bytes, length);
-    return r < 0 ? err_set(err, -r, "cannot write to %s: %s", params->dirs.tickets, strerror(-r))
-                 : 0;
+    return file_save_bytes(&file, bytes, length, err);
 }
 
 int admin_ticket_issue(const struct admin_ticket_params *params, const uint8_t *payload,
