@@ -8,6 +8,7 @@
 #include "supervisord/distribution/registry_version.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/model/router_family.h"
 
 #define HTTP_CHALLENGE_PORT 80 /* RFC 8555 section 8.3. */
@@ -232,7 +233,7 @@ static void add_storage(struct requirements *list, const struct requirements_inp
         add_file(list, GARAGE_TOML_PATH, "Garage");
         add_mount(list, REQUIREMENT_MOUNT_IMAGES, registry->store.managed_directory);
         add_mount(list, REQUIREMENT_MOUNT_METADATA, input->metadata_directory);
-    } else if (input->image_directory && registry->takeover_node[0] == '\0') {
+    } else if (input->image_directory && !cluster_state_is(registry, CLI_STATE_TAKEOVER)) {
         add_mount(list, REQUIREMENT_MOUNT_IMAGES, input->image_directory);
         if (!string_has_prefix(input->image_directory, DEFAULT_IMAGE_DIRECTORY))
             add_file(list, DROP_IN_PATTERN, "write access to the images");
@@ -247,7 +248,7 @@ static void add_registry(struct requirements *list, const struct settings_regist
     if (strcmp(registry->params.argv, REGISTRY_VERSION_2_PROGRAM) == 0)
         strbuf_format_message(program.package, sizeof(program.package), REGISTRY_VERSION_2_PACKAGE);
     add(list, program, registry->params.argv, "the registry");
-    if (registry->backup.is_drill)
+    if (cluster_state_is(registry, CLI_STATE_DRILL))
         return;
     if (certbot_options)
         add_certbot(list, certbot_options);

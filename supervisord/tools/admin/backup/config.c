@@ -29,7 +29,7 @@ static int end_rebuild(const struct admin_target *target, const struct admin_bac
 {
     char path[PATH_MAX];
 
-    if (target->registry->backup.rebuild_location[0] == '\0')
+    if (!cluster_state_is(target->registry, CLI_STATE_REBUILD))
         return 0;
     admin_change_remove(target->change,
                         admin_backup_task_format_path(task, REBUILD_BUCKET_SUFFIX, path));

@@ -67,10 +67,12 @@ static int check_store_is_in_use(struct admin_backup_task *task)
 static const char *select_snapshot(const struct admin_backup_task *task)
 {
     const struct settings_backup *settings = &task->store.registry->backup;
+    const bool is_rebuilt = cluster_state_is(task->store.registry, CLI_STATE_REBUILD) ||
+                            cluster_state_is(task->store.registry, CLI_STATE_DRILL);
 
     if (task->restored_snapshot[0] != '\0')
         return task->restored_snapshot;
-    if (task->snapshot || task->from || task->merges || settings->rebuild_location[0] == '\0')
+    if (task->snapshot || task->from || task->merges || !is_rebuilt)
         return task->snapshot;
     return admin_rebuild_pin_is_released(settings->rebuild_snapshot) ? NULL
                                                                      : settings->rebuild_snapshot;

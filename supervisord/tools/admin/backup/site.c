@@ -76,9 +76,9 @@ static int begin_following(struct admin_backup_task *task)
 
 int admin_site_follow(struct admin_backup_task *task)
 {
-    const struct settings_backup *settings = &task->store.registry->backup;
+    const struct settings_registry *registry = task->store.registry;
 
-    if (settings->location[0] != '\0' && !settings->is_followed)
+    if (registry->backup.location[0] != '\0' && !cluster_state_is(registry, CLI_STATE_SECOND_SITE))
         return err_set(
             task->err, EPERM,
             "this cluster writes a backup; to keep its pushes, see \"Return to the main site\" in regha-recover(7), or else remove the group `backup` from regha.conf first");

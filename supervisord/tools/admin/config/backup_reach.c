@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/config/daemon.h"
 
 #define MINUTE_S 60
@@ -46,7 +47,8 @@ void admin_backup_reach_print(const struct settings *edited, const struct settin
         const struct backup_retention_rules by_count = {.newest_count =
                                                             backup->retention.newest_count};
 
-        if (backup->interval_ns == 0 || backup->is_followed || is_unchanged(registry, former))
+        if (backup->interval_ns == 0 || cluster_state_is(registry, CLI_STATE_SECOND_SITE) ||
+            is_unchanged(registry, former))
             continue;
         fprintf(out, "The snapshots of registry \"%s\" will reach back about ",
                 registry->params.name);
