@@ -5,6 +5,9 @@ add_executable(simulator ${sources})
 target_link_libraries(simulator PRIVATE host_fixture admin commands)
 set_target_properties(simulator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests
   EXCLUDE_FROM_ALL ${REGHA_FUZZ})
+if(CMAKE_C_FLAGS MATCHES "--coverage") # A weak reference alone does not link the function.
+  target_link_options(simulator PRIVATE LINKER:--undefined=__gcov_dump)
+endif()
 foreach(source ${sources})
   regha_replace(simulator PRIVATE ${source})
 endforeach()

@@ -12,7 +12,11 @@
 
 #include "tests/supervisord/simulation/counters.h"
 #include "tests/supervisord/simulation/scenario.h"
+#include "tests/supervisord/simulation/system_calls.h"
 #include "tests/supervisord/simulation/trace.h"
+
+/* Saves the coverage, which _exit() would lose. NULL in other builds. */
+__attribute__((weak)) void __gcov_dump(void);
 
 #define EXIT_USAGE 2
 #define NOBODY     65534
@@ -119,7 +123,11 @@ static bool run_seed(struct sim_scenario *scenario)
         /* A call that is not simulated must not change the real /etc. This works only for root. */
         if (setuid(NOBODY) < 0 && errno != EPERM && errno != EINVAL)
             abort();
+        sim_system_calls_set_simulating(true);
         sim_scenario_run(scenario);
+        sim_system_calls_set_simulating(false);
+        if (__gcov_dump)
+            __gcov_dump();
         fflush(stdout);
         _exit(EXIT_SUCCESS);
     }

@@ -80,6 +80,11 @@ REPLACE(unlink);
 REPLACE(unlinkat);
 REPLACE(write);
 
+__typeof__(access) __real_access;
+__typeof__(getpid) __real_getpid;
+__typeof__(mkdir) __real_mkdir;
+__typeof__(open) __real_open;
+
 struct descriptor {
     struct sim_inode *inode; /* NULL if the descriptor is closed. */
     const struct sim_process *process;
@@ -88,6 +93,12 @@ struct descriptor {
 
 static struct descriptor descriptors[DESCRIPTORS_MAX];
 static const struct sim_tree *inspected_tree;
+static bool is_simulating;
+
+void sim_system_calls_set_simulating(bool is_on)
+{
+    is_simulating = is_on;
+}
 
 void sim_system_calls_inspect(const struct sim_tree *tree)
 {
@@ -166,6 +177,8 @@ int __wrap_open(const char *path, int flags, ...)
     va_start(arguments, flags);
     const mode_t mode = flags & O_CREAT ? va_arg(arguments, mode_t) : 0;
     va_end(arguments);
+    if (!is_simulating)
+        return __real_open(path, flags, mode);
     return __wrap_openat(AT_FDCWD, path, flags, mode);
 }
 
@@ -287,7 +300,8 @@ int __wrap_lstat(const char *path, struct stat *ret_status)
 
 int __wrap_access(const char *path, int mode)
 {
-    (void)mode;
+    if (!is_simulating)
+        return __real_access(path, mode);
     return resolve(AT_FDCWD, path).inode ? 0 : fail(ENOENT);
 }
 
@@ -332,6 +346,8 @@ int __wrap_fchown(int fd, uid_t owner, gid_t group)
 
 int __wrap_mkdir(const char *path, mode_t mode)
 {
+    if (!is_simulating)
+        return __real_mkdir(path, mode);
     const struct sim_entry place = resolve(AT_FDCWD, path);
 
     if (!place.dir || place.inode)
@@ -525,7 +541,7 @@ gid_t __wrap_getegid(void)
 
 pid_t __wrap_getpid(void)
 {
-    return (pid_t)(2 + sim_random(1 << 22));
+    return is_simulating ? (pid_t)(2 + sim_random(1 << 22)) : __real_getpid();
 }
 
 /* Time. */

@@ -12,6 +12,9 @@
 
 #define SIM_REGHAD_ID 100 /* The user and the group "regha". */
 
+/* Outside a simulation, the calls with which libgcov saves the coverage reach the real system. */
+void sim_system_calls_set_simulating(bool is_on);
+
 /* Closes the descriptors of a process that has ended, which releases its locks. */
 void sim_system_calls_close_all(const struct sim_process *process);
 
