@@ -90,9 +90,9 @@ def complaints(said):
     return last("\n".join(found[:4] or lines[-4:]))
 
 
-def unit_tests(summary, folder, label, *selection, jobs=JOBS, **environment):
+def unit_tests(summary, folder, label, *selection, jobs=JOBS, ctest="ctest", **environment):
     with summary.timed(f"ctest {label}"):
-        status, output = run(["ctest", "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
+        status, output = run([ctest, "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
                              GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", **environment)
     found = CTEST_LINE.findall(output)
     failed_before = len(summary.failures)
@@ -269,6 +269,9 @@ def whole(summary, package):
                     lambda aside: judged_by_no_clock(aside, package, with_package, with_sanitizers), niceness=19)]
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
+    if os.geteuid() == 0:  # The excluded tests must own the tree or the build.
+        unit_tests(summary, "build", "without root", "-L", "^unit$", "-E", "^(lint/|etc/prefix$)",
+                   ctest="tests/ctest-as-nobody")
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))

@@ -235,5 +235,6 @@ int main(void)
         TEST(test_mark_survives_new_rights_but_not_a_new_password),
     };
 
+    setenv("REGHA_STAGE_DIR", P_tmpdir, 1); /* Only root can write to the default. */
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
