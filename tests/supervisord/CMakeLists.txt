@@ -155,6 +155,14 @@ add_test(NAME supervisord/backup/versions COMMAND Python3::Interpreter
 set_tests_properties(supervisord/backup/versions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 
 regha_test(supervisord/backup/parts store)
+add_executable(copier_driver backup/copier_driver.c)
+target_link_libraries(copier_driver PRIVATE backup strict)
+regha_replace(copier_driver PRIVATE backup/copier_driver.c)
+set_target_properties(copier_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_test(NAME supervisord/backup/copier COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/backup/copier_test.py $<TARGET_FILE:copier_driver>)
+set_tests_properties(supervisord/backup/copier PROPERTIES TIMEOUT 600 LABELS slow
+  ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/gc)
 
 regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
