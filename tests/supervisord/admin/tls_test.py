@@ -263,6 +263,29 @@ def replaces_the_ca(stage):
     expect(stage.ctl("certificate install --own-ca")["names"] == first["names"], "a new CA dropped a name")
 
 
+def one_script_renews_the_ca_of_every_port(stage):
+    def paste(commands):
+        stage.sh("set -e\n" + commands.rpartition("docker login")[0])
+
+    stage.reset()
+    stage.ctl("certificate install --own-ca")
+    stage.ctl("user add alice")
+    cache = stage.path(YAML).read_text().replace(":5000", ":5003") + "proxy: {remoteurl: 'http://127.0.0.1:1'}\n"
+    stage.path(f"{DIRECTORY}/hub.yml").write_text(cache)
+    stage.path("etc/regha/regha.conf").write_text(
+        REGHA_CONF.replace('.yml"; }', f'.yml"; name = "main"; }}, {{ name = "hub"; config = "{DIRECTORY}/hub.yml"; }}'))
+    printed = stage.sh("reghactl cache list hub").stdout
+    expect(printed.splitlines()[-1].startswith("docker login"), f"the login would consume the rest: {printed}")
+    paste(printed[printed.index("# "):])
+    for option in ("", "--finish"):
+        stage.ctl(f"certificate replace-ca {option}")
+        paste(stage.ctl("certificate ca")["instructions"])
+    with stage.serving():  # The cache has the same certificate.
+        for tool in ("docker", "containers", "containerd"):
+            for port in (5000, 5003):
+                expect(stage.status(f"--cacert /etc/{tool}/certs.d/{VIP}:{port}/ca.crt") == "401", (tool, port))
+
+
 def survives_a_wrong_clock(stage):
     """No other node can outvote the clock."""
     def renew(days):
@@ -437,7 +460,7 @@ def main():
             certificates.make(stage.path("pki"))
             for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
                          refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
-                         certbot_takes_the_settings_of_a_renewal_file,
+                         one_script_renews_the_ca_of_every_port, certbot_takes_the_settings_of_a_renewal_file,
                          last_user_leaves_the_registry_closed, keeps_foreign_authentication,
                          adopted_apr1_users_are_not_locked_out_silently, realm_follows_the_certificate,
                          clients_work_after_pasting_the_instructions):

@@ -8,20 +8,6 @@
 #include "supervisord/tools/admin/tls/client.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 
-/* A wildcard certificate does not show the cluster's name, but the first registry's realm does. */
-static void use_name_of_cluster(struct admin_change *change)
-{
-    CLEANUP(admin_target_close) struct admin_target first = {.change = NULL};
-    char host[URL_HOST_BYTES];
-    struct err ignored_err;
-
-    if (admin_target_open(change, NULL, &first, &ignored_err) < 0 ||
-        (first.info.is_behind_proxy && !first.info.has_node_proxy))
-        return;
-    if (admin_public_name_select_for_realm(&first, host))
-        change->default_name = arena_strdup(change->arena, host);
-}
-
 void admin_cache_clients_format_url(const struct admin_target *cache,
                                     char ret_url[REGISTRY_UPSTREAM_ORIGIN_BYTES])
 {
@@ -30,7 +16,7 @@ void admin_cache_clients_format_url(const struct admin_target *cache,
     struct url url = {.port = cache->info.port};
     struct err ignored_err;
 
-    use_name_of_cluster(cache->change);
+    admin_public_name_use_for_caches(cache->change);
     (void)admin_certificate_load(cache, &files, &ignored_err);
     if (!admin_public_name_select_for_images(cache, files.is_from_own_ca, url.host))
         snprintf(url.host, sizeof(url.host), "HOST");
@@ -102,9 +88,7 @@ int admin_cache_clients_print(const struct admin_target *cache, const char *user
     FILE *out = cache->change->call->out;
 
     admin_cache_clients_format_url(cache, mirror.url);
-    int r = admin_certificate_load(cache, &files, err);
-    if (r == 0)
-        r = admin_certificate_print_instructions(cache, user, out, err);
+    const int r = admin_certificate_load(cache, &files, err);
     if (r < 0)
         return r;
     mirror.has_own_ca = files.is_from_own_ca;
@@ -115,5 +99,6 @@ int admin_cache_clients_print(const struct admin_target *cache, const char *user
     print_containerd(&mirror, out);
     print_podman(&mirror, out);
     print_docker(&mirror, out);
-    return 0;
+    /* Last, because the prompt of its login would consume the rest of the pasted text. */
+    return admin_certificate_print_instructions(cache, user, out, err);
 }

@@ -542,6 +542,58 @@ int admin_certificate_get_client_url(struct admin_change *change, struct url *re
     return r;
 }
 
+static struct url_authority format_for_image_names(const struct url *url)
+{
+    const bool has_default_port = strcmp(url->scheme, "https") == 0 && url->port == 443;
+
+    return url_format_authority(url->host[0] != '\0' ? url->host : "HOST",
+                                has_default_port ? 0 : url->port);
+}
+
+/* The clients of another host's proxy see only its certificate. */
+static bool is_reached_on_nodes(const struct admin_target *target)
+{
+    return !target->info.is_behind_proxy || target->info.has_node_proxy;
+}
+
+/* Where clients get a certificate of the own CA: at a registry's port, and at its node proxy. */
+struct ca_ports {
+    struct url_authority items[2 * SETTINGS_REGISTRIES_MAX];
+    size_t count;
+};
+
+static void add_ca_port(struct ca_ports *ports, const struct url *url)
+{
+    const struct url_authority authority = format_for_image_names(url);
+
+    for (size_t i = 0; i < ports->count; i++)
+        if (strcmp(ports->items[i].text, authority.text) == 0)
+            return;
+    ports->items[ports->count++] = authority;
+}
+
+/* Skips a registry whose files are invalid, because that must not keep clients from the others. */
+static void add_ca_ports(struct ca_ports *ports, struct admin_change *change, const char *name)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
+    CLEANUP(admin_certificate_free)
+    struct admin_certificate_files files = {.is_from_own_ca = false};
+    const char *default_name = change->default_name;
+    struct err ignored_err;
+
+    if (admin_target_open(change, name, &target, &ignored_err) < 0 ||
+        admin_certificate_load(&target, &files, &ignored_err) < 0 || !files.is_from_own_ca ||
+        !is_reached_on_nodes(&target))
+        return;
+    if (target.info.is_pull_through_cache)
+        admin_public_name_use_for_caches(change);
+    struct url url = select_client_url(&target, &files);
+    change->default_name = default_name;
+    add_ca_port(ports, &url);
+    url.port = target.info.port;
+    add_ca_port(ports, &url);
+}
+
 int admin_certificate_print_instructions(const struct admin_target *target, const char *user,
                                          FILE *out, struct err *err)
 {
@@ -555,16 +607,22 @@ int admin_certificate_print_instructions(const struct admin_target *target, cons
     if (r < 0)
         return r;
     const struct url url = select_client_url(target, &files);
-    const bool is_on_nodes = !target->info.is_behind_proxy || target->info.has_node_proxy;
+    const bool is_on_nodes = is_reached_on_nodes(target);
+    struct ca_ports ports = {.count = 0};
+
+    for (size_t i = 0; i < target->settings->registry_count; i++)
+        add_ca_ports(&ports, target->change, target->settings->registries[i].params.name);
     const bool is_name_of_vip =
         vip && is_on_nodes && url.host[0] != '\0' && address_parse(url.host, &address) < 0;
     const struct admin_client_registry registry = {
-        .host = url.host[0] != '\0' ? url.host : "HOST",
+        .host = url.host,
         .address = is_name_of_vip ? address_format_host(vip, vip_text) : NULL,
-        .port = url.port,
+        .authority = format_for_image_names(&url),
         .uses_tls = strcmp(url.scheme, "https") == 0,
-        /* The clients of another host's proxy see only its certificate. */
-        .ca_certificate = files.is_from_own_ca && is_on_nodes ? files.ca.certificate : NULL,
+        .has_own_ca = files.is_from_own_ca && is_on_nodes,
+        .ca_ports = ports.items,
+        .ca_port_count = ports.count,
+        .ca_certificate = files.ca.certificate,
         .next_ca_certificate = files.next_ca,
         .requires_login = target->info.auth_backend[0] != '\0',
         .user = user};

@@ -4,20 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/strbuf.h"
 #include "supervisord/tools/admin/tls/ca.h"
 
-#define HTTPS_PORT       443
 #define PEM_END_LINE     "-----END CERTIFICATE-----"
 #define SHELL_SAFE_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789@.:_-"
-
-/* Formats host and port as they appear in an image name. */
-static void format_authority(const struct admin_client_registry *registry, struct strbuf *text)
-{
-    strbuf_format(text, strchr(registry->host, ':') ? "[%s]" : "%s", registry->host);
-    if (!registry->uses_tls || registry->port != HTTPS_PORT)
-        strbuf_format(text, ":%u", registry->port);
-}
 
 void admin_client_print_ca(const char *ca_certificate, const char *next_certificate, FILE *out)
 {
@@ -86,16 +76,23 @@ static bool is_safe_for_system_store(const struct admin_client_registry *registr
 }
 
 /* All three tools read certs.d for each pull, so a pull needs no restart. */
-static void print_ca_commands(const char *authority, const struct admin_client_registry *registry,
-                              FILE *out)
+static void print_ca_commands(const struct admin_client_registry *registry, FILE *out)
 {
+    const char *authority = registry->ca_ports[0].text;
+
     fprintf(out,
             "# Trust the CA in docker, podman, skopeo and containerd:\n"
             "for tool in docker containers containerd; do\n"
             "%sinstall -D -m 644 /dev/stdin \"/etc/$tool/certs.d/%s/ca.crt\" <<EOF\n",
             admin_client_get_sudo(), authority);
     admin_client_print_ca(registry->ca_certificate, registry->next_ca_certificate, out);
-    fputs("EOF\ndone\n"
+    fputs("EOF\n", out);
+    for (size_t i = 1; i < registry->ca_port_count; i++)
+        fprintf(
+            out,
+            "%sinstall -D -m 644 \"/etc/$tool/certs.d/%s/ca.crt\" \"/etc/$tool/certs.d/%s/ca.crt\"\n",
+            admin_client_get_sudo(), authority, registry->ca_ports[i].text);
+    fputs("done\n"
           "# If containerd used plain HTTP until now, also delete its hosts.toml there.\n",
           out);
     if (is_safe_for_system_store(registry))
@@ -146,22 +143,20 @@ static void print_login_commands(const char *authority, const char *user, FILE *
 
 void admin_client_print_instructions(const struct admin_client_registry *registry, FILE *out)
 {
-    char authority[ADMIN_CA_NAME_BYTES + sizeof("[]:65535")];
-    struct strbuf text = strbuf_from_buffer(authority, sizeof(authority));
+    const char *authority = registry->authority.text;
 
-    format_authority(registry, &text);
     if (registry->address)
         print_hosts_command(registry, out);
     if (!registry->uses_tls)
         print_plain_http_commands(authority, out);
-    else if (registry->ca_certificate)
-        print_ca_commands(authority, registry, out);
-    else
+    else if (!registry->has_own_ca)
         fprintf(out,
                 "# If a private CA issued the certificate, copy the CA certificate to\n"
                 "#   /etc/{docker,containers,containerd}/certs.d/%s/ca.crt\n"
                 "# and, for builds and other tools, add it to the trust store of the system.\n",
                 authority);
+    if (registry->ca_port_count > 0)
+        print_ca_commands(registry, out);
     fputs("# containerd reads certs.d only with config_path = \"/etc/containerd/certs.d\" in the\n"
           "# registry section of its config.toml, and ctr only with --hosts-dir.\n",
           out);

@@ -6,13 +6,18 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "base/net/url.h"
+
 struct admin_client_registry {
-    const char *host;    /* DNS name or IP address, without brackets. */
-    const char *address; /* The address of a DNS name, for /etc/hosts; or NULL. */
-    unsigned port;
+    const char *host;               /* DNS name or IP address, without brackets. */
+    const char *address;            /* The address of a DNS name, for /etc/hosts; or NULL. */
+    struct url_authority authority; /* The host and port in image names. */
     bool uses_tls;
-    /* Content of the CA's file if the cluster's own CA issued the certificate, or NULL. */
-    const char *ca_certificate;
+    bool has_own_ca; /* The cluster's own CA issued the certificate at this port. */
+    /* All of the cluster's ports with a certificate of that CA, as they appear in image names. */
+    const struct url_authority *ca_ports;
+    size_t ca_port_count;
+    const char *ca_certificate;      /* Content of the CA's file. */
     const char *next_ca_certificate; /* NULL unless the CA is being replaced. */
     bool requires_login;
     const char *user; /* The user to show in the login commands, or NULL. */

@@ -161,3 +161,16 @@ bool admin_public_name_select_for_images(const struct admin_target *target, bool
     /* The operator has given each name of the own CA's certificate for this registry. */
     return try_certificate(target, is_from_own_ca ? FIRST_NAME : ONLY_NAME, ret_host) || has_host;
 }
+
+void admin_public_name_use_for_caches(struct admin_change *change)
+{
+    CLEANUP(admin_target_close) struct admin_target first = {.change = NULL};
+    char host[URL_HOST_BYTES];
+    struct err ignored_err;
+
+    if (admin_target_open(change, NULL, &first, &ignored_err) < 0 ||
+        (first.info.is_behind_proxy && !first.info.has_node_proxy))
+        return;
+    if (admin_public_name_select_for_realm(&first, host))
+        change->default_name = arena_strdup(change->arena, host);
+}

@@ -29,4 +29,7 @@ bool admin_public_name_select_for_realm(const struct admin_target *target,
 bool admin_public_name_select_for_images(const struct admin_target *target, bool is_from_own_ca,
                                          char ret_host[URL_HOST_BYTES]);
 
+/* Makes the first registry's host the change's default name, because a cache has no realm. */
+void admin_public_name_use_for_caches(struct admin_change *change);
+
 #endif
