@@ -13,7 +13,7 @@ from renumbering import OLD_SUBNET, move_machines, moved
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def cluster(open_cluster, package):
     with open_cluster(ProcedureCluster, regha=package) as cluster:
         yield cluster.create()
@@ -25,14 +25,16 @@ def move_site(cluster):
     cluster.docker.shell(f"ip address flush eth0; ip address add {moved(DOCKER_ADDRESS)}/24 dev eth0")
 
 
-def test_images_and_logins_stay(cluster):
+@pytest.mark.parametrize("ca", ["kept", "replaced"])
+def test_images_and_logins_stay(cluster, ca):
     first = cluster.members[0]
     stop, setup = blocks("Move to another subnet", "sh")
     cluster.push("app", "before")
-    replace_ca, finish = guide("Replace the CA")
-    first.shell(f"{replace_ca} --permit {moved(VIP)}\n{finish}")
-    cluster.client = cluster.client.using(tls=cluster.trust_own_ca())
-    cluster.paste_client_commands()
+    if ca == "replaced":
+        replace_ca, finish = guide("Replace the CA")
+        first.shell(f"{replace_ca} --permit {moved(VIP)}\n{finish}")
+        cluster.client = cluster.client.using(tls=cluster.trust_own_ca())
+        cluster.paste_client_commands()
 
     cluster.on_all(lambda node: node.shell(stop))
     move_site(cluster)

@@ -173,6 +173,7 @@ class Rebuilds(Recovery):
         self.assertNotIn("gateway", REGHA_CONF.read_text())
         self.assertEqual(CA.read_text(), ca)
         self.assertTrue(verifies("-verify_hostname", NAME))
+        self.assertEqual(admin("certificate", "show")["names"], [NAME])  # Else a renewal demands the new VIP.
 
     def test_ca_for_only_the_former_vip_is_replaced(self):
         setup("--constrain-ca")

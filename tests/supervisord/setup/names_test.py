@@ -145,7 +145,7 @@ def constraints_bind_the_key_of_the_ca(node):
     verify(f"IP:{ADDRESS}", fails=False)
     for names in (f"DNS:{NAME}", f"IP:{NODE}", "IP:2001:db8::1"):
         verify(names, fails=True)
-    for line in (f"setup --public-name {NAME}", "setup --address 192.0.2.101"):
+    for line in ("setup --address 192.0.2.101", f"setup --public-name {NAME}"):
         node.shell(re.search("`(.*)`", node.refuses(line, "name constraints exclude"))[1])
         node.ctl("certificate replace-ca --finish")
         node.ctl(line)
@@ -155,6 +155,22 @@ def constraints_bind_the_key_of_the_ca(node):
     verify("DNS:example.org", fails=True)
 
 
+def a_named_registry_keeps_its_ca_at_another_vip(node):
+    node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
+    ca = node.read("/etc/regha/ca.crt")
+    assert "must connect by name" in node.ctl("setup --shared-config --vip 192.0.2.101")
+    assert ADDRESS not in node.ctl("certificate show")  # With it, a renewal would demand the new VIP.
+    node.ctl("certificate renew")
+    assert node.read("/etc/regha/ca.crt") == ca and node.realm() == f"https://{NAME}:5002/token"
+    node.shell(f"openssl verify -CAfile /etc/regha/ca.crt -verify_hostname {NAME} /etc/docker/registry/tls.crt")
+
+
+def logins_at_the_vip_need_a_ca_for_the_new_vip(node):
+    node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
+    node.ctl(f"user enable-roles --host {ADDRESS}")
+    node.refuses("setup --shared-config --vip 192.0.2.101", "name constraints exclude")
+
+
 def the_node_proxy_survives_other_changes(node):
     node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
     node.refuses(f"user enable-roles --node-proxy --proxy https://{NAME}", "cannot be combined")
@@ -162,6 +178,7 @@ def the_node_proxy_survives_other_changes(node):
     node.ctl("certificate renew")
     output = node.ctl("setup")
     assert f"USER {NAME}\n" in output and "BEGIN CERTIFICATE" in output, output
+    assert f"certs.d/{NAME}/ca.crt" in output and f"certs.d/{NAME}:5000/ca.crt" in output, output
     assert node.realm() == f"https://{NAME}/auth/token"
     node.shell("reghad -t --dump >/run/dump.conf; reghad -t -c /run/dump.conf")
     node.shell(f"sed -i '/^http:/a\\  host: https://{NAME}:5000' {CONFIG}")
@@ -216,6 +233,8 @@ CASES = (
     a_wildcard_gets_its_name,
     a_wildcard_replaces_the_own_ca_and_back,
     constraints_bind_the_key_of_the_ca,
+    a_named_registry_keeps_its_ca_at_another_vip,
+    logins_at_the_vip_need_a_ca_for_the_new_vip,
     the_node_proxy_survives_other_changes,
     the_realm_can_name_a_proxy,
     a_terminal_asks_for_the_name,

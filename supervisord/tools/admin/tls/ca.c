@@ -493,7 +493,7 @@ static bool has_address(const X509 *certificate)
 }
 
 /* The permitted addresses are dropped too, because a renewal recognizes this case by their absence. */
-static void drop_addresses_if_excluded(const struct admin_pem_objects *ca,
+static bool drop_addresses_if_excluded(const struct admin_pem_objects *ca,
                                        struct admin_ca_names *names)
 {
     struct admin_ca_names dns_names = {.count = 0};
@@ -506,8 +506,10 @@ static void drop_addresses_if_excluded(const struct admin_pem_objects *ca,
         else if (!is_permitted(ca, names->names[i]))
             has_excluded_address = true;
     }
-    if (has_excluded_address && dns_names.count > 0)
-        *names = dns_names;
+    if (!has_excluded_address || dns_names.count == 0)
+        return false;
+    *names = dns_names;
+    return true;
 }
 
 int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
@@ -530,9 +532,11 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
         return is_ca_changed;
     const struct admin_ca_request effective = {.names = &names, .now = request->now};
     const bool is_renewal = is_signed_by(&current, &issuer);
-    if (request->may_drop_addresses || (is_renewal && !has_address(previous)))
-        drop_addresses_if_excluded(&issuer, &names);
-    if (request->only_if_due && is_renewal && !is_due(&current, &effective))
+    const bool has_only_names = is_renewal && !has_address(previous);
+    bool loses_addresses = false;
+    if (request->may_drop_addresses || has_only_names)
+        loses_addresses = drop_addresses_if_excluded(&issuer, &names) && !has_only_names;
+    if (request->only_if_due && is_renewal && !loses_addresses && !is_due(&current, &effective))
         return is_ca_changed;
     int r = apply_constraints(&issuer, request, &names, err);
     if (r < 0)

@@ -201,17 +201,44 @@ static int issue_from_new_ca(const struct admin_target *target,
     return admin_ca_renew(&files->ca, &files->server, &request, err);
 }
 
+static bool is_valid_for_a_vip(const struct admin_target *target)
+{
+    char text[ADDRESS_TEXT_BYTES], host[URL_HOST_BYTES];
+    const struct address *vip;
+
+    for (size_t i = 0; (vip = get_vip(target, i)); i++)
+        if (admin_public_name_try(target, address_format_host(vip, text), host))
+            return true;
+    return false;
+}
+
+/*
+ * A move to another subnet dissolves the shared configuration and replaces all VIPs. A certificate
+ * without addresses then takes nothing from any client, unless logins go to an address.
+ */
+static bool is_moving_by_name(const struct admin_target *target)
+{
+    struct address address;
+    struct url realm;
+
+    if (target->change->is_shared || is_valid_for_a_vip(target))
+        return false;
+    return url_parse(target->info.token_realm, &realm) != URL_OK ||
+           address_parse(realm.host, &address) < 0;
+}
+
 static int issue_from_own_ca(struct admin_target *target, struct admin_certificate_files *files,
                              const struct admin_certificate_options *options, struct err *err)
 {
     struct admin_ca_names names = {.count = 0};
-    const struct admin_ca_request request = {.names = &names,
-                                             .now = time(NULL),
-                                             .only_if_due = !options->renews_early,
-                                             .constrains_new_ca = options->constrains_new_ca ||
-                                                                  target->change->public_name,
-                                             .may_drop_names = options->replaces_user_certificate,
-                                             .may_drop_addresses = target->change->has_restored_ca};
+    const bool is_moving = files->is_from_own_ca && is_moving_by_name(target);
+    const struct admin_ca_request request = {
+        .names = &names,
+        .now = time(NULL),
+        .only_if_due = !options->renews_early,
+        .constrains_new_ca = options->constrains_new_ca || target->change->public_name,
+        .may_drop_names = options->replaces_user_certificate,
+        .may_drop_addresses = target->change->has_restored_ca || is_moving};
     const struct admin_call *call = target->change->call;
     struct err clock_err;
     /* First, because a renewal changes the CA's dates. */
@@ -234,6 +261,9 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
     r = store_ca(target, &files->ca, err);
     if (r >= 0)
         r = store_server(target, &files->server, err);
+    if (r >= 0 && is_moving && get_vip(target, 0) && !is_valid_for_a_vip(target))
+        fputs("Warning: the CA's constraints exclude the VIP, so clients must connect by name.\n",
+              call->out);
     return r < 0 ? r : 1;
 }
 
