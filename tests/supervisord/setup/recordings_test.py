@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Compares the output, exit status, files and units of setup's commands with tests/golden/setup.
+
+usage: recordings_test.py PROGRAMS [CASE...]. PROGRAMS can be of any release. REGHA_WRITE_GOLDEN=1 records them.
+"""
+
+import difflib
+import json
+import os
+import pathlib
+import re
+import sys
+
+import setup_machine
+from setup_machine import CONFIG, NODE, ROOT, SECOND, THIRD, VIP, SetupMachine, normalize
+
+PLACE = f"--vip {VIP} --directory /var/lib/images --nodes {NODE}"
+SETUP = f"setup --yes {PLACE}"
+GARAGE = f"setup --yes --recommended --vip {VIP} --nodes {NODE},{SECOND},{THIRD} --create-store /var/lib/garage"
+RESTORE = "setup --yes --restore /mnt/backup"
+DRILL = f"{RESTORE} --drill --vip 192.0.2.101 --directory /var/lib/drill"
+ADOPT = f"adopt {CONFIG} --yes --open {PLACE}"
+MOVE = "store move --yes --directory /var/lib/moved"
+LIVE, OLD_REGISTRY = SetupMachine.go_live, SetupMachine.start_old_registry
+
+# Each case begins on an empty machine. A step is the arguments of reghactl, those with the answers on a terminal,
+# a shell command after "!", or a method of the machine.
+CASES = {
+    "plain": [f"{SETUP} --dry-run", f"setup {PLACE}", SETUP, SETUP, "reset --dry-run", "reset --yes", "reset --yes"],
+    "json": [f"-j {SETUP} --recommended --dry-run", f"-j {SETUP} --recommended", "-j setup --yes", "-j reset --yes"],
+    "refusals": ["setup --yes", f"-j {SETUP} --metadata-directory /var/lib/ssd", MOVE, "setup --prepare"],
+    "without_systemd": ["!rm -r /run/systemd", f"{SETUP} --login me", "setup --yes --tls", "setup --yes --recommended"],
+    "draft": [f"{SETUP},{SECOND} --recommended", "setup --vrid 7 --dry-run", "-j setup --yes --vrid 7"],
+    "firewall": [
+        "!touch /etc/ufw-rules",
+        f"{SETUP},{SECOND} --dry-run",
+        f"{SETUP},{SECOND} --shared-config --open-firewall",
+        "!: >/etc/ufw-rules; rm /run/test/units/regha-drain.service",
+        "setup --prepare --yes --open-firewall",
+        "reset --yes",
+    ],
+    "low_port": [f"{SETUP} --port 443", "setup --yes --port 80", "reset --yes"],
+    "node_proxy": [f"{SETUP} --recommended --node-proxy --public-name registry.test", "reset --yes"],
+    "garage": [LIVE, f"{GARAGE} --dry-run", f"{GARAGE} --metadata-directory /var/lib/ssd", GARAGE, "-j reset --yes"],
+    "join": [SetupMachine.become_second_node, "join join --dry-run", "join join --yes", "join join --yes"],
+    "terminal": [
+        LIVE,
+        "!mkdir /run/backup",
+        (f"setup {PLACE}", {}),
+        (f"setup {PLACE}", {"Daily backup": "/run/backup", "Make these": "y"}),
+    ],
+    "move": [
+        LIVE,
+        f"{SETUP} --shared-config",
+        "setup --dry-run --directory /var/lib/moved",
+        "store move --dry-run --create-store /var/lib/garage",
+        "!rm /run/test/units/regha-drain.service",
+        f"{MOVE} --dry-run",
+        MOVE,
+        f"-j {MOVE}",
+    ],
+    "takeover": [OLD_REGISTRY, SETUP, f"{SETUP} --adopt --dry-run", f"-j {SETUP},{SECOND} --adopt", "reset --yes"],
+    "takeover_and_move": [LIVE, OLD_REGISTRY, f"{SETUP} --adopt", f"{SETUP} --adopt"],
+    "offer": [OLD_REGISTRY, (f"setup {PLACE} --recommended --public-name registry.test", {})],
+    "adopt": [LIVE, OLD_REGISTRY, f"{ADOPT} --dry-run", f"-j {ADOPT} --port 80", MOVE, "reset --yes"],
+    "cutover": [LIVE, OLD_REGISTRY, ADOPT, "!systemctl stop docker-registry.service", f"{ADOPT} --cutover"],
+    "rebuild": [SetupMachine.lose_cluster, LIVE, f"{RESTORE} --dry-run <key", f"{RESTORE} <key", f"{RESTORE} <key"],
+    "drill": [SetupMachine.lose_cluster, LIVE, f"{DRILL} --dry-run <key", f"{DRILL} <key", "reset --yes"],
+}
+# These lines depend on the host or on its speed. Other tests run the clients' commands.
+OMITTED = re.compile(
+    r"^.*(D-Bus|clock is not|kernel|of memory|flush|[Ww]aiting).*\n|(?<=On each client, paste:\n)\n(.+\n)+", re.M
+)
+
+
+def record_command(node: SetupMachine, line: str, answers: dict[str, str] | None = None) -> str:
+    before = node.describe()
+    node.shell(": >/run/test/calls")
+    done = node.run(f"reghactl {line}") if answers is None else node.converse(f"reghactl {line}", answers)
+    if line.startswith("-j"):
+        done.stdout = json.dumps(json.loads(done.stdout), sort_keys=True, separators=(",", ":")) + "\n"
+    changes = list(difflib.unified_diff(before, node.describe(), n=0))[2:]
+    parts = {
+        "stdout": done.stdout,
+        "stderr": done.stderr,
+        "calls": node.shell("cat /run/test/calls"),
+        "changes": "".join(f"{change}\n" for change in changes if not change.startswith("@@")),
+    }
+    texts = {name: normalize(OMITTED.sub("", text)) for name, text in parts.items()}
+    sections = "".join(f"[{name}]\n{text}" for name, text in texts.items() if text)
+    return f"$ reghactl {line}\n[status {done.returncode}]\n{sections}"
+
+
+def record_case(node: SetupMachine, steps: list) -> str:
+    records = []
+    node.erase()
+    for step in steps:
+        if callable(step):
+            step(node)
+        elif isinstance(step, tuple):
+            records.append(record_command(node, *step))
+        elif step.startswith("!"):
+            node.shell(step[1:])
+        else:
+            records.append(record_command(node, step))
+    return "\n".join(records)
+
+
+def main(programs: str, *names: str) -> int:
+    if not setup_machine.is_available():
+        print("skipped: needs root, docker-registry, skopeo and Garage")
+        return 77
+    status = 0
+    with setup_machine.open_machine(pathlib.Path(programs)) as node:
+        for name in names or CASES:
+            path, text = ROOT / f"tests/golden/setup/{name}.txt", record_case(node, CASES[name])
+            if os.environ.get("REGHA_WRITE_GOLDEN"):
+                path.write_text(text)
+            difference = "".join(difflib.unified_diff(path.read_text().splitlines(True), text.splitlines(True), name))
+            print(difference or f"ok {name}", flush=True)
+            status |= bool(difference)
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
