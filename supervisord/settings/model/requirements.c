@@ -184,6 +184,18 @@ static void add_node_proxy(struct requirements *list, const struct settings *set
         add_unit(list, REQUIREMENT_UNIT_PROXY);
 }
 
+static void add_port_limit(struct requirements *list, const struct registry_config_info *config)
+{
+    const struct registry_adoption *adoption = &config->adoption;
+    struct requirement item = {.kind = REQUIREMENT_PORT_LIMIT, .port = config->port};
+
+    /* An adoption gives the registry another port later. */
+    if (adoption->port != 0 && adoption->port < item.port && !adoption->uses_node_proxy)
+        item.port = adoption->port;
+    if (item.port != 0)
+        add(list, item, "", "the registry");
+}
+
 /* Copies the word after "KEY =", which is safe as a part of a package's name; "" if there is none. */
 static void find_option(const char *text, const char *key, char ret_value[OPTION_BYTES])
 {
@@ -284,8 +296,10 @@ void requirements_derive(const struct requirements_input *input, struct requirem
                  "Garage");
     if (settings->registry_count == 0 || settings_is_local_node_witness(settings))
         return;
-    if (input->registries[0].config)
+    if (input->registries[0].config) {
         add_node_proxy(ret_list, settings, input->registries[0].config);
+        add_port_limit(ret_list, input->registries[0].config);
+    }
     add_storage(ret_list, input);
     for (size_t i = 0; i < settings->registry_count; i++)
         add_registry(ret_list, &settings->registries[i], input->registries[i].certbot_options);

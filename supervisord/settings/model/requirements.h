@@ -19,10 +19,11 @@ enum requirement_kind {
     REQUIREMENT_PROGRAM, /* The name is a path, or a name in systemd's PATH. */
     REQUIREMENT_PLUGIN,  /* The name is that of a DNS plugin of certbot. */
     REQUIREMENT_UNIT,
-    REQUIREMENT_PORT,  /* The name describes the sources. */
-    REQUIREMENT_MOUNT, /* The name is a directory. */
-    REQUIREMENT_FILE,  /* The name is a pattern of glob(7). */
-    REQUIREMENT_VIP,   /* Packets for `vip` arrive even while another node has it. */
+    REQUIREMENT_PORT,       /* The name describes the sources. */
+    REQUIREMENT_MOUNT,      /* The name is a directory. */
+    REQUIREMENT_FILE,       /* The name is a pattern of glob(7). */
+    REQUIREMENT_VIP,        /* Packets for `vip` arrive even while another node has it. */
+    REQUIREMENT_PORT_LIMIT, /* An unprivileged process may listen on `port`. */
 };
 
 /* In the order in which setup starts and reset stops them. */

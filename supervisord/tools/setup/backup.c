@@ -7,10 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include <json.h>
-
-#include "base/cleanup.h"
-#include "supervisord/tools/admin/backup/init.h"
+#include "supervisord/tools/backup/location.h"
 #include "supervisord/tools/setup/prompt.h"
 
 int setup_backup_check_location(const char *path, struct err *err)
@@ -61,49 +58,4 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *
         printf("  %s\n", err->text);
         location[0] = '\0';
     }
-}
-
-static int run_init(struct admin_call *call, const char *location, struct err *err)
-{
-    CLEANUP(admin_backup_task_fini)
-    struct admin_backup_task task = {.call = call, .err = err, .from = location};
-
-    if (!call->out || !call->json)
-        return err_set_from_errno(err, "cannot prepare the command");
-    const int r = admin_backup_task_load(&task);
-    return r < 0 ? r : admin_backup_init_run(&task);
-}
-
-/* A draft writes its first snapshot as soon as it serves, with a key that the correction replaces. */
-static bool is_backup_of_replaced_draft(const struct setup_choices *choices)
-{
-    CLEANUP(cleanup_free_string) char *location = realpath(choices->backup_location, NULL);
-
-    return location && strcmp(location, choices->former_backup_location) == 0;
-}
-
-void setup_backup_init(const struct setup_choices *choices)
-{
-    struct admin_call quiet_call = {.is_forced = is_backup_of_replaced_draft(choices),
-                                    .out = fopen("/dev/null", "we"),
-                                    .json = json_object_new_object()};
-    struct json_object *key;
-    struct err err;
-
-    if (run_init(&quiet_call, choices->backup_location, &err) < 0)
-        fprintf(stderr,
-                "\nWarning: the cluster has no backup: %s\n"
-                "When all nodes have joined, run `reghactl backup init LOCATION`.\n",
-                err.text);
-    else if (json_object_object_get_ex(quiet_call.json, "recovery_key", &key))
-        printf(
-            "\nKeep the backup's recovery key outside the cluster. It is not shown again:\n\n  %s\n\n"
-            "If it is lost, `reghactl backup init --force LOCATION` creates a new one.\n",
-            json_object_get_string(key));
-    else
-        puts("\nThe backup keeps the recovery key of the interrupted setup.\n"
-             "If you lack it, `reghactl backup init --force LOCATION` creates a new one.");
-    json_object_put(quiet_call.json);
-    if (quiet_call.out)
-        fclose(quiet_call.out);
 }

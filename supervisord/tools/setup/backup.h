@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* backup - offers a daily backup for a new cluster, and sets it up as `reghactl backup init` does. */
+/* backup - offers a daily backup for a new cluster. */
 #ifndef SUPERVISORD_SETUP_BACKUP_H
 #define SUPERVISORD_SETUP_BACKUP_H
 
@@ -11,11 +11,5 @@ int setup_backup_check_location(const char *path, struct err *err);
 /* Prompts for `choices->backup_location` if the cluster is new. Returns 0 or -ECANCELED. */
 int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *choices,
                      struct err *err);
-
-/*
- * Prints the recovery key, or a warning, because the cluster also works without a backup. Call it
- * before the configuration is shared: later changes need the other nodes.
- */
-void setup_backup_init(const struct setup_choices *choices);
 
 #endif

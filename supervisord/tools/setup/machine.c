@@ -32,6 +32,15 @@ bool setup_machine_is_configured(const struct setup_machine *machine)
     return machine->settings && machine->settings->registry_count > 0;
 }
 
+bool setup_machine_has_state(const struct setup_machine *machine, enum cli_state state)
+{
+    if (!setup_machine_is_configured(machine))
+        return false;
+    struct settings_registry registry = machine->settings->registries[0];
+    cluster_state_copy_marks(&registry, &machine->registry);
+    return cluster_state_is(&registry, state);
+}
+
 bool setup_machine_is_being_rebuilt(const struct setup_machine *machine)
 {
     if (!machine->settings || machine->join || machine->is_reghad_running)

@@ -3,6 +3,7 @@
 #ifndef SUPERVISORD_SETUP_MACHINE_H
 #define SUPERVISORD_SETUP_MACHINE_H
 
+#include "base/cli/state.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/tools/admin/nodes/join.h"
 #include "supervisord/tools/setup/answers.h"
@@ -35,6 +36,9 @@ void setup_machine_free(struct setup_machine *machine);
 
 /* Returns true if regha.conf exists and has a registry. */
 bool setup_machine_is_configured(const struct setup_machine *machine);
+
+/* Whether the first registry is in that special state. */
+bool setup_machine_has_state(const struct setup_machine *machine, enum cli_state state);
 
 /* Returns true if a program accepts connections on this loopback port. */
 bool setup_machine_is_listening(uint16_t port);

@@ -32,7 +32,7 @@ static int run_with_json(const struct setup_options *options, struct admin_call 
     call->json = json_object_new_object();
     if (!call->json)
         return err_set(err, ENOMEM, "out of memory");
-    int r = setup_run(options, call, &(struct setup_last_line){.should_serve = false}, err);
+    int r = setup_run(options, call, &(struct setup_closing){.has_screen = false}, err);
     json_object_object_add(call->json, "changed", json_object_new_boolean(call->is_changed));
     if (r < 0)
         json_object_object_add(call->json, "error", json_object_new_string(err->text));
@@ -64,7 +64,7 @@ static int run(const struct setup_options *options, char **argv, struct err *err
 {
     struct admin_invite invite = {.node_count = 0};
     struct admin_call call = {.is_dry_run = options->dry_run, .out = stdout, .invite = &invite};
-    struct setup_last_line last_line = {.should_serve = false};
+    struct setup_closing closing = {.has_screen = false};
 
     if (geteuid() != 0)
         return err_set(err, EPERM, "this command must run as root");
@@ -77,16 +77,13 @@ static int run(const struct setup_options *options, char **argv, struct err *err
     int r = admin_session_check_socket(err);
     if (r == 0)
         r = options->prints_json ? run_with_json(options, &call, err)
-                                 : setup_run(options, &call, &last_line, err);
+                                 : setup_run(options, &call, &closing, err);
     admin_session_finish(&call, r);
     if (r != 0)
         return r;
     r = setup_ssh_join_offer(options, &invite, err);
-    if (r < 0)
-        return r;
-    last_line.should_serve |= r == SETUP_SSH_JOIN_DONE;
-    setup_last_line_print(&last_line);
-    return 0;
+    setup_closing_print(&closing, r == SETUP_SSH_JOIN_DONE, &call);
+    return r < 0 ? r : 0;
 }
 
 int main(int argc, char **argv)

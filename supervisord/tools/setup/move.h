@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * move - setup's part in `store move`: checks the options, and chooses and runs the next phase.
+ * move - setup's part in `store move`: checks the options, and chooses the next phase.
  *
  * Setup prepares the new storage and edits the files as usual. admin/backup/move.h decides when.
  */
 #ifndef SUPERVISORD_SETUP_MOVE_H
 #define SUPERVISORD_SETUP_MOVE_H
 
-#include "supervisord/tools/setup/plan.h"
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
 
 #define SETUP_MOVE_NO_REGISTRY_TEXT                                                                \
     "a move needs a registry that regha runs; add other images with `reghactl import`"
@@ -19,8 +20,5 @@ int setup_move_check_options(const struct setup_machine *machine,
 /* Sets `move_phase`. Call with the complete answers. */
 void setup_move_choose_phase(const struct setup_machine *machine, enum setup_step step,
                              struct setup_choices *choices);
-
-/* Replaces setup_plan_apply() and the summary. */
-int setup_move_apply(struct setup_plan *plan, struct admin_call *call, struct err *err);
 
 #endif

@@ -125,9 +125,22 @@ bool setup_prompt_confirm_if_interactive(const struct setup_options *options, co
     return setup_prompt_is_interactive(options) && setup_prompt_confirm(question, is_default_yes);
 }
 
+int setup_prompt_confirm_plan(const struct setup_options *options, const char *question,
+                              struct err *err)
+{
+    if (options->dry_run || options->assume_yes || setup_prompt_confirm(question, false))
+        return 0;
+    return err_set(err, ECANCELED, "nothing was changed");
+}
+
 bool setup_prompt_reopen_terminal(void)
 {
     CLEANUP(cleanup_close) const int fd = open("/dev/tty", O_RDONLY | O_CLOEXEC);
 
     return isatty(STDOUT_FILENO) && fd >= 0 && dup2(fd, STDIN_FILENO) >= 0;
+}
+
+const char *setup_prompt_get_sudo_prefix(void)
+{
+    return getenv("SUDO_UID") ? "sudo " : "";
 }

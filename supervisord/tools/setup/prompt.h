@@ -31,6 +31,13 @@ bool setup_prompt_confirm(const char *question, bool is_default_yes);
 bool setup_prompt_confirm_if_interactive(const struct setup_options *options, const char *question,
                                          bool is_default_yes);
 
+/* Returns -ECANCELED if the operator declines. --yes and --dry-run need no answer. */
+int setup_prompt_confirm_plan(const struct setup_options *options, const char *question,
+                              struct err *err);
+
+/* Returns "sudo " or "", for the commands that the operator is to run. */
+const char *setup_prompt_get_sudo_prefix(void);
+
 /* Makes the terminal standard input again after a redirection. Returns false if there is none. */
 bool setup_prompt_reopen_terminal(void);
 

@@ -11,6 +11,7 @@
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/draft/draft.h"
 #include "supervisord/tools/setup/garage/recovery.h"
+#include "supervisord/tools/setup/jobs/prepare.h"
 #include "supervisord/tools/setup/move.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/rebuild/rebuild.h"
@@ -230,11 +231,7 @@ static int join_with_files(struct setup_task *task, struct admin_join *files, st
     int r = admin_join_compare(files, err);
     if (r >= 0)
         r = setup_task_inspect(task, files, err);
-    if (r == 0)
-        r = setup_task_run(task, SETUP_STEP_JOIN, err);
-    if (r == 0 && !task->options->dry_run)
-        admin_join_finish(files, task->call->out);
-    return r;
+    return r < 0 ? r : setup_task_run(task, SETUP_STEP_JOIN, err);
 }
 
 static int join(struct setup_task *task, struct err *err)
@@ -304,21 +301,19 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
 }
 
 int setup_run(const struct setup_options *options, struct admin_call *call,
-              struct setup_last_line *last_line, struct err *err)
+              struct setup_closing *closing, struct err *err)
 {
     CLEANUP(setup_task_fini)
-    struct setup_task task = {.options = options, .call = call, .choices = options->given};
+    struct setup_task task = {
+        .options = options, .call = call, .choices = options->given, .closing = closing};
 
     if (options->conflict)
         return err_set(err, EINVAL, "%s", options->conflict);
     if (options->checks_node)
         return setup_node_check(err);
     if (options->prepares_node)
-        return setup_node_prepare(options, call, err);
+        return setup_prepare_run(options, call, err);
     if (options->request != SETUP_REQUEST_RESET)
         setup_host_warn();
-    const int r =
-        run_first_step(&task, setup_step_choose(options->request, setup_state_read()), err);
-    *last_line = task.last_line;
-    return r;
+    return run_first_step(&task, setup_step_choose(options->request, setup_state_read()), err);
 }

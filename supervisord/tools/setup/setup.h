@@ -8,13 +8,13 @@
 
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/setup/options.h"
-#include "supervisord/tools/setup/terminal/last_line.h"
+#include "supervisord/tools/setup/report/closing.h"
 
 /*
  * Returns 0, or a negative errno with `err` set. Changes made before a failure have already been
- * printed. The caller zeroes `last_line`, and prints it after all other output.
+ * printed. The caller zeroes `closing`, and prints it after all other output.
  */
 int setup_run(const struct setup_options *options, struct admin_call *call,
-              struct setup_last_line *last_line, struct err *err);
+              struct setup_closing *closing, struct err *err);
 
 #endif

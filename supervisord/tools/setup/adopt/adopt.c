@@ -351,7 +351,7 @@ static int check_same_answers(const struct setup_task *task,
 static int correct_phase(const struct setup_task *task, struct setup_adopt_record *record,
                          struct err *err)
 {
-    const bool is_marked = task->machine.registry.adoption.node[0] != '\0';
+    const bool is_marked = setup_machine_has_state(&task->machine, CLI_STATE_ADOPTION);
 
     /* A rollback of the last change brings the mark back, but clients may have pushed. */
     if (is_marked && record->phase == SETUP_ADOPT_PHASE_FINISHED)

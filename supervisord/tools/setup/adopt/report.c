@@ -120,11 +120,11 @@ static void print_other_names(const struct setup_adoption *adoption, FILE *out)
             fprintf(out, "  nginx also serves the name %s; point it at the VIP too.\n", *name);
 }
 
-static void print_address(const struct setup_plan *plan, FILE *out)
+static void print_address(const struct setup_facts *facts, FILE *out)
 {
-    const struct setup_adopt_access *access = &plan->choices->adoption->access;
-    const struct setup_source *source = &plan->choices->adoption->source;
-    const char *vip = plan->choices->answers.virtual_address;
+    const struct setup_adopt_access *access = &facts->choices->adoption->access;
+    const struct setup_source *source = &facts->choices->adoption->source;
+    const char *vip = facts->choices->answers.virtual_address;
     const bool uses_tls = access->certificate_path[0] != '\0';
     const char *scheme = uses_tls ? "https" : "http";
     const uint16_t port = access->port == (uses_tls ? 443 : 80) ? 0 : access->port;
@@ -140,7 +140,7 @@ static void print_address(const struct setup_plan *plan, FILE *out)
     else
         fprintf(out, "  They get failover only at the new address %s://%s.\n", scheme,
                 url_format_authority(vip, port).text);
-    print_other_names(plan->choices->adoption, out);
+    print_other_names(facts->choices->adoption, out);
     if (source->process && source->own_port != 0 && source->own_port != access->port)
         fprintf(out, "  A program that connects to the registry's own port %u must use port %u.\n",
                 source->own_port, access->port);
@@ -150,11 +150,11 @@ static void print_address(const struct setup_plan *plan, FILE *out)
                 source->client_host);
 }
 
-static void print_login(const struct setup_plan *plan, FILE *out)
+static void print_login(const struct setup_facts *facts, FILE *out)
 {
-    const struct setup_adopt_access *access = &plan->choices->adoption->access;
+    const struct setup_adopt_access *access = &facts->choices->adoption->access;
 
-    if (plan->choices->adoption->record.proxy.url[0] != '\0' && !access->users.has_token_server &&
+    if (facts->choices->adoption->record.proxy.url[0] != '\0' && !access->users.has_token_server &&
         access->users.list.count == 0)
         fputs("  The cluster has no login of its own.\n", out);
     else if (access->users.has_token_server)
@@ -171,16 +171,16 @@ static void print_login(const struct setup_plan *plan, FILE *out)
               out);
     else if (access->users.uses_roles)
         fprintf(out, "  They must also reach TCP port %u, where they log in.\n",
-                plan->registry.issuer_port);
+                facts->registry.issuer_port);
 }
 
-static void print_differences(const struct setup_plan *plan, FILE *out)
+static void print_differences(const struct setup_facts *facts, FILE *out)
 {
-    const struct setup_adoption *adoption = plan->choices->adoption;
+    const struct setup_adoption *adoption = facts->choices->adoption;
     const struct setup_source *source = &adoption->source;
 
     if (source->storage.config.major_version == 3 &&
-        registry_binary_detect_major_version(plan->settings->registries[0].params.argv) == 2)
+        registry_binary_detect_major_version(facts->settings->registries[0].params.argv) == 2)
         fputs("  The old registry is Distribution 3, but the nodes run version 2.\n", out);
     if (adoption->record.stays_readonly)
         fputs(
@@ -222,15 +222,15 @@ static void print_renewal(const struct setup_adopt_access *access, FILE *out)
     fputs("After you have changed DNS, run `reghactl certificate renew --rehearse`.\n", out);
 }
 
-void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
+void setup_adopt_report_plan(const struct setup_facts *facts, FILE *out)
 {
-    const struct setup_adoption *adoption = plan->choices->adoption;
+    const struct setup_adoption *adoption = facts->choices->adoption;
 
-    if (strcmp(plan->machine->registry_path, SETUP_CONFIG_REGISTRY_PATH) != 0)
+    if (strcmp(facts->machine->registry_path, SETUP_CONFIG_REGISTRY_PATH) != 0)
         fprintf(out,
                 "  write the cluster's config.yml to %s, and leave " SETUP_CONFIG_REGISTRY_DIR
                 " alone\n",
-                plan->machine->registry_path);
+                facts->machine->registry_path);
     fputs("  join the other nodes, and import the images while the old registry serves\n"
           "\nThe cutover needs another confirmation. ",
           out);
@@ -239,7 +239,7 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
     if (adoption->record.proxy.url[0] != '\0')
         print_kept_proxy(adoption, out);
     else
-        print_address(plan, out);
+        print_address(facts, out);
     print_networks(&adoption->record, out);
     if (!adoption->source.process && !adoption->record.networks.is_set)
         fputs(
@@ -249,9 +249,9 @@ void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out)
     setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_RULE, "  These rules end:", out);
     setup_adopt_rules_print(&adoption->source.losses, SETUP_LOSS_FEATURE,
                             "  These parts of the proxy end:", out);
-    print_login(plan, out);
-    print_differences(plan, out);
-    print_renewal(&plan->choices->adoption->access, out);
+    print_login(facts, out);
+    print_differences(facts, out);
+    print_renewal(&facts->choices->adoption->access, out);
 }
 
 void setup_adopt_report_cutover(const struct setup_adopt_record *record)

@@ -4,10 +4,10 @@
 #define SUPERVISORD_SETUP_ADOPT_REPORT_H
 
 #include "supervisord/tools/setup/adopt/adoption.h"
-#include "supervisord/tools/setup/plan.h"
+#include "supervisord/tools/setup/facts/facts.h"
 
 /* Continues the plan of the new cluster. */
-void setup_adopt_report_plan(const struct setup_plan *plan, FILE *out);
+void setup_adopt_report_plan(const struct setup_facts *facts, FILE *out);
 
 void setup_adopt_report_cutover(const struct setup_adopt_record *record);
 void setup_adopt_report_way_back(const struct setup_adopt_record *record);

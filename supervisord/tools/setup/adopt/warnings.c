@@ -31,28 +31,29 @@ static const char *test_endpoint(const char *host, uint16_t port, size_t node_co
     return problem;
 }
 
-static void warn_about_endpoint(const struct setup_plan *plan,
+static void warn_about_endpoint(const struct setup_facts *facts,
                                 const struct registry_endpoint *endpoint)
 {
     const uint16_t port = endpoint->port != 0 ? endpoint->port : endpoint->default_port;
-    const char *problem = test_endpoint(endpoint->host, port, plan->settings->node_count);
+    const char *problem = test_endpoint(endpoint->host, port, facts->settings->node_count);
 
     if (problem)
         fprintf(
             stderr,
             "Warning: the notification endpoint %s %s.\n"
             "Before the cutover, put a URL that every node reaches into %s, and run `reghactl apply`.\n",
-            url_format_authority(endpoint->host, port).text, problem, plan->machine->registry_path);
+            url_format_authority(endpoint->host, port).text, problem,
+            facts->machine->registry_path);
 }
 
 /* That port has no login, and is often private to a container, so the cluster does not inherit it. */
-static void warn_about_debug_server(const struct setup_plan *plan, const char *address)
+static void warn_about_debug_server(const struct setup_facts *facts, const char *address)
 {
     fprintf(
         stderr,
         "Warning: the old registry's debug and Prometheus port (%s) ends at the cutover.\n"
         "regha has its own metrics; see regha-metrics(7). To keep the port, copy http.debug to %s.\n",
-        address, plan->machine->registry_path);
+        address, facts->machine->registry_path);
 }
 
 static bool warn_about_link(void *owner, const char *engine, struct setup_inspect *container)
@@ -74,17 +75,17 @@ void setup_adopt_warnings_print_links(struct setup_adopt_record *record)
         setup_containers_for_each(warn_about_link, record);
 }
 
-void setup_adopt_warnings_print(const struct setup_plan *plan)
+void setup_adopt_warnings_print(const struct setup_facts *facts)
 {
-    const struct registry_config_info *old = &plan->choices->adoption->source.config.info;
+    const struct registry_config_info *old = &facts->choices->adoption->source.config.info;
 
     for (size_t i = 0; i < old->endpoint_count; i++)
         if (old->endpoints[i].kind == REGISTRY_ENDPOINT_NOTIFICATION)
-            warn_about_endpoint(plan, &old->endpoints[i]);
-    setup_adopt_warnings_print_links(&plan->choices->adoption->record);
+            warn_about_endpoint(facts, &old->endpoints[i]);
+    setup_adopt_warnings_print_links(&facts->choices->adoption->record);
     if (old->debug_port != 0)
-        warn_about_debug_server(plan, old->debug_address);
-    REQUIREMENTS_FOR_EACH (item, &plan->needs.list)
+        warn_about_debug_server(facts, old->debug_address);
+    REQUIREMENTS_FOR_EACH (item, &facts->needs.list)
         if (item->kind == REQUIREMENT_PORT && setup_gap_warn(item))
             fputs(
                 "Do that after the cutover. Your own `certbot renew` does not renew the cluster's certificate.\n",

@@ -4,10 +4,10 @@
 #define SUPERVISORD_SETUP_ADOPT_WARNINGS_H
 
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/plan.h"
+#include "supervisord/tools/setup/facts/facts.h"
 
 /* Connects to each notification endpoint, but sends nothing. */
-void setup_adopt_warnings_print(const struct setup_plan *plan);
+void setup_adopt_warnings_print(const struct setup_facts *facts);
 
 /* A part of the above. It stays true after the cutover, until the operator acts. */
 void setup_adopt_warnings_print_links(struct setup_adopt_record *record);

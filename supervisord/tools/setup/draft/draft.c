@@ -11,6 +11,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/shared/former_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
+#include "supervisord/tools/setup/actions/actions.h"
 #include "supervisord/tools/setup/check.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/draft/validate.h"
@@ -18,23 +19,8 @@
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/questions.h"
 #include "supervisord/tools/setup/reset/contents.h"
-#include "supervisord/tools/setup/reset/reset.h"
 #include "supervisord/tools/setup/terminal/interrupt.h"
 #include "supervisord/tools/setup/terminal/outline.h"
-
-int setup_draft_begin(const struct setup_machine *machine, enum setup_step step,
-                      const struct setup_choices *choices, struct err *err)
-{
-    if (machine->settings && !machine->join)
-        return 0;
-    /* The answers could not reproduce the operator's own config.yml, and a reset needs systemd. */
-    if (!machine->join && choices->enables[SETUP_FEATURE_SHARED_CONFIG] &&
-        machine->needs_new_registry_config && !setup_step_is_takeover(step) && !choices->adoption &&
-        setup_command_has_systemd())
-        return setup_record_save(choices, err);
-    setup_record_remove();
-    return 0;
-}
 
 static bool has_no_images(struct err *reason)
 {
@@ -187,13 +173,14 @@ static int offer_questions(struct correction *correction, struct err *err)
     return setup_record_apply(record, &correction->new, err);
 }
 
-static void print_correction(const struct correction *correction, const struct setup_reset *reset)
+static void print_correction(const struct correction *correction, const struct setup_plan *plan,
+                             const struct setup_reset *reset)
 {
     const struct setup_answers *old = &correction->old.answers;
 
     printf("\nThe cluster is unfinished and has no images, so setup %s start it over:\n",
            correction->options->dry_run ? "would" : "will");
-    setup_reset_print_plan(reset, stdout);
+    setup_actions_print_undo(plan, reset);
     setup_outline_print(&correction->new, stdout);
     puts("The password, the CA and any recovery key will be new.\n"
          "Nodes that have joined run the old cluster until they get the new join line too.");
@@ -202,11 +189,11 @@ static void print_correction(const struct correction *correction, const struct s
             printf("If %s has joined, run `reghactl reset` there.\n", old->nodes[i].address);
 }
 
-static int replace_files(struct correction *correction, const struct setup_reset *reset,
-                         struct err *err)
+static int replace_files(struct correction *correction, const struct setup_plan *plan,
+                         const struct setup_reset *reset, struct err *err)
 {
     SETUP_INTERRUPT_BLOCK_IN_SCOPE();
-    int r = setup_reset_move(reset, err);
+    int r = setup_actions_undo_files(plan, reset, err);
 
     if (r < 0)
         return r;
@@ -219,7 +206,7 @@ static int replace_files(struct correction *correction, const struct setup_reset
 
 static int start_over(struct correction *correction, struct err *err)
 {
-    CLEANUP(setup_reset_fini) struct setup_reset reset = {.settings = NULL};
+    CLEANUP(setup_reset_fini) struct setup_reset reset = {.is_correction = true};
     const struct setup_options *options = correction->options;
     int r = setup_validate_correction(correction->machine, &correction->old.answers,
                                       &correction->new, err);
@@ -228,20 +215,21 @@ static int start_over(struct correction *correction, struct err *err)
         r = setup_reset_inspect(&reset, err);
     if (r < 0)
         return r;
-    print_correction(correction, &reset);
+    const struct setup_plan plan = setup_plan_make_reset(&reset);
+    print_correction(correction, &plan, &reset);
     if (options->dry_run)
         return SETUP_STEP_RECREATE_DRAFT;
-    if (!options->assume_yes && !setup_prompt_confirm("\nMake these changes?", false))
-        return err_set(err, ECANCELED, "nothing was changed");
+    r = setup_prompt_confirm_plan(options, "\nMake these changes?", err);
     /* A node can join, or a client can push, while the operator answers. */
-    r = check_still_draft(correction->machine, err);
     if (r == 0)
-        r = setup_reset_stop(&reset, err);
+        r = check_still_draft(correction->machine, err);
+    if (r == 0)
+        r = setup_actions_undo_services(&plan, &reset, err);
     /* The stop lets a running upload finish. */
     if (r == 0 && check_still_draft(correction->machine, err) < 0)
         return err_set(err, EPERM, "%s; run `reghactl setup` to start regha again", err->text);
     if (r == 0)
-        r = replace_files(correction, &reset, err);
+        r = replace_files(correction, &plan, &reset, err);
     return r < 0 ? r : SETUP_STEP_RECREATE_DRAFT;
 }
 
@@ -295,7 +283,7 @@ static bool has_node(const struct settings *settings, const struct address *addr
 int setup_draft_leave(const struct admin_join *join, const struct setup_options *options,
                       struct err *err)
 {
-    CLEANUP(setup_reset_fini) struct setup_reset reset = {.settings = NULL};
+    CLEANUP(setup_reset_fini) struct setup_reset reset = {.is_correction = true};
     struct err reason;
 
     if (join->token_server.family == 0 || !admin_shared_is_enabled() ||
@@ -312,11 +300,12 @@ int setup_draft_leave(const struct admin_join *join, const struct setup_options 
     }
     printf("This node's cluster has no images and was started over, so setup %s first:\n",
            options->dry_run ? "would" : "will");
-    setup_reset_print_plan(&reset, stdout);
+    const struct setup_plan plan = setup_plan_make_reset(&reset);
+    setup_actions_print_undo(&plan, &reset);
     if (options->dry_run)
         return SETUP_DRAFT_RESET;
-    r = setup_reset_stop(&reset, err);
+    r = setup_actions_undo_services(&plan, &reset, err);
     if (r == 0)
-        r = setup_reset_move(&reset, err);
+        r = setup_actions_undo_files(&plan, &reset, err);
     return r < 0 ? r : SETUP_DRAFT_RESET;
 }

@@ -13,10 +13,6 @@
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/options.h"
 
-/* Call before setup changes the machine. Saves the answers if they found a draft. */
-int setup_draft_begin(const struct setup_machine *machine, enum setup_step step,
-                      const struct setup_choices *choices, struct err *err);
-
 /*
  * Completes `choices` from the draft's `*record`, which may be replaced and must outlive them. Resets
  * this node if an answer differs. Returns the enum setup_step that follows, or a negative errno.

@@ -12,6 +12,7 @@
 #include "supervisord/settings/model/store.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/system/aside.h"
 
 /* For a store, or a validated directory, and one name below it. */
 #define PATH_BYTES (SETTINGS_STORE_DIRECTORY_BYTES + sizeof("/" SETUP_GARAGE_METADATA_NAME))
@@ -153,4 +154,16 @@ int setup_garage_metadata_update_drop_in(const char *store, const char *director
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, text, strlen(text));
     return r < 0 ? err_set(err, -r, "cannot write %s: %s", params.path, strerror(-r)) : 0;
+}
+
+int setup_garage_metadata_move_aside(const char *store, const char *target, struct err *err)
+{
+    char directory[PATH_MAX], link_path[PATH_BYTES];
+
+    if (!setup_garage_metadata_find(store, directory))
+        return 0;
+    const int r = setup_aside_rename(directory, SETUP_GARAGE_METADATA_NAME, target, err);
+    if (r == 0 && unlink(format_path(store, link_path)) < 0)
+        return err_set_from_errno(err, "cannot remove the link %s", link_path);
+    return r;
 }

@@ -41,4 +41,7 @@ int setup_garage_metadata_create(const char *store, const char *directory, struc
 /* Writes or removes the drop-in. The caller reloads systemd. */
 int setup_garage_metadata_update_drop_in(const char *store, const char *directory, struct err *err);
 
+/* Moves separate metadata to `target`, and removes the link, which the next cluster would follow. */
+int setup_garage_metadata_move_aside(const char *store, const char *target, struct err *err);
+
 #endif

@@ -330,22 +330,6 @@ void setup_garage_server_print_metadata_plan(const struct setup_garage_server *s
         fprintf(out, "  keep Garage's metadata in %s\n", server->metadata_directory);
 }
 
-void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out)
-{
-    if (server->creates_directories)
-        fprintf(out,
-                "  store this node's copy of the images in %s, as the user " MANAGED_STORE_USER
-                "\n",
-                admin_garage_files_get_directory(server->settings));
-    setup_garage_server_print_metadata_plan(server, out);
-    if (server->writes_config)
-        fputs("  write " GARAGE_TOML_PATH "\n", out);
-    if (server->writes_unit)
-        fprintf(out, "  write " SETUP_GARAGE_UNIT_PATH ", which runs %s\n", server->program);
-    if (server->starts)
-        fputs("  enable and (re)start " MANAGED_STORE_UNIT "\n", out);
-}
-
 /* Installation. */
 
 static int write_file(const char *path, const char *text, mode_t mode, struct err *err)

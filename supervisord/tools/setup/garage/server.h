@@ -34,8 +34,6 @@ struct setup_garage_server {
 int setup_garage_server_inspect(struct setup_garage_server *server,
                                 const struct admin_snapshot *files, struct err *err);
 
-void setup_garage_server_print_plan(const struct setup_garage_server *server, FILE *out);
-
 /* The part of the plan that names a new, separate metadata directory. `server` may be all zero. */
 void setup_garage_server_print_metadata_plan(const struct setup_garage_server *server, FILE *out);
 

@@ -12,10 +12,10 @@
 #include "base/net/url.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
-#include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/prompt.h"
 
 #define DEFAULT_DIRECTORY       "/var/lib/garage"
@@ -281,107 +281,4 @@ int setup_garage_store_choose(const struct setup_machine *machine, enum setup_st
         snprintf(directory, sizeof(choices->store_directory), "%s", configured);
     const int r = create(machine, choices, err);
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
-}
-
-bool setup_garage_store_needs_layout(const struct setup_garage_server *server)
-{
-    const struct admin_layout_record *record = &server->files.record;
-    struct admin_layout_status status;
-    struct err ignored_err;
-
-    if (record->version == 0 || record->is_pending || record->is_recovery ||
-        admin_api_get_status(&server->files.api, NULL, &status, &ignored_err) < 0)
-        return true;
-    for (size_t i = 0; i < status.server_count; i++)
-        if (strcmp(status.servers[i].role.id, status.own_id) == 0)
-            return status.servers[i].role.node[0] == '\0';
-    return true;
-}
-
-static int save_record(struct admin_change *change, const struct admin_layout_record *record,
-                       struct err *err)
-{
-    if (!change->is_shared)
-        return admin_garage_files_write_record(change, record, err);
-    const int r = admin_garage_files_put_record(change, record, err);
-    return r < 0 ? r : admin_change_commit(change, err);
-}
-
-/*
- * Reads the files again, because a preview has other secrets. With a `status`, this node is about to
- * found the cluster, whose files may come from a backup of servers that no longer exist.
- */
-static int load_files(struct setup_garage_server *server, const struct admin_layout_status *status,
-                      struct err *err)
-{
-    struct admin_call call = {.is_brief = true, .is_dry_run = !status, .out = stdout};
-    struct admin_layout_record *record = &server->files.record;
-    struct admin_change *change;
-    int r = admin_change_begin(&call, &change, err);
-
-    if (r < 0)
-        return r;
-    admin_garage_files_load(change);
-    r = admin_garage_files_read(&change->files, &server->files, err);
-    if (r == 0 && status && status->version == 0) {
-        *record =
-            (struct admin_layout_record){.needs_bucket = !server->is_for_move, .role_count = 1};
-        snprintf(record->roles[0].node, sizeof(record->roles[0].node), "%s",
-                 settings_get_local_node_name(server->settings));
-        memcpy(record->roles[0].id, status->own_id, sizeof(status->own_id));
-        r = save_record(change, record, err);
-    }
-    admin_change_free(change);
-    return r;
-}
-
-int setup_garage_store_start(struct setup_garage_server *server, struct err *err)
-{
-    struct admin_layout_status status;
-    int r = load_files(server, NULL, err);
-
-    if (r == 0)
-        r = setup_garage_server_install(server, &status, err);
-    if (r == 0 && (!admin_shared_is_enabled() ||
-                   (server->is_for_move && server->files.record.role_count == 0)))
-        r = load_files(server, &status, err);
-    return r < 0 ? r : setup_garage_server_save_peers(server, err);
-}
-
-static int finish_recovery(struct admin_call *call, struct err *err)
-{
-    struct admin_call brief_call = *call;
-
-    puts("Storage: recovered. Run `reghactl verify --deep` to find damaged images.");
-    brief_call.is_brief = true;
-    const int r = admin_key_resume(&brief_call, err);
-    if (r < 0)
-        return err_set(
-            err, -r,
-            "the lost nodes' keys stay valid until you run `reghactl key rotate --resume`: %s",
-            err->text);
-    return 0;
-}
-
-int setup_garage_store_join_layout(struct setup_garage_server *server, struct admin_call *call,
-                                   struct err *err)
-{
-    const bool is_recovery = server->files.record.is_recovery;
-    int r = admin_garage_update_run(call, NULL, err);
-
-    if (r < 0)
-        return err_set(err, -r,
-                       "the storage is unfinished: %s. To continue, run `reghactl setup --yes` on "
-                       "this node",
-                       err->text);
-    if (r == ADMIN_GARAGE_UPDATE_POSTPONED) {
-        printf("Storage: %s\n", err->text);
-        return r;
-    }
-    r = load_files(server, NULL, err);
-    if (r == 0)
-        r = setup_garage_server_save_peers(server, err);
-    if (r == 0 && is_recovery)
-        r = finish_recovery(call, err);
-    return r < 0 ? r : ADMIN_GARAGE_UPDATE_DONE;
 }

@@ -105,8 +105,5 @@ int setup_destination_confirm(const struct setup_options *options, const struct 
     for (size_t i = creates_garage ? 1 : 0; i < saved->settings->registry_count; i++)
         if (!settings_cache_is_managed(&saved->settings->registries[i].cache))
             has_images |= describe_storage(given, saved, i);
-    if (has_images && !options->assume_yes && !options->dry_run &&
-        !setup_prompt_confirm("Use this storage anyway?", false))
-        return err_set(err, ECANCELED, "nothing was changed");
-    return 0;
+    return has_images ? setup_prompt_confirm_plan(options, "Use this storage anyway?", err) : 0;
 }

@@ -10,6 +10,7 @@
 #include "supervisord/distribution/registry_version.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/requirements/placement.h"
+#include "supervisord/tools/setup/system/port_limit.h"
 
 #define SYSTEMD_PATH_PATTERN "{/usr/local/sbin,/usr/local/bin,/usr/sbin,/usr/bin,/snap/bin}/"
 /* Where the system's packages, pip and snap install a plugin. */
@@ -116,6 +117,14 @@ static bool find_port_gap(const struct requirement *item, struct peer_status_gap
     return true;
 }
 
+/* A registry that listens anyway has a capability from the operator. */
+static bool find_port_limit_gap(const struct requirement *item, struct peer_status_gap *gap)
+{
+    SET_TEXT(gap, SETUP_PORT_LIMIT_SYSCTL " keeps %s from port %u", item->purpose, item->port);
+    SET_REMEDY(gap, "run reghactl setup --prepare");
+    return item->port < setup_port_limit_read() && !port_owner_exists("", item->port);
+}
+
 static bool find_mount_gap(const struct requirement *item, enum setup_placement placement,
                            struct peer_status_gap *gap)
 {
@@ -149,6 +158,8 @@ bool setup_gap_find(const struct requirement *item, struct peer_status_gap *ret_
         return find_port_gap(item, ret_gap);
     case REQUIREMENT_MOUNT:
         return find_mount_gap(item, setup_placement_inspect(item->name), ret_gap);
+    case REQUIREMENT_PORT_LIMIT:
+        return find_port_limit_gap(item, ret_gap);
     case REQUIREMENT_VIP:
         break;
     }

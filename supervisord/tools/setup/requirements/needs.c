@@ -7,14 +7,11 @@
 
 #include "base/file.h"
 #include "base/strbuf.h"
-#include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
-#include "supervisord/tools/admin/garage/files.h"
-#include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/garage/metadata.h"
-#include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/requirements/gap.h"
 #include "supervisord/tools/setup/system/package.h"
+#include "supervisord/tools/setup/system/port_limit.h"
 #include "supervisord/tools/setup/system/ports.h"
 
 #define UNIT_BYTES 8192
@@ -47,23 +44,6 @@ static void read_garage_unit(struct parsed_files *parsed, struct requirements_in
     input->metadata_directory = metadata ? dirname(metadata) : NULL;
     input->garage_program =
         read_unit_path(SETUP_GARAGE_UNIT_PATH, "\nExecStart=", parsed->garage_program);
-}
-
-/* An existing server keeps its directory, whatever the cluster's default has become. */
-static const char *find_metadata_directory(const struct setup_needs *needs, const char *store,
-                                           const struct admin_snapshot *files, char path[PATH_MAX])
-{
-    const struct admin_file *file = admin_snapshot_find(files, MANAGED_STORE_METADATA_DIRECTORY);
-    const char *line = file ? file->data : "";
-    char cluster_default[PATH_MAX];
-    const struct setup_garage_metadata_wishes wishes = {
-        .requested = needs->requested_metadata_directory ? needs->requested_metadata_directory : "",
-        .cluster_default = cluster_default};
-    struct err ignored_err;
-
-    snprintf(cluster_default, sizeof(cluster_default), "%.*s", (int)strcspn(line, "\n"), line);
-    return store && setup_garage_metadata_choose(store, &wishes, path, &ignored_err) == 0 ? path
-                                                                                          : NULL;
 }
 
 static int parse_registries(const struct admin_snapshot *files, struct parsed_files *parsed,
@@ -102,91 +82,33 @@ int setup_needs_derive(struct setup_needs *needs, const struct settings *setting
         input.image_directory = parsed->storage.directory;
     if (needs->is_installed)
         read_garage_unit(parsed, &input);
-    else
-        input.metadata_directory = find_metadata_directory(
-            needs, admin_garage_files_get_directory(settings), files, parsed->metadata_directory);
+    else if (needs->garage)
+        input.metadata_directory = needs->garage->metadata_directory;
     requirements_derive(&input, &needs->list);
     explicit_bzero(&parsed->storage, sizeof(parsed->storage));
     free(parsed);
     return r;
 }
 
-int setup_needs_plan(struct setup_needs *needs, bool is_lenient, struct err *err)
+int setup_needs_find_unmet(struct setup_needs *needs, bool is_lenient, struct err *err)
 {
     struct peer_status_gap gap;
 
-    needs->action_count = 0;
     REQUIREMENTS_FOR_EACH (item, &needs->list) {
-        const bool is_package = item->package[0] != '\0';
-
-        if ((is_package || item->kind == REQUIREMENT_UNIT) && setup_gap_find(item, &gap) &&
-            (!is_package || setup_package_can_install()))
-            needs->actions[needs->action_count++] = item;
+        if (item->package[0] != '\0' && setup_gap_find(item, &gap) && setup_package_can_install())
+            needs->packages[needs->package_count++] = item;
+        if (item->kind == REQUIREMENT_UNIT && setup_gap_find(item, &gap))
+            needs->units[needs->unit_count++] = item;
+        /* Before the installation, the program on that port can be an old registry. */
+        if (item->kind == REQUIREMENT_PORT_LIMIT &&
+            (needs->is_installed ? setup_gap_find(item, &gap)
+                                 : item->port < setup_port_limit_read()))
+            needs->privileged_port = item->port;
     }
     if (is_lenient)
         return 0;
     REQUIREMENTS_FOR_EACH (item, &needs->list)
         if (strcmp(item->name, REQUIREMENTS_NGINX_PATH) == 0 && !setup_package_can_install())
             return setup_ports_check_nginx(err);
-    return 0;
-}
-
-void setup_needs_print_packages(const struct setup_needs *needs, FILE *out)
-{
-    for (size_t i = 0; i < needs->action_count; i++) {
-        const struct requirement *item = needs->actions[i];
-
-        if (item->kind != REQUIREMENT_UNIT)
-            fprintf(out, "  install the package %s, for %s\n", item->package, item->purpose);
-    }
-}
-
-void setup_needs_print_units(const struct setup_needs *needs, FILE *out)
-{
-    for (size_t i = 0; i < needs->action_count; i++) {
-        const struct requirement *item = needs->actions[i];
-
-        if (item->kind == REQUIREMENT_UNIT)
-            fprintf(out, "  systemctl enable --now %s, %s\n", item->name, item->purpose);
-    }
-}
-
-static int install_package(const struct requirement *item, struct err *err)
-{
-    setup_package_install(item->package);
-    if (strcmp(item->name, REQUIREMENTS_NGINX_PATH) != 0)
-        return 0;
-    const int r = setup_ports_check_nginx(err);
-    /* The package's own service would occupy port 80, which certbot needs. */
-    return r < 0 ? r : setup_command_run(err, "systemctl --quiet disable --now nginx.service");
-}
-
-int setup_needs_install_packages(const struct setup_needs *needs, struct err *err)
-{
-    int r = 0;
-
-    for (size_t i = 0; r == 0 && i < needs->action_count; i++)
-        if (needs->actions[i]->kind != REQUIREMENT_UNIT)
-            r = install_package(needs->actions[i], err);
-    return r;
-}
-
-int setup_needs_enable_units(const struct setup_needs *needs, bool should_wait, struct err *err)
-{
-    for (size_t i = 0; i < needs->action_count; i++) {
-        const struct requirement *item = needs->actions[i];
-        const bool is_proxy = item->unit == REQUIREMENT_UNIT_PROXY;
-
-        if (item->kind != REQUIREMENT_UNIT)
-            continue;
-        /* systemd repeats the proxy's start until a joining node has the shared configuration. */
-        const int r = setup_command_run(err, "systemctl --quiet enable --now %s%s",
-                                        is_proxy && !should_wait ? "--no-block " : "", item->name);
-        if (r < 0 && is_proxy)
-            return r;
-        if (r < 0)
-            fprintf(stderr, "Warning: cannot enable %s, %s: %s\n", item->name, item->purpose,
-                    err->text);
-    }
     return 0;
 }

@@ -15,45 +15,30 @@
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
-#include "supervisord/tools/admin/shared/state.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/requirements/gap.h"
-#include "supervisord/tools/setup/requirements/needs.h"
 #include "supervisord/tools/setup/system/firewall_record.h"
-#include "supervisord/tools/setup/system/ports.h"
 
 /* For this long after a change, a removed node can still learn of its removal. */
 #define REMOVAL_DELAY_NS (30 * NS_PER_S)
 
-struct node {
-    struct admin_state *state;
-    struct setup_needs needs;
-    struct setup_firewall firewall;
-};
-
-static void free_node(struct node *node)
+int setup_node_load(struct admin_state **ret_state, struct setup_facts *facts, struct err *err)
 {
-    admin_state_free(&node->state);
-}
-
-static int load_node(struct node *node, struct err *err)
-{
-    int r = admin_state_load(stderr, &node->state, err);
+    int r = admin_state_load(stderr, ret_state, err);
 
     if (r < 0)
         return r;
-    const struct settings *settings = node->state->settings;
+    const struct settings *settings = facts->settings = (*ret_state)->settings;
     if (!settings)
         return err_set(
             err, ENOENT,
             "this machine has no valid shared configuration; run reghactl setup or reghactl join");
-    node->needs.is_installed = true;
-    r = setup_needs_derive(&node->needs, settings,
-                           admin_generation_get_active(&node->state->generation), err);
+    facts->needs.is_installed = true;
+    r = setup_needs_derive(&facts->needs, settings,
+                           admin_generation_get_active(&(*ret_state)->generation), err);
     if (r == 0)
-        setup_firewall_record_inspect(settings, &node->needs.list, SETUP_FIREWALL_UNSEEN,
-                                      &node->firewall);
+        setup_firewall_record_inspect(settings, &facts->needs.list, SETUP_FIREWALL_UNSEEN,
+                                      &facts->firewall);
     return r;
 }
 
@@ -94,20 +79,20 @@ static bool is_login_closed(const struct setup_firewall *firewall)
     return is_closed;
 }
 
-static void update_firewall(struct node *node, struct peer_status_requirements *report)
+static void update_firewall(struct setup_facts *facts, struct peer_status_requirements *report)
 {
     struct peer_status_gap gap = {.remedy = "add a rule, or run reghactl setup --open-firewall"};
     struct err err;
-    int r = setup_firewall_record_follow(&node->firewall, &err);
+    int r = setup_firewall_record_follow(&facts->firewall, &err);
 
     if (r == 0 && may_close_firewall())
-        r = setup_firewall_record_prune(&node->firewall, node->state->settings, &err);
+        r = setup_firewall_record_prune(&facts->firewall, facts->settings, &err);
     if (r == 0)
-        r = setup_firewall_record_check(&node->firewall, &err);
+        r = setup_firewall_record_check(&facts->firewall, &err);
     if (r == 0)
         return;
     strbuf_format_message(gap.text, sizeof(gap.text), "%s", err.text);
-    add_gap(report, &gap, is_login_closed(&node->firewall));
+    add_gap(report, &gap, is_login_closed(&facts->firewall));
 }
 
 static void note_possible_proxy(void *owner, const struct tcp_socket *socket)
@@ -198,20 +183,21 @@ static void report_failure(const struct err *err)
 
 static int check_once(struct err *err)
 {
-    CLEANUP(free_node) struct node node = {.state = NULL};
+    CLEANUP(admin_state_free) struct admin_state *state = NULL;
+    struct setup_facts facts = {.settings = NULL};
     struct peer_status_requirements report = {.gap_count = 0};
-    int r = load_node(&node, err);
+    int r = setup_node_load(&state, &facts, err);
 
     if (r < 0) {
         report_failure(err);
         return r;
     }
-    if (node.state->settings->self_index != SETTINGS_NO_NODE) {
-        update_firewall(&node, &report);
-        check_listen_addresses(node.state, &report);
-        check_old_registry(node.state, &report);
+    if (state->settings->self_index != SETTINGS_NO_NODE) {
+        update_firewall(&facts, &report);
+        check_listen_addresses(state, &report);
+        check_old_registry(state, &report);
         /* These come last, because the report has room for only a few gaps. */
-        setup_gap_find_all(&node.needs.list, &report);
+        setup_gap_find_all(&facts.needs.list, &report);
     }
     r = requirements_report_save(&report);
     return r < 0 ? err_set(err, -r, "cannot write " REQUIREMENTS_REPORT_PATH ": %s", strerror(-r))
@@ -239,67 +225,4 @@ void setup_node_refresh_report(void)
 
     if (access(REQUIREMENTS_REPORT_PATH, F_OK) == 0)
         (void)check_once(&ignored_err);
-}
-
-static int confirm_and_apply(struct node *node, const struct setup_options *options,
-                             struct admin_call *call, struct err *err)
-{
-    const bool opens_firewall = options->opens_firewall && node->firewall.missing_count > 0;
-
-    if (node->needs.action_count == 0 && !opens_firewall)
-        return 0;
-    printf("Setup %s:\n", options->dry_run ? "would" : "will");
-    setup_needs_print_packages(&node->needs, stdout);
-    setup_needs_print_units(&node->needs, stdout);
-    if (opens_firewall) {
-        printf("  add rules to %s:\n", node->firewall.name);
-        setup_firewall_print(&node->firewall, "", stdout);
-    }
-    if (!options->dry_run && !options->assume_yes &&
-        !setup_prompt_confirm("\nMake these changes?", false))
-        return err_set(err, ECANCELED, "nothing was changed");
-    call->is_changed = true;
-    if (options->dry_run)
-        return 0;
-    int r = setup_needs_install_packages(&node->needs, err);
-    if (r == 0 && opens_firewall)
-        r = setup_firewall_record_open(&node->firewall, err);
-    return r < 0 ? r : setup_needs_enable_units(&node->needs, true, err);
-}
-
-static int report_result(const struct node *node, struct err *err)
-{
-    bool has_gap = setup_firewall_record_check(&node->firewall, err) < 0;
-
-    REQUIREMENTS_FOR_EACH (item, &node->needs.list)
-        has_gap |= setup_gap_warn(item);
-    setup_firewall_warn(&node->firewall, "");
-    if (has_gap)
-        return err_set(err, EPERM, "this node does not meet the requirements above");
-    if (node->firewall.missing_count + node->firewall.closed_count > 0)
-        puts("Check this node's firewall, which setup does not manage. The rest is prepared.");
-    else
-        puts("This node is prepared.");
-    return 0;
-}
-
-int setup_node_prepare(const struct setup_options *options, struct admin_call *call,
-                       struct err *err)
-{
-    CLEANUP(free_node)
-    struct node node = {.needs.expects_node_proxy = options->given.uses_node_proxy};
-    int r = load_node(&node, err);
-
-    if (r == 0)
-        r = setup_ports_check_node_proxy(&node.needs.list, err);
-    if (r == 0)
-        r = setup_needs_plan(&node.needs, false, err);
-    if (r == 0)
-        r = confirm_and_apply(&node, options, call, err);
-    if (r < 0 || options->dry_run)
-        return r;
-    r = options->opens_firewall ? setup_firewall_record_open(&node.firewall, err)
-                                : setup_firewall_record_follow(&node.firewall, err);
-    setup_node_refresh_report();
-    return r < 0 ? r : report_result(&node, err);
 }

@@ -14,14 +14,12 @@
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/garage/api.h"
+#include "supervisord/tools/setup/actions/actions.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
 #include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/reset/contents.h"
-#include "supervisord/tools/setup/reset/reset.h"
-#include "supervisord/tools/setup/system/firewall_record.h"
 
 static bool is_member(const struct settings *settings)
 {
@@ -137,29 +135,28 @@ static int check_not_needed(const struct setup_reset *reset, struct err *err)
     return r;
 }
 
-static int confirm(const struct setup_reset *reset, const struct setup_options *options,
-                   struct err *err)
+static int confirm(const struct setup_plan *plan, const struct setup_reset *reset, struct err *err)
 {
-    puts(options->dry_run ? "Reset would:" : "Reset will:");
-    setup_reset_print_plan(reset, stdout);
-    setup_firewall_record_print_removal(stdout);
-    if (reset->garage_directory[0] != '\0' && !setup_adopt_cutover_can_undo())
+    puts(reset->options->dry_run ? "Reset would:" : "Reset will:");
+    setup_actions_print_undo(plan, reset);
+    if (reset->garage_directory[0] != '\0' && !reset->is_beside_old_registry)
         fputs(
             "Warning: a new setup does not serve the images in that data, which may be their only copy.\n",
             stderr);
     setup_adopt_report_reset();
-    if (options->dry_run || options->assume_yes ||
-        setup_prompt_confirm("\nReset this node?", false))
-        return 0;
-    return err_set(err, ECANCELED, "nothing was changed");
+    return setup_prompt_confirm_plan(
+        reset->options, reset->is_set_up ? "\nReset this node?" : "\nDelete them?", err);
 }
 
-static void report(const struct setup_reset *reset, bool is_beside_old_registry,
-                   struct admin_call *call)
+static void report(const struct setup_reset *reset, struct admin_call *call)
 {
+    puts("Reset leaves:");
+    setup_actions_print_remains(reset);
+    if (!reset->is_set_up)
+        return;
     puts(
         "This node is reset. Delete the moved files when you no longer need their keys and images.");
-    if (is_beside_old_registry)
+    if (reset->is_beside_old_registry)
         puts(
             "The old registry has all images. Next: run `reghactl reset --force` on the other nodes.");
     else if (reset->undoes_adoption)
@@ -178,54 +175,32 @@ static void report(const struct setup_reset *reset, bool is_beside_old_registry,
                                json_object_new_string(reset->metadata_target));
 }
 
-/* An earlier reset could not delete these rules. */
-static int remove_firewall_rules(const struct setup_options *options, struct admin_call *call,
-                                 struct err *err)
-{
-    puts(options->dry_run ? "Reset would:" : "Reset will:");
-    setup_firewall_record_print_removal(stdout);
-    if (!options->dry_run && !options->assume_yes && !setup_prompt_confirm("\nDelete them?", false))
-        return err_set(err, ECANCELED, "nothing was changed");
-    call->is_changed = true;
-    if (!options->dry_run)
-        setup_firewall_record_remove();
-    return 0;
-}
-
 int setup_reset_command_run(const struct setup_options *options, struct admin_call *call,
                             struct err *err)
 {
-    CLEANUP(setup_reset_fini) struct setup_reset reset = {.settings = NULL};
-    const bool is_beside_old_registry = setup_adopt_cutover_can_undo();
-    CLEANUP(cleanup_close)
-    const int lock_fd = is_beside_old_registry ? setup_adopt_record_lock(err) : -1;
-    int r = is_beside_old_registry && lock_fd < 0 ? lock_fd : setup_reset_inspect(&reset, err);
+    CLEANUP(setup_reset_fini) struct setup_reset reset = {.options = options};
+    const bool needs_lock = setup_adopt_cutover_can_undo();
+    CLEANUP(cleanup_close) const int lock_fd = needs_lock ? setup_adopt_record_lock(err) : -1;
+    int r = needs_lock && lock_fd < 0 ? lock_fd : setup_reset_inspect(&reset, err);
 
     if (r < 0)
         return r;
-    if (!reset.has_config && !setup_reset_has_orphaned_registry() &&
-        reset.garage_directory[0] == '\0' && access(PROCESS_DRAFT_PATH, F_OK) < 0 &&
-        access(SETUP_CONFIG_CLUSTER_KEY_PATH, F_OK) < 0) {
-        if (setup_firewall_record_exists())
-            return remove_firewall_rules(options, call, err);
+    const struct setup_plan plan = setup_plan_make_reset(&reset);
+    if (!plan.has_changes) {
         puts("Nothing to reset: this machine is not set up.");
         return 0;
     }
-    if (!options->forces_reset && !is_beside_old_registry)
+    if (!options->forces_reset && !reset.is_beside_old_registry)
         r = check_not_needed(&reset, err);
     if (r == 0)
-        r = confirm(&reset, options, err);
+        r = confirm(&plan, &reset, err);
     call->is_changed = r == 0;
     if (r < 0 || options->dry_run)
         return r;
-    r = setup_reset_stop(&reset, err);
+    r = setup_actions_undo_services(&plan, &reset, err);
     if (r == 0)
-        setup_firewall_record_remove();
-    if (r == 0 && is_beside_old_registry && setup_adopt_cutover_abandon(options, err) < 0)
-        fprintf(stderr, "Warning: %s.\n", err->text);
+        r = setup_actions_undo_files(&plan, &reset, err);
     if (r == 0)
-        r = setup_reset_move(&reset, err);
-    if (r == 0)
-        report(&reset, is_beside_old_registry, call);
+        report(&reset, call);
     return r;
 }

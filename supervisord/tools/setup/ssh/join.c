@@ -56,7 +56,7 @@ static bool offer_script(const struct setup_options *options, struct admin_invit
         printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
     }
     puts(".");
-    if (options->request != SETUP_REQUEST_ADOPT)
+    if (options->request == SETUP_REQUEST_TAKE_OVER)
         puts("First save any password or key above, because more output follows.");
     return setup_prompt_confirm("Do that now, with your ssh?", true);
 }

@@ -70,6 +70,11 @@ bool setup_step_is_move(enum setup_step step)
     return step == SETUP_STEP_MOVE || step == SETUP_STEP_MOVE_ADOPTED;
 }
 
+bool setup_step_has_ending(enum setup_step step)
+{
+    return !setup_step_is_move(step) && step != SETUP_STEP_FINISH_TAKEOVER;
+}
+
 bool setup_step_uses_draft(enum setup_step step)
 {
     return step == SETUP_STEP_FINISH_DRAFT || step == SETUP_STEP_RECREATE_DRAFT;

@@ -73,6 +73,9 @@ bool setup_step_is_takeover(enum setup_step step);
 
 bool setup_step_is_move(enum setup_step step);
 
+/* Whether the step waits for the registry, and prints what clients and the other nodes need. */
+bool setup_step_has_ending(enum setup_step step);
+
 /* Whether the choices come from a draft, so that the operator has already selected the features. */
 bool setup_step_uses_draft(enum setup_step step);
 

@@ -6,14 +6,15 @@
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/setup/machine.h"
 #include "supervisord/tools/setup/options.h"
-#include "supervisord/tools/setup/terminal/last_line.h"
+#include "supervisord/tools/setup/report/closing.h"
 
 struct setup_task {
     const struct setup_options *options;
     struct admin_call *call;
     struct setup_choices choices;
-    struct json_object *draft; /* The saved answers, into which `choices` may point; or NULL. */
-    struct setup_last_line last_line; /* Of the last step. */
+    struct json_object *draft;     /* The saved answers, into which `choices` may point; or NULL. */
+    struct setup_closing *closing; /* Unless NULL, receives the result of the last step. */
+    bool has_executed;             /* A plan was confirmed, and has begun. */
     bool has_machine;
     struct setup_machine machine;
 };

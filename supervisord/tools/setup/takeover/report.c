@@ -13,13 +13,13 @@
 
 #define OLD_CONFIG_COPY SETUP_CONFIG_REGISTRY_PATH ".before-setup"
 
-void setup_takeover_report_abandoned_images(const struct setup_plan *plan)
+void setup_takeover_report_abandoned_images(const struct setup_facts *facts)
 {
     CLEANUP(setup_old_registry_fini) struct setup_old_registry old = {.info.port = 0};
     struct err ignored_err;
 
     if (setup_old_registry_load(&old, &ignored_err) < 0 ||
-        setup_old_registry_has_same_storage(&old.info, &plan->registry) ||
+        setup_old_registry_has_same_storage(&old.info, &facts->registry) ||
         setup_old_registry_check_images(&old, &ignored_err) < 0)
         return;
     fprintf(
@@ -31,18 +31,19 @@ void setup_takeover_report_abandoned_images(const struct setup_plan *plan)
         backup_location_is_directory(&old.location) ? old.location.name : OLD_CONFIG_COPY);
 }
 
-bool setup_takeover_report_next_step(const struct setup_plan *plan)
+bool setup_takeover_report_next_step(const struct setup_facts *facts)
 {
     char node[SETTINGS_NAME_BYTES];
 
-    if (plan->machine->join && setup_takeover_files_read_marker(node)) {
+    if (facts->machine->join && setup_takeover_files_read_marker(node)) {
         printf("\nNext: when all nodes have joined, repeat setup on %s, which moves the images.\n",
                node);
         return true;
     }
-    if (setup_step_is_takeover(plan->step) && !plan->choices->is_move_pending && plan->is_new_node)
-        setup_takeover_report_end(plan->machine);
-    return plan->choices->is_move_pending;
+    if (setup_step_is_takeover(facts->step) && !facts->choices->is_move_pending &&
+        facts->is_new_node)
+        setup_takeover_report_end(facts->machine);
+    return facts->choices->is_move_pending;
 }
 
 void setup_takeover_report_pending_move(struct admin_call *call)

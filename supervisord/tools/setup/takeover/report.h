@@ -3,13 +3,13 @@
 #ifndef SUPERVISORD_SETUP_TAKEOVER_REPORT_H
 #define SUPERVISORD_SETUP_TAKEOVER_REPORT_H
 
-#include "supervisord/tools/setup/plan.h"
+#include "supervisord/tools/setup/facts/facts.h"
 
 /* Warns if a new node will no longer serve the images of its docker-registry. */
-void setup_takeover_report_abandoned_images(const struct setup_plan *plan);
+void setup_takeover_report_abandoned_images(const struct setup_facts *facts);
 
 /* Returns true if a move is pending, so that the usual next step does not apply. */
-bool setup_takeover_report_next_step(const struct setup_plan *plan);
+bool setup_takeover_report_next_step(const struct setup_facts *facts);
 
 void setup_takeover_report_pending_move(struct admin_call *call);
 void setup_takeover_report_end(const struct setup_machine *machine);

@@ -184,25 +184,6 @@ void setup_takeover_split_choices(const struct setup_machine *machine,
     }
 }
 
-int setup_takeover_begin(const struct setup_plan *plan, struct err *err)
-{
-    const struct setup_choices *choices = plan->choices;
-    const char *node = settings_get_local_node_name(plan->settings);
-
-    if (plan->machine->join ? !plan->is_new_node : setup_machine_is_configured(plan->machine))
-        return 0;
-    /* After an interrupted takeover, the files in use may no longer be the originals. */
-    const bool needs_copies =
-        plan->step == SETUP_STEP_TAKE_OVER && !setup_takeover_files_are_kept();
-    int r = needs_copies ? setup_takeover_files_keep(plan->machine, err) : 0;
-    /* A takeover that was interrupted before it wrote regha.conf may have left a marker. */
-    if (r == 0)
-        r = setup_takeover_files_write_marker(choices->is_move_pending ? node : NULL, err);
-    if (r == 0 && plan->step == SETUP_STEP_TAKE_OVER)
-        r = setup_takeover_files_replace_links(plan->settings, err);
-    return r;
-}
-
 bool setup_takeover_can_move(const struct setup_machine *machine, const struct setup_choices *move)
 {
     return setup_machine_is_configured(machine) && machine->is_reghad_running &&

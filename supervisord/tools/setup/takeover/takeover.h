@@ -13,7 +13,7 @@
 #ifndef SUPERVISORD_SETUP_TAKEOVER_TAKEOVER_H
 #define SUPERVISORD_SETUP_TAKEOVER_TAKEOVER_H
 
-#include "supervisord/tools/setup/plan.h"
+#include "supervisord/tools/setup/facts/facts.h"
 
 enum setup_takeover_answer {
     SETUP_TAKEOVER_NO_IMPORT,
@@ -42,9 +42,6 @@ bool setup_takeover_is_repetition(const struct setup_machine *machine,
 /* Leaves the choices for the takeover in `choices`, and puts those for a new storage in `ret_move`. */
 void setup_takeover_split_choices(const struct setup_machine *machine,
                                   struct setup_choices *choices, struct setup_choices *ret_move);
-
-/* Call before any setup changes the machine. */
-int setup_takeover_begin(const struct setup_plan *plan, struct err *err);
 
 /* Whether the takeover is complete on all nodes, and `move` names a storage. */
 bool setup_takeover_can_move(const struct setup_machine *machine, const struct setup_choices *move);

@@ -5,15 +5,16 @@
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/check/check.h"
 #include "supervisord/tools/admin/config/daemon.h"
-#include "supervisord/tools/setup/plan.h"
 
 #define START_TIMEOUT_NS (3 * NS_PER_S) /* The issuer and nginx can start after the registry. */
 
-struct setup_last_line setup_last_line_derive(const struct setup_plan *plan)
+struct setup_last_line setup_last_line_derive(const struct setup_execution *run)
 {
-    const struct registry_config_info *info = &plan->registry;
-    struct setup_last_line line = {.should_serve = plan->should_serve,
-                                   .awaits_nodes = plan->is_layout_postponed};
+    const struct setup_facts *facts = run->facts;
+    const struct registry_config_info *info = &facts->registry;
+    struct setup_last_line line = {.should_serve = run->should_serve,
+                                   .awaits_nodes =
+                                       run->awaits_nodes && setup_step_has_ending(facts->step)};
     struct url url;
 
     if (!line.should_serve && !line.awaits_nodes)
@@ -25,9 +26,9 @@ struct setup_last_line setup_last_line_derive(const struct setup_plan *plan)
     else
         line.has_proxy = info->kept_proxy_url[0] != '\0' || (has_url && url.port != info->port);
     line.bypasses_dns =
-        has_url && !line.has_proxy && name_lookup_run(plan->settings, url.host) != NAME_LOOKUP_VIP;
-    if (plan->firewall.missing_count > 0 || plan->firewall.closed_count > 0)
-        line.firewall = plan->firewall.name;
+        has_url && !line.has_proxy && name_lookup_run(facts->settings, url.host) != NAME_LOOKUP_VIP;
+    if (facts->firewall.missing_count > 0 || facts->firewall.closed_count > 0)
+        line.firewall = facts->firewall.name;
     return line;
 }
 

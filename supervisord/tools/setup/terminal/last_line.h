@@ -3,9 +3,7 @@
 #ifndef SUPERVISORD_SETUP_TERMINAL_LAST_LINE_H
 #define SUPERVISORD_SETUP_TERMINAL_LAST_LINE_H
 
-#include <stdbool.h>
-
-struct setup_plan;
+#include "supervisord/tools/setup/actions/action.h"
 
 /* All zero if the command has no such line. */
 struct setup_last_line {
@@ -15,8 +13,7 @@ struct setup_last_line {
     const char *firewall; /* The name of one that lacks rules, or NULL. */
 };
 
-/* Call after the plan's summary. */
-struct setup_last_line setup_last_line_derive(const struct setup_plan *plan);
+struct setup_last_line setup_last_line_derive(const struct setup_execution *run);
 
 /* Prints to standard error, because scripts read the standard output. */
 void setup_last_line_print(const struct setup_last_line *line);

@@ -10,25 +10,23 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/admin/config/snapshot.h"
 
-#define PASSWORD_PATH ADMIN_REGHA_DIR "/.unshown-password" /* USER:PASSWORD */
-#define LINE_BYTES    (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
+#define LINE_BYTES (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
 
 int setup_password_save(const struct setup_password *password, struct err *err)
 {
-    const struct file_replace_params params = {.path = PASSWORD_PATH,
+    const struct file_replace_params params = {.path = SETUP_PASSWORD_PATH,
                                                .mode = 0600,
                                                .flags = FILE_REPLACE_FSYNC_FILE |
                                                         FILE_REPLACE_FSYNC_DIRECTORY};
     char line[LINE_BYTES];
-    int r = file_make_parent_dirs(PASSWORD_PATH);
+    int r = file_make_parent_dirs(SETUP_PASSWORD_PATH);
 
     snprintf(line, sizeof(line), "%s:%s", password->user, password->secret.text);
     if (r == 0)
         r = file_replace(AT_FDCWD, &params, line, strlen(line));
     explicit_bzero(line, sizeof(line));
-    return r < 0 ? err_set(err, -r, "cannot write " PASSWORD_PATH ": %s", strerror(-r)) : 0;
+    return r < 0 ? err_set(err, -r, "cannot write " SETUP_PASSWORD_PATH ": %s", strerror(-r)) : 0;
 }
 
 static bool parse_line(char *line, struct setup_password *password)
@@ -61,7 +59,7 @@ void setup_password_recover(const char *htpasswd_path, struct setup_password *re
     char line[LINE_BYTES];
 
     *ret_password = (struct setup_password){.secret.is_generated = true};
-    if (file_read_start(PASSWORD_PATH, line, sizeof(line)) < 0)
+    if (file_read_start(SETUP_PASSWORD_PATH, line, sizeof(line)) < 0)
         return;
     if (!parse_line(line, ret_password) || !is_in_effect(ret_password, htpasswd_path)) {
         explicit_bzero(ret_password, sizeof(*ret_password));
@@ -88,5 +86,5 @@ void setup_password_report(struct setup_password *password, struct admin_call *c
 
 void setup_password_remove_file(void)
 {
-    (void)unlink(PASSWORD_PATH);
+    (void)unlink(SETUP_PASSWORD_PATH);
 }

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * facts - everything that a plan depends on: the machine, and how it differs from the choices.
+ *
+ * plan/survey.h collects them. They describe the machine before the first action.
+ */
+#ifndef SUPERVISORD_SETUP_FACTS_FACTS_H
+#define SUPERVISORD_SETUP_FACTS_FACTS_H
+
+#include "base/net/url.h"
+#include "supervisord/tools/setup/directory.h"
+#include "supervisord/tools/setup/garage/server.h"
+#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/requirements/needs.h"
+#include "supervisord/tools/setup/system/firewall.h"
+
+struct setup_facts {
+    const struct setup_machine *machine;
+    const struct setup_options *options;
+    const struct setup_choices *choices;
+    enum setup_step step;
+
+    /* The configuration that results from the choices. */
+    struct settings *settings;
+    struct registry_config_info registry; /* The first registry's config.yml. */
+    struct url client_url;                /* The host is "" if it is unknown, and for a join. */
+    bool has_other_files, has_other_storage, has_other_directory;
+    char *file_changes; /* Describes the differences, in lines. */
+
+    /* The present configuration. */
+    bool is_new_node;   /* This machine has no regha.conf. */
+    bool is_configured; /* Its regha.conf, or that of a join, has a registry. */
+    bool is_shared, has_registry_config, has_unshown_password;
+
+    /* The storage. */
+    bool lacks_bucket;
+    struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
+    bool lacks_images; /* This node joins before a move, and does not have the old directory. */
+    bool has_stale_drop_ins;
+    struct setup_garage_server garage; /* `settings` is NULL unless regha runs a Garage here. */
+    bool lacks_layout;
+
+    /* The host. */
+    struct setup_needs needs;
+    struct setup_firewall firewall;
+    bool opens_firewall; /* Rules are missing, and an option or an answer permits them. */
+    bool is_reghad_stopped, is_registry_unit_on; /* Both are false without systemd. */
+    bool has_old_registry;                       /* Of `reghactl adopt`. */
+};
+
+#endif
