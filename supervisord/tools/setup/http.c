@@ -8,14 +8,12 @@
 
 #include <sodium.h>
 
+#include "base/cleanup.h"
 #include "base/digest.h"
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "base/net/ca_store_curl.h"
-#include "base/net/curl_options.h"
-#include "base/net/s3.h"
+#include "base/net/http_client.h"
 #include "base/net/s3_response.h"
-#include "base/net/trace_curl.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
@@ -68,146 +66,79 @@ struct request {
     bool ignores_host_name;   /* Verify the certificate's issuer, but not its names. */
 };
 
-/*
- * Stores the Server header, and the upload path from the Location header. The host in the latter is ignored, because it
- * is the registry's http.host, which may not resolve yet.
- */
-static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
+/* The host in Location is ignored, because it is the registry's http.host, which may not resolve yet. */
+static void copy_response(const struct http_client_response *response,
+                          struct setup_http_response *reply)
 {
-    struct setup_http_response *reply = owner;
-    char line[896];
+    char location[896];
 
-    if (strbuf_format_exact(line, sizeof(line), "%.*s", (int)(size * count), bytes) < 0)
-        return size * count;
-    line[strcspn(line, "\r\n")] = '\0';
-    if (strncasecmp(line, "Server: ", strlen("Server: ")) == 0)
-        strbuf_format_message(reply->server, sizeof(reply->server), "%s",
-                              line + strlen("Server: "));
-    const char *path = strstr(line, BLOB_UPLOAD_PATH);
-    if (path && strncasecmp(line, "Location:", strlen("Location:")) == 0)
+    reply->status = response->status;
+    reply->retry_after_s = response->retry_after_s;
+    if (response->body)
+        memcpy(reply->body, response->body, response->body_bytes);
+    (void)http_client_get_header(response, "Server", reply->server, sizeof(reply->server));
+    (void)http_client_get_header(response, "Location", location, sizeof(location));
+    const char *path = strstr(location, BLOB_UPLOAD_PATH);
+    if (path)
         snprintf(reply->upload_path, sizeof(reply->upload_path), "%s%cdigest=" PROBE_CONFIG_DIGEST,
                  path, strchr(path, '?') ? '&' : '?');
-    return size * count;
 }
 
-static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
+/* The same settings that the registry will get from the generated config.yml. */
+static void fill_s3_config(const struct setup_answers *answers, struct s3_config *config)
 {
-    struct setup_http_response *reply = owner;
-    const size_t free_bytes = sizeof(reply->body) - 1 - reply->body_bytes;
-    const size_t copy_bytes = MIN(size * count, free_bytes);
-
-    memcpy(reply->body + reply->body_bytes, bytes, copy_bytes);
-    reply->body_bytes += copy_bytes;
-    return size * count;
-}
-
-/*
- * Prepares a signed S3 request, with the same settings that the registry will get from the
- * generated config.yml.
- */
-static int prepare_signed_request(CURL *curl, const struct request *request,
-                                  struct curl_slist **headers, struct err *err)
-{
-    const struct setup_answers *answers = request->answers;
-    struct s3_config config = {.object_acl = "private", .storage_class = "STANDARD"};
-
-    snprintf(config.endpoint, sizeof(config.endpoint), "%s", answers->minio_url);
-    snprintf(config.region, sizeof(config.region), "%s", answers->region);
-    snprintf(config.bucket, sizeof(config.bucket), "%s", answers->bucket);
-    snprintf(config.access_key, sizeof(config.access_key), "%s", answers->access_key);
-    snprintf(config.secret_key, sizeof(config.secret_key), "%s", answers->secret_key);
-    snprintf(config.ca_file, sizeof(config.ca_file), "%s", answers->storage_ca_path);
-    config.skip_tls_verify = answers->skips_storage_verification;
-    const int r = s3_prepare_request(curl, &config, request->s3_request, headers, err);
-    explicit_bzero(&config, sizeof(config));
-    return r;
-}
-
-static int prepare_unsigned_request(CURL *curl, const struct request *request,
-                                    struct curl_slist **headers, struct err *err)
-{
-    char url[1536];
-    const int r =
-        strbuf_format_exact(url, sizeof(url), "%s/%s", request->answers->minio_url, request->path);
-
-    if (r < 0)
-        return err_set(err, ENAMETOOLONG, "the URL is too long");
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    if (request->body) {
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE, (long)strlen(request->body));
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, request->body);
-    }
-    curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request->method);
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-    if (request->answers->storage_ca_path[0] != '\0')
-        curl_easy_setopt(curl, CURLOPT_CAINFO, request->answers->storage_ca_path);
-    if (request->answers->skips_storage_verification)
-        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    if (request->answers->skips_storage_verification || request->ignores_host_name)
-        curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    curl_easy_setopt(curl, CURLOPT_USERPWD, request->login.user_password);
-    if (request->login.token) {
-        curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-        curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, request->login.token);
-    }
-    if (!request->extra_header)
-        return 0;
-    *headers = curl_slist_append(NULL, request->extra_header);
-    curl_easy_setopt(curl, CURLOPT_HTTPHEADER, *headers);
-    return *headers ? 0 : err_set(err, ENOMEM, "out of memory");
-}
-
-static int run_transfer(CURL *curl, const char *endpoint, struct setup_http_response *reply,
-                        struct err *err)
-{
-    char curl_error[CURL_ERROR_SIZE] = "";
-    curl_off_t retry_after_s = 0;
-
-    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, CONNECT_TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT, REQUEST_TIMEOUT_S);
-    curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, reply);
-    curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
-    curl_easy_setopt(curl, CURLOPT_HEADERDATA, reply);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, curl_error);
-    const CURLcode curl_result = curl_easy_perform(curl);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, NULL);
-    trace_curl_write(curl, curl_result, false);
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply->status);
-    curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &retry_after_s);
-    reply->retry_after_s = retry_after_s;
-    if (curl_result == CURLE_OK)
-        return 0;
-    const char *reason = curl_error[0] ? curl_error : curl_easy_strerror(curl_result);
-    if (curl_result == CURLE_PEER_FAILED_VERIFICATION)
-        return err_set(
-            err, EKEYREJECTED,
-            "cannot verify the certificate of %s: %s; for a private CA, use --storage-ca FILE",
-            endpoint, reason);
-    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %s", endpoint, reason);
+    *config = (struct s3_config){.object_acl = "private", .storage_class = "STANDARD"};
+    snprintf(config->endpoint, sizeof(config->endpoint), "%s", answers->minio_url);
+    snprintf(config->region, sizeof(config->region), "%s", answers->region);
+    snprintf(config->bucket, sizeof(config->bucket), "%s", answers->bucket);
+    snprintf(config->access_key, sizeof(config->access_key), "%s", answers->access_key);
+    snprintf(config->secret_key, sizeof(config->secret_key), "%s", answers->secret_key);
+    snprintf(config->ca_file, sizeof(config->ca_file), "%s", answers->storage_ca_path);
+    config->skip_tls_verify = answers->skips_storage_verification;
 }
 
 static int send_request_once(const struct request *request, struct setup_http_response *ret_reply,
                              struct err *err)
 {
-    CURL *curl = curl_easy_init();
-    struct curl_slist *headers = NULL;
+    const struct setup_answers *answers = request->answers;
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
+    struct s3_config config;
+    char url[1536];
+    struct http_client_request transfer = {
+        .url = url,
+        .method = request->method,
+        .headers = {request->extra_header},
+        .body = request->body,
+        .user_password = request->login.user_password,
+        .token = request->login.token,
+        .ca_path = answers->storage_ca_path[0] != '\0' ? answers->storage_ca_path : NULL,
+        .s3_request = request->s3_request,
+        .s3_config = &config,
+        .timeout_s = REQUEST_TIMEOUT_S,
+        .connect_timeout_s = CONNECT_TIMEOUT_S,
+        .response_bytes_max = sizeof(ret_reply->body) - 1,
+        .truncates_response = true};
 
     *ret_reply = (struct setup_http_response){.status = 0};
-    if (!curl || ca_store_curl_apply(curl) < 0) {
-        curl_easy_cleanup(curl);
-        return err_set(err, ENOMEM, "out of memory");
-    }
-    int r = request->s3_request ? prepare_signed_request(curl, request, &headers, err)
-                                : prepare_unsigned_request(curl, request, &headers, err);
-    if (r == 0)
-        r = run_transfer(curl, request->answers->minio_url, ret_reply, err);
-    curl_easy_cleanup(curl);
-    curl_slist_free_all(headers);
-    return r;
+    if (strbuf_format_exact(url, sizeof(url), "%s/%s", answers->minio_url, request->path) < 0)
+        return err_set(err, ENAMETOOLONG, "the URL is too long");
+    if (answers->skips_storage_verification)
+        transfer.verification = HTTP_CLIENT_VERIFY_NOTHING;
+    else if (request->ignores_host_name)
+        transfer.verification = HTTP_CLIENT_VERIFY_ISSUER;
+    fill_s3_config(answers, &config);
+    const int r = http_client_send(&transfer, &response, err);
+    explicit_bzero(&config, sizeof(config));
+    copy_response(&response, ret_reply);
+    if (r == 0 || response.result == CURLE_FAILED_INIT)
+        return r;
+    if (response.result == CURLE_PEER_FAILED_VERIFICATION)
+        return err_set(
+            err, EKEYREJECTED,
+            "cannot verify the certificate of %s: %s; for a private CA, use --storage-ca FILE",
+            answers->minio_url, err->text);
+    return err_set(err, EHOSTUNREACH, "cannot connect to the storage at %s: %s", answers->minio_url,
+                   err->text);
 }
 
 /* Repeats the request while the server is throttling. */

@@ -28,7 +28,6 @@ struct setup_http_response {
     int64_t retry_after_s;
     char server[64]; /* The Server header, or "". */
     char body[4096]; /* The start of the body. */
-    size_t body_bytes;
     /* Path from the Location header, plus the digest that completes the upload; "" if there is none. */
     char upload_path[1024];
 };

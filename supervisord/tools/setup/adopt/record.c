@@ -9,8 +9,8 @@
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 
 #define RECORD_PATH      SETUP_ADOPT_RECORD_PATH
@@ -143,10 +143,6 @@ static void encode_version_2(struct json_object *root, const struct setup_adopt_
 
 int setup_adopt_record_save(const struct setup_adopt_record *record, struct err *err)
 {
-    const struct file_replace_params params = {.path = RECORD_PATH,
-                                               .mode = 0600,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
     CLEANUP(put_object) struct json_object *root = json_object_new_object();
 
     if (!root)
@@ -174,10 +170,9 @@ int setup_adopt_record_save(const struct setup_adopt_record *record, struct err 
 
     const char *text = json_object_to_json_string_ext(root, JSON_C_TO_STRING_PRETTY |
                                                                 JSON_C_TO_STRING_NOSLASHESCAPE);
-    int r = text ? file_make_parent_dirs(RECORD_PATH) : -ENOMEM;
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, text, strlen(text));
-    return r < 0 ? err_set(err, -r, "cannot write " RECORD_PATH ": %s", strerror(-r)) : 0;
+    return text ? file_save_text(RECORD_PATH, text, 0600,
+                                 FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err)
+                : err_set(err, ENOMEM, "out of memory");
 }
 
 int setup_adopt_record_enter(struct setup_adopt_record *record, enum setup_adopt_phase phase,

@@ -8,8 +8,7 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "base/monotime.h"
-#include "base/net/ca_store_curl.h"
-#include "base/net/curl_options.h"
+#include "base/net/http_client.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/setup/adopt/reply.h"
@@ -22,33 +21,9 @@
 #define RELOAD_TIMEOUT_NS   (5 * NS_PER_S)
 #define REPLIES_IN_A_ROW    3 /* A proxy may still have the old registry as a second backend. */
 #define CORRECT_ROUTE       "; nothing was stopped, so correct the proxy, or the URL with --keep-proxy"
-#define API_HEADER          "Docker-Distribution-Api-Version:"
+#define API_HEADER          "\nDocker-Distribution-Api-Version:"
 
 /* One request. */
-
-struct exchange {
-    const struct setup_adopt_kept_proxy *proxy;
-    struct setup_adopt_reply reply;
-    struct strbuf body;
-};
-
-static size_t receive_header(const char *bytes, size_t size, size_t count, void *owner)
-{
-    struct exchange *exchange = owner;
-    const char *code = exchange->proxy->code;
-    const size_t length = size * count;
-
-    exchange->reply.has_code |= memmem(bytes, length, code, strlen(code)) != NULL;
-    exchange->reply.has_api_header |=
-        length > strlen(API_HEADER) && strncasecmp(bytes, API_HEADER, strlen(API_HEADER)) == 0;
-    return length;
-}
-
-static size_t receive_body(const char *bytes, size_t size, size_t count, void *owner)
-{
-    strbuf_add_bytes(&((struct exchange *)owner)->body, bytes, size * count);
-    return size * count;
-}
 
 /* The route to a local address has that address as its source. No packet is sent. */
 static bool is_own_address(const struct sockaddr_storage *peer)
@@ -79,59 +54,52 @@ static curl_socket_t open_local_socket(void *unused, curlsocktype purpose,
 }
 
 /* A password needs a verified certificate, unless it stays on this machine. */
-static CURLcode perform(CURL *curl, const char *login)
+static void perform(struct http_client_request *request, struct http_client_response *response)
 {
-    if (login[0] != '\0') {
-        curl_easy_setopt(curl, CURLOPT_USERPWD, login);
-        const CURLcode result = curl_easy_perform(curl);
-        if (result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_SSL_CACERT_BADFILE)
-            return result;
-        curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_local_socket);
+    struct err ignored_err;
+
+    if (request->user_password) {
+        (void)http_client_send(request, response, &ignored_err);
+        if (response->result != CURLE_PEER_FAILED_VERIFICATION &&
+            response->result != CURLE_SSL_CACERT_BADFILE)
+            return;
+        http_client_free_response(response);
+        request->open_socket = open_local_socket;
     }
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-    const CURLcode result = curl_easy_perform(curl);
-    return login[0] != '\0' && result == CURLE_COULDNT_CONNECT ? CURLE_PEER_FAILED_VERIFICATION
-                                                               : result;
+    request->verification = HTTP_CLIENT_VERIFY_NOTHING;
+    (void)http_client_send(request, response, &ignored_err);
+    if (request->user_password && response->result == CURLE_COULDNT_CONNECT)
+        response->result = CURLE_PEER_FAILED_VERIFICATION;
 }
 
 /* `reason` describes the reply. */
 static enum setup_adopt_reply_verdict request(const struct setup_adopt_kept_proxy *proxy,
                                               const char *login, struct err *reason)
 {
-    struct exchange exchange = {.proxy = proxy};
+    CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
     char url[sizeof(proxy->url) + sizeof("/v2/")];
-    const char *ca_path = getenv("SSL_CERT_FILE");
-    CURL *curl = curl_easy_init();
-    CURLcode result = CURLE_OUT_OF_MEMORY;
+    struct setup_adopt_reply reply;
+    struct http_client_request get = {.url = url,
+                                      .user_password = login[0] != '\0' ? login : NULL,
+                                      .ca_path = getenv("SSL_CERT_FILE"),
+                                      .timeout_s = REQUEST_TIMEOUT_S,
+                                      .response_bytes_max = sizeof(reply.body) - 1,
+                                      .truncates_response = true};
 
-    exchange.body = strbuf_from_buffer(exchange.reply.body, sizeof(exchange.reply.body));
     snprintf(url, sizeof(url), "%s/v2/", proxy->url);
-    if (curl && ca_store_curl_apply(curl) == 0) {
-        if (ca_path)
-            curl_easy_setopt(curl, CURLOPT_CAINFO, ca_path);
-        curl_easy_setopt(curl, CURLOPT_URL, url);
-        curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
-        curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
-        curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-        curl_easy_setopt(curl, CURLOPT_TIMEOUT, REQUEST_TIMEOUT_S);
-        curl_easy_setopt(curl, CURLOPT_USERAGENT, "regha/" REGHA_VERSION);
-        curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, receive_header);
-        curl_easy_setopt(curl, CURLOPT_HEADERDATA, &exchange);
-        curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body);
-        curl_easy_setopt(curl, CURLOPT_WRITEDATA, &exchange);
-        result = perform(curl, login);
-        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &exchange.reply.status);
-    }
-    curl_easy_cleanup(curl);
+    perform(&get, &response);
+    reply.status = response.status;
+    reply.has_code = strstr(response.headers, proxy->code) != NULL;
+    reply.has_api_header = strcasestr(response.headers, API_HEADER) != NULL;
+    strbuf_format_message(reply.body, sizeof(reply.body), "%s", response.body ? response.body : "");
 
-    const enum setup_adopt_reply_verdict verdict = setup_adopt_reply_classify(&exchange.reply);
-    if (result != CURLE_OK)
-        (void)err_set(reason, EIO, "%s: %s", url, curl_easy_strerror(result));
+    const enum setup_adopt_reply_verdict verdict = setup_adopt_reply_classify(&reply);
+    if (response.result != CURLE_OK)
+        (void)err_set(reason, EIO, "%s: %s", url, curl_easy_strerror(response.result));
     else if (verdict == SETUP_ADOPT_REPLY_FROM_REGISTRY)
         (void)err_set(reason, EIO, "%s still reaches another registry", url);
     else
-        (void)err_set(reason, EIO, "%s returns status %ld", url, exchange.reply.status);
+        (void)err_set(reason, EIO, "%s returns status %ld", url, reply.status);
     return verdict;
 }
 

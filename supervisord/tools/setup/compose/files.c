@@ -2,12 +2,11 @@
 #include "supervisord/tools/setup/compose/files.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/compose/line.h"
@@ -53,15 +52,13 @@ static int write_text(const char *path, const char *text, const char *model, str
 
     if (stat(model, &status) < 0)
         return err_set_from_errno(err, "cannot read %s", model);
-    const struct file_replace_params params = {
-        .path = path,
-        .mode = status.st_mode & 0664,
-        .owner = status.st_uid,
-        .group = status.st_gid,
-        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
-                 FILE_REPLACE_IGNORE_UMASK};
-    const int r = file_replace(AT_FDCWD, &params, text, strlen(text));
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    const struct file_replace_params params = {.path = path,
+                                               .mode = status.st_mode & 0664,
+                                               .owner = status.st_uid,
+                                               .group = status.st_gid,
+                                               .flags = FILE_SAVE_DURABLE | FILE_REPLACE_SET_OWNER |
+                                                        FILE_REPLACE_IGNORE_UMASK};
+    return file_save_bytes(&params, text, strlen(text), err);
 }
 
 /* Accepts each form of an assignment that Compose does. */

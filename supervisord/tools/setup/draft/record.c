@@ -2,15 +2,14 @@
 #include "supervisord/tools/setup/draft/record.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/snapshot.h"
@@ -229,15 +228,7 @@ struct json_object *setup_record_load(void)
 
 static int write_file(const char *path, const char *text, struct err *err)
 {
-    const struct file_replace_params params = {.path = path,
-                                               .mode = 0600,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
-    int r = file_make_parent_dirs(path);
-
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, text, strlen(text));
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    return file_save_text(path, text, 0600, FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
 }
 
 int setup_record_save(const struct setup_choices *choices, struct err *err)

@@ -2,12 +2,11 @@
 #include "supervisord/tools/setup/garage/metadata.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/model/store.h"
 #include "supervisord/tools/setup/directory.h"
@@ -136,24 +135,18 @@ int setup_garage_metadata_create(const char *store, const char *directory, struc
 
 int setup_garage_metadata_update_drop_in(const char *store, const char *directory, struct err *err)
 {
-    const struct file_replace_params params = {.path = SETUP_GARAGE_METADATA_DROP_IN,
-                                               .mode = 0644,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
     char path[PATH_BYTES], text[3 * PATH_BYTES];
 
     if (strcmp(directory, store) == 0)
-        return unlink(params.path) < 0 && errno != ENOENT
-                   ? err_set_from_errno(err, "cannot remove %s", params.path)
+        return unlink(SETUP_GARAGE_METADATA_DROP_IN) < 0 && errno != ENOENT
+                   ? err_set_from_errno(err, "cannot remove %s", SETUP_GARAGE_METADATA_DROP_IN)
                    : 0;
     format_path(directory, path);
     snprintf(text, sizeof(text),
              SETUP_GARAGE_MARKER "[Unit]\nRequiresMountsFor=%s\n[Service]\nReadWritePaths=%s\n",
              path, path);
-    int r = file_make_parent_dirs(params.path);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, text, strlen(text));
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", params.path, strerror(-r)) : 0;
+    return file_save_text(SETUP_GARAGE_METADATA_DROP_IN, text, 0644,
+                          FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
 }
 
 int setup_garage_metadata_move_aside(const char *store, const char *target, struct err *err)

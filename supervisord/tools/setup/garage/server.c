@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/macro.h"
 #include "base/net/port_owner.h"
+#include "base/os/file_save.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
 #include "supervisord/settings/garage_toml.h"
@@ -334,20 +334,15 @@ void setup_garage_server_print_metadata_plan(const struct setup_garage_server *s
 
 static int write_file(const char *path, const char *text, mode_t mode, struct err *err)
 {
-    struct file_replace_params params = {
-        .path = path,
-        .mode = mode,
-        .flags = FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY | FILE_REPLACE_SET_OWNER |
-                 FILE_REPLACE_IGNORE_UMASK};
+    struct file_replace_params params = {.path = path,
+                                         .mode = mode,
+                                         .flags = FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS |
+                                                  FILE_REPLACE_SET_OWNER |
+                                                  FILE_REPLACE_IGNORE_UMASK};
     uid_t ignored_uid;
     int r = privileges_lookup_user(MANAGED_STORE_USER, &ignored_uid, &params.group, err);
 
-    if (r < 0)
-        return r;
-    r = file_make_parent_dirs(path);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, text, strlen(text));
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", path, strerror(-r)) : 0;
+    return r < 0 ? r : file_save_bytes(&params, text, strlen(text), err);
 }
 
 /* After a reinstallation of the machine, the user may have another ID than its files. */

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/command.h"
 
@@ -105,17 +105,10 @@ void setup_stop_print_plan(const struct setup_stop *stop, FILE *out)
 static int block_unit(const struct setup_stop_action *action, struct err *err)
 {
     char path[PATH_MAX];
-    const struct file_replace_params params = {.path = format_path(action, path),
-                                               .mode = 0644,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
-    int r = file_make_parent_dirs(path);
+    const int r = file_save_text(format_path(action, path), DROP_IN_TEXT, 0644,
+                                 FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
 
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, DROP_IN_TEXT, strlen(DROP_IN_TEXT));
-    if (r < 0)
-        return err_set(err, -r, "cannot write %s: %s", path, strerror(-r));
-    return setup_command_run(err, "systemctl daemon-reload");
+    return r < 0 ? r : setup_command_run(err, "systemctl daemon-reload");
 }
 
 static int stop_unit(const struct setup_stop_action *action, struct err *err)

@@ -2,12 +2,11 @@
 #include "supervisord/tools/setup/system/drop_ins.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/command.h"
 
@@ -61,15 +60,14 @@ bool setup_drop_ins_are_current(const char *registry, const struct setup_directo
     return true;
 }
 
-static int install_drop_in(const struct drop_in *drop_in)
+static int install_drop_in(const struct drop_in *drop_in, struct err *err)
 {
-    const struct file_replace_params params = {
-        .path = drop_in->path, .mode = 0644, .flags = FILE_REPLACE_IGNORE_UMASK};
-
-    if (drop_in->text[0] == '\0')
-        return unlink(drop_in->path) < 0 && errno != ENOENT ? -errno : 0;
-    const int r = file_make_parent_dirs(drop_in->path);
-    return r < 0 ? r : file_replace(AT_FDCWD, &params, drop_in->text, strlen(drop_in->text));
+    if (drop_in->text[0] != '\0')
+        return file_save_text(drop_in->path, drop_in->text, 0644,
+                              FILE_SAVE_MAKE_PARENTS | FILE_REPLACE_IGNORE_UMASK, err);
+    if (unlink(drop_in->path) < 0 && errno != ENOENT)
+        return err_set_from_errno(err, "cannot remove %s", drop_in->path);
+    return 0;
 }
 
 int setup_drop_ins_update(const char *registry, const struct setup_directory *directory,
@@ -79,9 +77,9 @@ int setup_drop_ins_update(const char *registry, const struct setup_directory *di
         struct drop_in drop_in;
 
         format_drop_in(unit, registry, directory, &drop_in);
-        const int r = install_drop_in(&drop_in);
+        const int r = install_drop_in(&drop_in, err);
         if (r < 0)
-            return err_set(err, -r, "cannot update %s: %s", drop_in.path, strerror(-r));
+            return r;
     }
     const int r = setup_command_run(err, "systemctl daemon-reload");
     /* Only access to a new directory needs a restart, which `show health` then reports. */

@@ -6,8 +6,8 @@
 #include <sys/file.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 
 #define REQUESTED    "requested"
@@ -55,11 +55,7 @@ static int open_record(struct record *record, const char *path, struct err *err)
 
 static int save_record(const struct record *record, struct err *err)
 {
-    const struct file_replace_params params = {
-        .path = record->path, .mode = 0600, .flags = FILE_REPLACE_FSYNC_FILE};
-    const int r = file_replace(AT_FDCWD, &params, record->text, strlen(record->text));
-
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", record->path, strerror(-r)) : 0;
+    return file_save_text(record->path, record->text, 0600, FILE_REPLACE_FSYNC_FILE, err);
 }
 
 static char *find_line(struct record *record, const char *command)

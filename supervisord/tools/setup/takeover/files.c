@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "base/string_list.h"
 #include "supervisord/tools/admin/config/disk.h"
@@ -139,13 +139,9 @@ int setup_takeover_files_put_back(const char *path, struct err *err)
 
 int setup_takeover_files_mark_reset(struct err *err)
 {
-    const struct file_replace_params params = {
-        .path = RESET_MARK, .mode = 0600, .flags = FILE_REPLACE_FSYNC_DIRECTORY};
-
     if (access(SETUP_TAKEOVER_FILES_DIR, F_OK) < 0)
         return 0;
-    const int r = file_replace(AT_FDCWD, &params, "", 0);
-    return r < 0 ? err_set(err, -r, "cannot write " RESET_MARK ": %s", strerror(-r)) : 0;
+    return file_save_text(RESET_MARK, "", 0600, FILE_REPLACE_FSYNC_DIRECTORY, err);
 }
 
 static int replace_certbot_link(const struct settings *settings, const char *path, struct err *err)
@@ -215,21 +211,15 @@ int setup_takeover_files_stage(struct admin_change *change, struct err *err)
 
 int setup_takeover_files_write_marker(const char *node, struct err *err)
 {
-    const struct file_replace_params params = {.path = CLUSTER_STATE_TAKEOVER_PATH,
-                                               .mode = 0644,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
     char line[SETTINGS_NAME_BYTES + 1];
 
     if (!node)
-        return unlink(params.path) < 0 && errno != ENOENT
-                   ? err_set_from_errno(err, "cannot remove %s", params.path)
+        return unlink(CLUSTER_STATE_TAKEOVER_PATH) < 0 && errno != ENOENT
+                   ? err_set_from_errno(err, "cannot remove %s", CLUSTER_STATE_TAKEOVER_PATH)
                    : 0;
     snprintf(line, sizeof(line), "%s\n", node);
-    int r = file_make_parent_dirs(params.path);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, line, strlen(line));
-    return r < 0 ? err_set(err, -r, "cannot write %s: %s", params.path, strerror(-r)) : 0;
+    return file_save_text(CLUSTER_STATE_TAKEOVER_PATH, line, 0644,
+                          FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
 }
 
 bool setup_takeover_files_read_marker(char ret_node[SETTINGS_NAME_BYTES])

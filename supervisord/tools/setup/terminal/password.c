@@ -1,32 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/setup/terminal/password.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <json.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/strbuf.h"
 
 #define LINE_BYTES (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
 
 int setup_password_save(const struct setup_password *password, struct err *err)
 {
-    const struct file_replace_params params = {.path = SETUP_PASSWORD_PATH,
-                                               .mode = 0600,
-                                               .flags = FILE_REPLACE_FSYNC_FILE |
-                                                        FILE_REPLACE_FSYNC_DIRECTORY};
     char line[LINE_BYTES];
-    int r = file_make_parent_dirs(SETUP_PASSWORD_PATH);
 
     snprintf(line, sizeof(line), "%s:%s", password->user, password->secret.text);
-    if (r == 0)
-        r = file_replace(AT_FDCWD, &params, line, strlen(line));
+    const int r = file_save_text(SETUP_PASSWORD_PATH, line, 0600,
+                                 FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
     explicit_bzero(line, sizeof(line));
-    return r < 0 ? err_set(err, -r, "cannot write " SETUP_PASSWORD_PATH ": %s", strerror(-r)) : 0;
+    return r;
 }
 
 static bool parse_line(char *line, struct setup_password *password)
