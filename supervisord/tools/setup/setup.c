@@ -187,20 +187,6 @@ static int review_draft(struct setup_task *task, struct err *err)
     return next < 0 ? next : setup_task_run(task, (enum setup_step)next, err);
 }
 
-static int restore(struct setup_task *task, struct err *err)
-{
-    int r = setup_rebuild_install_files(task->options, task->call, err);
-
-    if (r < 0 || task->options->dry_run) /* The remaining changes depend on the files. */
-        return r;
-    task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
-    r = inspect_and_run(task, SETUP_STEP_RESTORE, err);
-    if (r == 0)
-        puts("\nWhen all nodes have joined, restore the images with: reghactl restore\n"
-             "Backups and scheduled garbage collections begin only after reghactl backup init.");
-    return r;
-}
-
 static int begin_drill(struct setup_task *task, struct err *err)
 {
     CLEANUP(setup_drill_fini) struct setup_drill drill = {.source.path = NULL};
@@ -270,7 +256,7 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
     case SETUP_STEP_JOIN:
         return join(task, err);
     case SETUP_STEP_RESTORE:
-        return task->options->is_drill ? begin_drill(task, err) : restore(task, err);
+        return task->options->is_drill ? begin_drill(task, err) : setup_rebuild_run(task, err);
     case SETUP_STEP_RECOVER_STORE:
         return setup_garage_recovery_run(task->options, task->call, err);
     case SETUP_STEP_RESET:

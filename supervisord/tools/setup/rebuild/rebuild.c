@@ -2,8 +2,11 @@
 #include "supervisord/tools/setup/rebuild/rebuild.h"
 
 #include <errno.h>
+#include <glob.h>
+#include <sys/stat.h>
 
 #include "base/cleanup.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -18,6 +21,7 @@
 #include "supervisord/tools/setup/rebuild/states.h"
 #include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/system/ports.h"
+#include "supervisord/tools/setup/terminal/interrupt.h"
 
 static int edit_registry(const struct setup_options *options,
                          const struct setup_rebuild_source *source,
@@ -40,17 +44,81 @@ static int edit_registry(const struct setup_options *options,
     return admin_target_set_conf_string(&target, "backup.rebuild_from", location, err);
 }
 
-static int confirm_and_install(const struct setup_options *options, const struct admin_join *files,
-                               struct admin_call *call, struct err *err)
+static ino_t find_inode(const char *path)
 {
+    struct stat status;
+
+    return lstat(path, &status) == 0 ? status.st_ino : 0;
+}
+
+/* The installation keeps a replaced file as a hard link, so the inode identifies that copy. */
+static bool put_back(const char *path, ino_t former_inode)
+{
+    char pattern[PATH_MAX];
+    glob_t copies;
+
+    if (find_inode(path) == former_inode)
+        return true;
+    if (former_inode == 0)
+        return unlink(path) == 0;
+    if (strbuf_format_exact(pattern, sizeof(pattern), "%s.before-setup*", path) < 0 ||
+        glob(pattern, 0, NULL, &copies) != 0)
+        return false;
+    for (size_t i = 0; i < copies.gl_pathc; i++)
+        if (find_inode(copies.gl_pathv[i]) == former_inode)
+            (void)rename(copies.gl_pathv[i], path);
+    globfree(&copies);
+    return find_inode(path) == former_inode;
+}
+
+static int uninstall(const struct admin_snapshot *files, const ino_t *former_inodes,
+                     struct err *err)
+{
+    SETUP_INTERRUPT_BLOCK_IN_SCOPE();
+
+    for (size_t i = 0; i < files->count; i++)
+        if (!put_back(files->files[i].path, former_inodes[i]))
+            return err_set(
+                err, EIO,
+                "cannot undo the change of %s; `reghactl reset` moves the restored files aside",
+                files->files[i].path);
+    /* An explicit snapshot has no pin. That of an earlier, interrupted rebuild stays. */
+    if (access(ADMIN_REGHA_CONF, F_OK) < 0)
+        (void)admin_rebuild_pin_begin("", true, err);
+    puts("The restored files were removed again.");
+    return -ECANCELED;
+}
+
+static int install_and_set_up(struct setup_task *task, const struct admin_join *saved,
+                              const char *snapshot, struct err *err)
+{
+    const struct setup_options *options = task->options;
+    ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX] = {0};
+
     puts(options->dry_run ? "\nSetup would first:" : "\nSetup will first:");
-    call->is_changed |= admin_join_print_plan(files, stdout) > 0 && options->dry_run;
-    if (!options->dry_run && !options->assume_yes &&
-        !setup_prompt_confirm("\nRestore this configuration?", false))
-        return err_set(err, ECANCELED, "nothing was changed");
-    if (!options->dry_run)
-        setup_record_remove();
-    return admin_join_install(files, call, err);
+    task->call->is_changed |= admin_join_print_plan(saved, stdout) > 0 && options->dry_run;
+    int r = setup_prompt_confirm_plan(options, "\nRestore this configuration?", err);
+    if (r < 0 || options->dry_run)
+        return r;
+    for (size_t i = 0; i < saved->files.count; i++)
+        former_inodes[i] = find_inode(saved->files.files[i].path);
+    setup_record_remove();
+    r = admin_join_install(saved, task->call, err);
+    if (r == 0)
+        r = admin_rebuild_pin_begin(snapshot, options->restore_snapshot != NULL, err);
+    if (r == 0)
+        r = setup_task_inspect(task, NULL, err);
+    task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    if (r == 0)
+        r = setup_task_run(task, SETUP_STEP_RESTORE, err);
+    if (r == -ECANCELED && !task->has_executed) {
+        r = uninstall(&saved->files, former_inodes, err);
+        task->call->is_changed = r != -ECANCELED;
+    }
+    if (r == 0)
+        puts("\nWhen all nodes have joined, restore the images with: reghactl restore\n"
+             "Backups and scheduled garbage collections begin only after reghactl backup init.");
+    return r;
 }
 
 static int check_ports(const struct setup_options *options, const struct admin_join *files,
@@ -79,19 +147,19 @@ static void warn_about_proxy_rules(const struct admin_join *files)
 }
 
 /* regha.conf is edited before it is written, so that an interrupted setup also holds gc back. */
-static int edit_and_install(const struct setup_options *options,
-                            const struct setup_rebuild_source *source, struct admin_call *call,
+static int edit_and_install(struct setup_task *task, const struct setup_rebuild_source *source,
                             struct err *err)
 {
+    const struct setup_options *options = task->options;
     CLEANUP(admin_stage_free_settings) struct settings *settings = NULL;
     struct admin_join edited = *source->saved.config;
     struct admin_change *change;
-    int r = admin_change_begin_in_memory(call, &edited.files, &change, err);
+    int r = admin_change_begin_in_memory(task->call, &edited.files, &change, err);
 
     if (r < 0)
         return r;
     for (size_t i = 0; r == 0 && i < edited.settings->registry_count; i++) {
-        admin_saved_print_users(&source->saved, &edited.settings->registries[i], call);
+        admin_saved_print_users(&source->saved, &edited.settings->registries[i], task->call);
         r = edit_registry(options, source, &edited.settings->registries[i], change, err);
         if (r == 0)
             r = setup_registry_program_stage_saved(options, &edited.settings->registries[i], change,
@@ -108,16 +176,12 @@ static int edit_and_install(const struct setup_options *options,
     if (r == 0)
         r = setup_destination_confirm(options, &edited, err);
     if (r == 0)
-        r = confirm_and_install(options, &edited, call, err);
-    if (r == 0 && !options->dry_run)
-        r = admin_rebuild_pin_begin(source->saved.snapshot.name, options->restore_snapshot != NULL,
-                                    err);
+        r = install_and_set_up(task, &edited, source->saved.snapshot.name, err);
     admin_change_free(change);
     return r;
 }
 
-int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
-                                struct err *err)
+int setup_rebuild_run(struct setup_task *task, struct err *err)
 {
     CLEANUP(setup_rebuild_source_fini) struct setup_rebuild_source source = {.path = NULL};
 
@@ -125,7 +189,7 @@ int setup_rebuild_install_files(const struct setup_options *options, struct admi
         return err_set(
             err, EPERM,
             "this node is already set up; reghactl setup continues an interrupted setup, and reghactl restore restores the images");
-    int r = setup_rebuild_source_open(&source, options, call, err);
+    int r = setup_rebuild_source_open(&source, task->options, task->call, err);
     if (r < 0)
         return r;
     struct admin_join *files = source.saved.config;
@@ -134,5 +198,5 @@ int setup_rebuild_install_files(const struct setup_options *options, struct admi
         fputs("To test the backup beside a running cluster, use --drill.\n", stderr);
         return -EPERM;
     }
-    return r < 0 ? r : edit_and_install(options, &source, call, err);
+    return r < 0 ? r : edit_and_install(task, &source, err);
 }

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* rebuild - `setup --restore`: installs a lost cluster's configuration from a backup. */
+/*
+ * rebuild - `setup --restore`: installs a lost cluster's configuration from a backup, and sets it up.
+ *
+ * Those are two plans, so that the operator can edit saved files that do not suit this machine.
+ * Declining the second plan undoes the first.
+ */
 #ifndef SUPERVISORD_SETUP_REBUILD_REBUILD_H
 #define SUPERVISORD_SETUP_REBUILD_REBUILD_H
 
-#include "supervisord/tools/admin/call.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/step/task.h"
 
-/* Writes the files after confirmation. Setup then continues as on a node that was configured by hand. */
-int setup_rebuild_install_files(const struct setup_options *options, struct admin_call *call,
-                                struct err *err);
+int setup_rebuild_run(struct setup_task *task, struct err *err);
 
 #endif

@@ -105,7 +105,11 @@ static enum setup_takeover_answer prompt_for_import(const struct setup_choices *
                                 (given->enables[SETUP_FEATURE_TLS] && !given->certificate_path) ||
                                 given->dns_name_count > 0 || given->uses_node_proxy;
 
-    if (!needs_takeover)
+    if (needs_takeover)
+        puts(
+            "With these options, an import is the older takeover in place, which stops that registry at once.\n"
+            "To build the cluster beside it instead, press Ctrl-C and run `reghactl adopt`.");
+    else
         puts(
             "`reghactl adopt` builds the cluster beside it, and replaces it after a confirmation.");
     if (!setup_prompt_confirm("Import them, with its users and its certificate?", true))
