@@ -129,3 +129,27 @@ const char *setup_answers_validate_secret_key(const char *key)
         return "is empty";
     return ascii_has_control(key) ? "contains a control character" : NULL;
 }
+
+const struct setup_s3_option setup_answers_s3_options[] = {
+    {"regionendpoint", offsetof(struct setup_answers, minio_url)},
+    {"region", offsetof(struct setup_answers, region)},
+    {"bucket", offsetof(struct setup_answers, bucket)},
+    {"accesskey", offsetof(struct setup_answers, access_key)},
+    {"secretkey", offsetof(struct setup_answers, secret_key)},
+};
+
+const char *setup_answers_get_s3_value(const struct setup_answers *answers,
+                                       const struct setup_s3_option *option)
+{
+    return (const char *)answers + option->offset;
+}
+
+const struct setup_s3_option *setup_answers_find_s3_difference(const struct setup_answers *a,
+                                                               const struct setup_answers *b)
+{
+    for (size_t i = 0; i < SETUP_ANSWERS_S3_OPTION_COUNT; i++)
+        if (strcmp(setup_answers_get_s3_value(a, &setup_answers_s3_options[i]),
+                   setup_answers_get_s3_value(b, &setup_answers_s3_options[i])) != 0)
+            return &setup_answers_s3_options[i];
+    return NULL;
+}

@@ -41,6 +41,19 @@ struct setup_answers {
     struct settings_store store; /* What setup recognized at `minio_url`. */
 };
 
+#define SETUP_ANSWERS_S3_OPTION_COUNT 5
+
+/* The options of the s3 driver that setup manages. */
+extern const struct setup_s3_option {
+    const char *name;
+    size_t offset; /* Of the string in struct setup_answers. */
+} setup_answers_s3_options[SETUP_ANSWERS_S3_OPTION_COUNT];
+
+const char *setup_answers_get_s3_value(const struct setup_answers *answers,
+                                       const struct setup_s3_option *option);
+const struct setup_s3_option *setup_answers_find_s3_difference(const struct setup_answers *a,
+                                                               const struct setup_answers *b);
+
 /* Copies each value that is still empty in `answers` from `defaults`. */
 void setup_answers_fill_missing(struct setup_answers *answers,
                                 const struct setup_answers *defaults);

@@ -33,6 +33,12 @@ enum setup_move_phase {
     SETUP_MOVE_PHASE_END, /* The store stays, but an interrupted move still refuses pushes. */
 };
 
+/* For this node's server of a created Garage. Other modules pass them on to garage/server.h as a whole. */
+struct setup_server_choices {
+    const char *program; /* NULL selects the program in use, or an installed one. */
+    char metadata_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* Or "". */
+};
+
 struct setup_adoption;
 struct setup_drill;
 
@@ -41,10 +47,8 @@ struct setup_choices {
 
     const char *storage_ca_path;    /* The CA file to install for the storage; NULL if not given. */
     const char *garage_config_path; /* NULL selects /etc/garage.toml. */
-    /* The directory of the Garage to create, or ""; and that program, or NULL to search for it. */
-    char store_directory[SETTINGS_STORE_DIRECTORY_BYTES];
-    const char *garage_program;
-    char metadata_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* For that Garage, or "". */
+    char store_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* Of the Garage to create, or "". */
+    struct setup_server_choices server;
     enum setup_move_phase move_phase;
     bool is_move_pending; /* An adopted registry keeps its storage now, and gets another later. */
 

@@ -24,6 +24,7 @@
 #include "supervisord/tools/setup/adopt/adoption.h"
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/store.h"
@@ -31,40 +32,6 @@
 
 #define KEY_PATH_BYTES 128
 #define EDIT_BY_HAND   "edit the files by hand and run `reghactl apply`"
-
-/* The options of the s3 driver that setup manages. */
-static const struct s3_option {
-    const char *name;
-    size_t offset; /* Of the string in struct setup_answers. */
-} s3_options[] = {
-    {"regionendpoint", offsetof(struct setup_answers, minio_url)},
-    {"region", offsetof(struct setup_answers, region)},
-    {"bucket", offsetof(struct setup_answers, bucket)},
-    {"accesskey", offsetof(struct setup_answers, access_key)},
-    {"secretkey", offsetof(struct setup_answers, secret_key)},
-};
-
-static const char *get_value(const struct setup_answers *answers, const struct s3_option *option)
-{
-    return (const char *)answers + option->offset;
-}
-
-static const struct s3_option *find_different_option(const struct setup_answers *a,
-                                                     const struct setup_answers *b)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(s3_options); i++)
-        if (strcmp(get_value(a, &s3_options[i]), get_value(b, &s3_options[i])) != 0)
-            return &s3_options[i];
-    return NULL;
-}
-
-bool setup_edits_changes_storage(const struct setup_machine *machine,
-                                 const struct setup_answers *answers)
-{
-    if (answers->directory[0] != '\0')
-        return strcmp(answers->directory, machine->configured_values.directory) != 0;
-    return find_different_option(answers, &machine->configured_values) != NULL;
-}
 
 /* config.yml */
 
@@ -83,12 +50,13 @@ static int edit_s3_options(char **text, const char *driver, const struct setup_a
     char path[KEY_PATH_BYTES];
     int r = 0;
 
-    for (const struct s3_option *option = s3_options;
-         r >= 0 && option < s3_options + ARRAY_SIZE(s3_options); option++)
-        if (strcmp(get_value(old, option), get_value(new, option)) != 0 ||
+    for (const struct setup_s3_option *option = setup_answers_s3_options;
+         r >= 0 && option < setup_answers_s3_options + SETUP_ANSWERS_S3_OPTION_COUNT; option++)
+        if (strcmp(setup_answers_get_s3_value(old, option),
+                   setup_answers_get_s3_value(new, option)) != 0 ||
             (has_new_keys && strstr(option->name, "key")))
             r = yaml_edit_set_string(text, format_s3_path(driver, option->name, path),
-                                     get_value(new, option), err);
+                                     setup_answers_get_s3_value(new, option), err);
     if (r >= 0 && strcmp(old->minio_url, new->minio_url) != 0)
         r = yaml_edit_set(text, format_s3_path(driver, "secure", path),
                           string_has_prefix(new->minio_url, "https:") ? "true" : "false", err);
@@ -111,7 +79,7 @@ static int edit_directory(char **text, const struct setup_machine *machine,
 {
     const struct registry_config_info *info = &machine->registry;
 
-    if (machine->needs_new_registry_config || !setup_edits_changes_storage(machine, answers))
+    if (machine->needs_new_registry_config || !setup_machine_has_other_storage(machine, answers))
         return 0;
     const int r =
         yaml_edit_set_string(text, "storage.filesystem.rootdirectory", answers->directory, err);
@@ -315,7 +283,7 @@ static int declare_directory_shared(char **text, const struct setup_machine *mac
     if (answers->directory[0] == '\0')
         return 0;
     if (setup_machine_is_configured(machine) &&
-        (!setup_edits_changes_storage(machine, answers) ||
+        (!setup_machine_has_other_storage(machine, answers) ||
          machine->settings->registries[0].mode != RUN_MODE_ACTIVE_ACTIVE))
         return 0;
     return settings_edit_set(text, "registries[0].share", "true", err);
@@ -471,7 +439,7 @@ static int check_values_take_effect(const struct setup_machine *machine,
     if (r == 0)
         setup_machine_copy_registry_values(&info, &storage, &effective);
     explicit_bzero(&storage, sizeof(storage));
-    const struct s3_option *option = find_different_option(&effective, answers);
+    const struct setup_s3_option *option = setup_answers_find_s3_difference(&effective, answers);
     const char *overridden = option ? option->name : NULL;
     if (answers->directory[0] != '\0' && strcmp(effective.directory, answers->directory) != 0)
         overridden = "rootdirectory";
@@ -566,9 +534,8 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         (choices->store_directory[0] != '\0' ||
          admin_garage_files_get_directory(machine->settings)))
         r = admin_garage_files_create(change, err);
-    /* With a join, the option concerns only this node. */
-    if (r >= 0 && choices->metadata_directory[0] != '\0' && !machine->join)
-        r = admin_garage_files_put_metadata_directory(change, choices->metadata_directory, err);
+    if (r >= 0)
+        r = setup_garage_server_stage_defaults(&choices->server, change, err);
     if (r >= 0)
         r = stage_certificate(machine, choices, change, err);
     if (r >= 0 && choices->keeps_client_access && !change->is_shared)

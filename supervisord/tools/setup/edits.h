@@ -17,10 +17,6 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
                       struct admin_change *change, struct admin_htpasswd_password *ret_password,
                       struct err *err);
 
-/* Returns true if the registry gets another storage URL, region, bucket or key. */
-bool setup_edits_changes_storage(const struct setup_machine *machine,
-                                 const struct setup_answers *answers);
-
 /* Passes the operator's DNS names to a change. setup_edits_stage() does that too. */
 void setup_edits_set_names(const struct setup_choices *choices, struct admin_change *change);
 

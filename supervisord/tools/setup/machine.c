@@ -64,6 +64,16 @@ bool setup_machine_has_foreign_gateway(const struct setup_machine *machine)
            host->find_interface_by_prefix(host->owner, gateway, interface) < 0;
 }
 
+bool setup_machine_has_other_storage(const struct setup_machine *machine,
+                                     const struct setup_answers *answers)
+{
+    const struct setup_answers *old = &machine->configured_values;
+
+    if (answers->directory[0] != '\0')
+        return strcmp(answers->directory, old->directory) != 0;
+    return setup_answers_find_s3_difference(answers, old) != NULL;
+}
+
 bool setup_machine_is_listening(uint16_t port)
 {
     const struct address loopback = address_from_ipv4((struct in_addr){htonl(INADDR_LOOPBACK)});

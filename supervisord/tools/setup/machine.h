@@ -40,6 +40,10 @@ bool setup_machine_is_configured(const struct setup_machine *machine);
 /* Whether the first registry is in that special state. */
 bool setup_machine_has_state(const struct setup_machine *machine, enum cli_state state);
 
+/* Whether the answers name another directory, or another URL, region, bucket or key. */
+bool setup_machine_has_other_storage(const struct setup_machine *machine,
+                                     const struct setup_answers *answers);
+
 /* Returns true if a program accepts connections on this loopback port. */
 bool setup_machine_is_listening(uint16_t port);
 

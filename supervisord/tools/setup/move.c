@@ -6,7 +6,6 @@
 #include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/questions.h"
 
 static bool has_other_change(const struct setup_choices *choices)
@@ -60,7 +59,7 @@ void setup_move_choose_phase(const struct setup_machine *machine, enum setup_ste
 {
     if (!setup_step_is_move(step) || choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return;
-    if (setup_edits_changes_storage(machine, &choices->answers))
+    if (setup_machine_has_other_storage(machine, &choices->answers))
         choices->move_phase = SETUP_MOVE_PHASE_COPY;
     else if (setup_machine_has_state(machine, CLI_STATE_MOVE))
         choices->move_phase = SETUP_MOVE_PHASE_END;

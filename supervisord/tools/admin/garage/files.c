@@ -47,21 +47,12 @@ void admin_garage_files_load(struct admin_change *change)
         (void)admin_change_get(change, paths[i]);
 }
 
-static void read_metadata_directory(const struct admin_snapshot *files, char directory[PATH_MAX])
-{
-    const struct admin_file *file = admin_snapshot_find(files, MANAGED_STORE_METADATA_DIRECTORY);
-    const char *text = file ? file->data + string_bom_bytes(file->data) : "";
-
-    strbuf_format_message(directory, PATH_MAX, "%.*s", (int)strcspn(text, "\r\n"), text);
-}
-
 int admin_garage_files_read(const struct admin_snapshot *files,
                             struct admin_garage_files *ret_files, struct err *err)
 {
     const struct admin_file *record = admin_snapshot_find(files, MANAGED_STORE_RECORD);
     int r = read_secret(files, MANAGED_STORE_RPC_SECRET, ret_files->rpc_secret, err);
 
-    read_metadata_directory(files, ret_files->metadata_directory);
     if (r == 0)
         r = read_secret(files, MANAGED_STORE_ADMIN_TOKEN, ret_files->api.token, err);
     if (r == 0)
@@ -104,17 +95,6 @@ int admin_garage_files_create(struct admin_change *change, struct err *err)
         return r;
     return admin_garage_files_put_record(change,
                                          &(struct admin_layout_record){.needs_bucket = true}, err);
-}
-
-int admin_garage_files_put_metadata_directory(struct admin_change *change, const char *directory,
-                                              struct err *err)
-{
-    char line[SETTINGS_STORE_DIRECTORY_BYTES + 1];
-
-    if (strbuf_format_exact(line, sizeof(line), "%s\n", directory) < 0)
-        return err_set(err, ENAMETOOLONG, "the metadata directory is too long");
-    return admin_change_put(change, MANAGED_STORE_METADATA_DIRECTORY, line, ADMIN_ACCESS_PUBLIC,
-                            err);
 }
 
 int admin_garage_files_put_record(struct admin_change *change,

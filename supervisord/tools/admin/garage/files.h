@@ -15,7 +15,6 @@ struct admin_garage_files {
     struct admin_api api;
     char rpc_secret[ADMIN_API_SECRET_BYTES], id[ADMIN_API_SECRET_BYTES];
     struct admin_layout_record record;
-    char metadata_directory[PATH_MAX]; /* Or "". Not validated. */
 };
 
 /* Without a shared configuration, a change has only the files that were asked for. */
@@ -26,9 +25,6 @@ int admin_garage_files_read(const struct admin_snapshot *files,
 
 /* Generates the files that are missing. */
 int admin_garage_files_create(struct admin_change *change, struct err *err);
-
-int admin_garage_files_put_metadata_directory(struct admin_change *change, const char *directory,
-                                              struct err *err);
 
 int admin_garage_files_put_record(struct admin_change *change,
                                   const struct admin_layout_record *record, struct err *err);

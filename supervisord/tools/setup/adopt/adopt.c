@@ -60,9 +60,7 @@ static int join_nodes(struct setup_task *task, struct err *err)
 /* Finishes an interrupted first setup, and prints a new join line. */
 static int repeat_setup(struct setup_task *task, struct err *err)
 {
-    task->choices = (struct setup_choices){.garage_program = task->options->given.garage_program};
-    memcpy(task->choices.metadata_directory, task->options->given.metadata_directory,
-           sizeof(task->choices.metadata_directory));
+    task->choices = (struct setup_choices){.server = task->options->given.server};
     task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     return setup_task_run(task, SETUP_STEP_CHANGE, err);
 }

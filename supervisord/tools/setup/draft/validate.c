@@ -10,7 +10,7 @@
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/backup.h"
 #include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/garage/metadata.h"
+#include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/garage/store.h"
 
 /* Only the draft's own nodes may already run regha. */
@@ -33,7 +33,7 @@ static int check_files(const struct setup_choices *choices, struct err *err)
 {
     const char *const paths[] = {choices->certificate_path, choices->private_key_path,
                                  choices->storage_ca_path, choices->garage_config_path,
-                                 choices->garage_program};
+                                 choices->server.program};
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         if (paths[i] && access(paths[i], R_OK) < 0)
@@ -59,9 +59,8 @@ int setup_validate_correction(const struct setup_machine *machine, const struct 
         r = setup_check_virtual_address(machine, answers, &ignored_must_join, err);
     if (r == 0 && choices->store_directory[0] != '\0')
         r = setup_garage_store_check_options(choices, err);
-    if (r == 0 && choices->metadata_directory[0] != '\0')
-        r = setup_garage_metadata_validate(choices->store_directory, choices->metadata_directory,
-                                           err);
+    if (r == 0)
+        r = setup_garage_server_validate(&choices->server, choices->store_directory, err);
     if (r == 0 && choices->public_name[0] != '\0')
         r = admin_public_name_validate(choices->public_name, err);
     if (r == 0 && choices->login_user[0] != '\0')

@@ -21,8 +21,8 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/directory.h"
 #include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/garage/flush.h"
 #include "supervisord/tools/setup/garage/metadata.h"
-#include "supervisord/tools/setup/machine.h"
 
 #define START_TIMEOUT_NS (60 * NS_PER_S)
 #define PEERS_BYTES      8192
@@ -180,13 +180,13 @@ static const char *find_default_program(void)
 static int choose_program(struct setup_garage_server *server, const char *unit, struct err *err)
 {
     const char *in_use = strstr(unit, "\nExecStart=");
-    const char *program = server->requested_program;
+    const char *program = server->requested.program;
 
     if (!program && in_use)
         program = in_use + strlen("\nExecStart=");
     if (!program)
         program = find_default_program();
-    const size_t length = server->requested_program ? strlen(program) : strcspn(program, " \n");
+    const size_t length = server->requested.program ? strlen(program) : strcspn(program, " \n");
     if (strbuf_format_exact(server->program, sizeof(server->program), "%.*s", (int)length,
                             program) < 0)
         return err_set(err, ENAMETOOLONG, "the path of Garage is too long");
@@ -217,7 +217,7 @@ static int check_no_other_garage(const char *toml, const char *unit, struct err 
     if (setup_command_query(ignored, sizeof(ignored), "systemctl cat " MANAGED_STORE_UNIT))
         return err_set(err, EEXIST, NOT_OURS "the unit " MANAGED_STORE_UNIT " is not from setup");
     for (size_t i = 0; i < ARRAY_SIZE(ports); i++)
-        if (setup_machine_is_listening(ports[i]))
+        if (admin_api_is_port_open("127.0.0.1", ports[i]))
             return refuse_busy_port(ports[i], err);
     return 0;
 }
@@ -246,13 +246,36 @@ static int refuse_missing_data(const struct setup_garage_server *server, struct 
                    directory, settings_get_local_node_name(server->settings));
 }
 
-static int choose_metadata_directory(struct setup_garage_server *server, struct err *err)
+int setup_garage_server_validate(const struct setup_server_choices *choices, const char *directory,
+                                 struct err *err)
 {
-    const struct setup_garage_metadata_wishes wishes = {
-        .requested =
-            server->requested_metadata_directory ? server->requested_metadata_directory : "",
-        .cluster_default = server->files.metadata_directory};
+    if (choices->metadata_directory[0] == '\0')
+        return 0;
+    return setup_garage_metadata_validate(directory, choices->metadata_directory, err);
+}
 
+int setup_garage_server_stage_defaults(const struct setup_server_choices *choices,
+                                       struct admin_change *change, struct err *err)
+{
+    char line[sizeof(choices->metadata_directory) + 1];
+
+    if (choices->metadata_directory[0] == '\0')
+        return 0;
+    snprintf(line, sizeof(line), "%s\n", choices->metadata_directory);
+    return admin_change_put(change, MANAGED_STORE_METADATA_DIRECTORY, line, ADMIN_ACCESS_PUBLIC,
+                            err);
+}
+
+static int choose_metadata_directory(struct setup_garage_server *server,
+                                     const struct admin_snapshot *files, struct err *err)
+{
+    const struct admin_file *file = admin_snapshot_find(files, MANAGED_STORE_METADATA_DIRECTORY);
+    const char *text = file ? file->data + string_bom_bytes(file->data) : "";
+    char cluster_default[PATH_MAX];
+    const struct setup_garage_metadata_wishes wishes = {server->requested.metadata_directory,
+                                                        cluster_default};
+
+    strbuf_format_message(cluster_default, PATH_MAX, "%.*s", (int)strcspn(text, "\r\n"), text);
     return setup_garage_metadata_choose(admin_garage_files_get_directory(server->settings), &wishes,
                                         server->metadata_directory, err);
 }
@@ -281,7 +304,7 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
         return -EINVAL;
     if (server->creates_directories && !server->may_be_empty)
         return refuse_missing_data(server, err);
-    return choose_metadata_directory(server, err);
+    return 0;
 }
 
 int setup_garage_server_inspect(struct setup_garage_server *server,
@@ -306,6 +329,8 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     if (r == 0)
         r = inspect_directory(server, err);
     if (r == 0)
+        r = choose_metadata_directory(server, files, err);
+    if (r == 0)
         r = plan_config_file(server, &config, err);
     if (r == 0)
         r = process_find_program("", "garage-unit", server->unit_script, err);
@@ -328,6 +353,12 @@ void setup_garage_server_print_metadata_plan(const struct setup_garage_server *s
     if (server->creates_directories &&
         strcmp(server->metadata_directory, admin_garage_files_get_directory(server->settings)) != 0)
         fprintf(out, "  keep Garage's metadata in %s\n", server->metadata_directory);
+}
+
+void setup_garage_server_warn(const struct setup_garage_server *server)
+{
+    if (server->creates_directories)
+        setup_garage_flush_warn_if_slow(server->metadata_directory, stderr);
 }
 
 /* Installation. */

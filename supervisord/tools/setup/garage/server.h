@@ -11,6 +11,7 @@
 
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/garage/files.h"
+#include "supervisord/tools/setup/choices.h"
 
 #define SETUP_GARAGE_UNIT_PATH    "/etc/systemd/system/" MANAGED_STORE_UNIT
 #define SETUP_GARAGE_ID_FILE_NAME "regha-store-id"
@@ -18,10 +19,9 @@
 struct setup_garage_server {
     /* Set by the caller. */
     const struct settings *settings;
-    const char *requested_program; /* NULL selects the program in use, or an installed one. */
-    const char *requested_metadata_directory; /* NULL or "" if the option is not given. */
-    bool may_be_empty;                        /* This node founds or joins the cluster. */
-    bool is_for_move; /* The registry uses another store, and the move creates the bucket. */
+    struct setup_server_choices requested;
+    bool may_be_empty; /* This node founds or joins the cluster. */
+    bool is_for_move;  /* The registry uses another store, and the move creates the bucket. */
 
     struct admin_garage_files files;
     char program[PATH_MAX], unit_script[PATH_MAX];
@@ -30,12 +30,23 @@ struct setup_garage_server {
     bool creates_directories, writes_config, writes_unit, starts;
 };
 
+/* `directory` is that of the Garage, and NULL or "" without one. */
+int setup_garage_server_validate(const struct setup_server_choices *choices, const char *directory,
+                                 struct err *err);
+
+/* Makes the choices the default for the nodes that join later. */
+int setup_garage_server_stage_defaults(const struct setup_server_choices *choices,
+                                       struct admin_change *change, struct err *err);
+
 /* Finds out what setup_garage_server_install() has to do. Changes nothing. */
 int setup_garage_server_inspect(struct setup_garage_server *server,
                                 const struct admin_snapshot *files, struct err *err);
 
 /* The part of the plan that names a new, separate metadata directory. `server` may be all zero. */
 void setup_garage_server_print_metadata_plan(const struct setup_garage_server *server, FILE *out);
+
+/* Warns if a new server gets a slow disk. */
+void setup_garage_server_warn(const struct setup_garage_server *server);
 
 /* Waits until the server answers, and returns its status. */
 int setup_garage_server_install(const struct setup_garage_server *server,

@@ -13,7 +13,6 @@
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/edits.h"
 #include "supervisord/tools/setup/garage/config.h"
 #include "supervisord/tools/setup/garage/server.h"
 #include "supervisord/tools/setup/prompt.h"
@@ -239,7 +238,7 @@ static bool rebuilds_into_prepared_garage(const struct setup_machine *machine,
 {
     return setup_machine_is_being_rebuilt(machine) && !admin_shared_is_enabled() &&
            !uses_created_garage(machine) && choices->answers.directory[0] == '\0' &&
-           !setup_edits_changes_storage(machine, &choices->answers);
+           !setup_machine_has_other_storage(machine, &choices->answers);
 }
 
 int setup_garage_store_choose(const struct setup_machine *machine, enum setup_step step,
@@ -257,7 +256,7 @@ int setup_garage_store_choose(const struct setup_machine *machine, enum setup_st
     }
     setup_answers_remove_trailing_slashes(directory);
     if (!configured && directory[0] == '\0')
-        return choices->garage_program && !machine->join
+        return choices->server.program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
                    : SETUP_GARAGE_STORE_UNMANAGED;
     if (directory[0] != '\0' && setup_step_is_move(step) && !uses_created_garage(machine))

@@ -15,7 +15,6 @@
 #include "supervisord/tools/setup/command.h"
 #include "supervisord/tools/setup/config.h"
 #include "supervisord/tools/setup/edits.h"
-#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/plan/plan.h"
 #include "supervisord/tools/setup/registry/program.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
@@ -43,18 +42,15 @@ static int inspect_garage(struct setup_facts *facts, const struct admin_snapshot
                           struct err *err)
 {
     const char *directory = admin_garage_files_get_directory(facts->settings);
-    const char *metadata_directory = facts->choices->metadata_directory;
 
-    if (metadata_directory[0] != '\0' &&
-        setup_garage_metadata_validate(directory, metadata_directory, err) < 0)
+    if (setup_garage_server_validate(&facts->choices->server, directory, err) < 0)
         return -EINVAL;
     if (!directory || settings_is_local_node_witness(facts->settings) ||
         facts->settings->self_index == SETTINGS_NO_NODE)
         return 0;
     facts->garage = (struct setup_garage_server){
         .settings = facts->settings,
-        .requested_program = facts->choices->garage_program,
-        .requested_metadata_directory = metadata_directory,
+        .requested = facts->choices->server,
         .is_for_move = setup_step_is_move(facts->step) || facts->choices->is_move_pending,
         .may_be_empty = facts->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&facts->garage, files, err);
@@ -263,7 +259,7 @@ int setup_survey_run(struct setup_facts *facts, struct err *err)
     facts->is_shared = admin_shared_is_enabled();
     facts->has_registry_config = access(machine->registry_path, F_OK) == 0;
     facts->has_unshown_password = access(SETUP_PASSWORD_PATH, F_OK) == 0;
-    facts->has_other_storage = setup_edits_changes_storage(machine, &choices->answers);
+    facts->has_other_storage = setup_machine_has_other_storage(machine, &choices->answers);
     facts->has_other_directory = facts->has_other_storage && choices->answers.directory[0] != '\0';
     if (r == 0)
         r = setup_registry_program_check(machine, facts->settings, err);

@@ -5,7 +5,6 @@
 #include "supervisord/tools/setup/adopt/report.h"
 #include "supervisord/tools/setup/adopt/warnings.h"
 #include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/garage/flush.h"
 #include "supervisord/tools/setup/requirements/gap.h"
 #include "supervisord/tools/setup/takeover/report.h"
 #include "supervisord/tools/setup/terminal/outline.h"
@@ -71,6 +70,5 @@ void setup_proposal_print(const struct setup_plan *plan, const struct setup_fact
         puts("With --verbose or --dry-run, setup also lists each file and unit.");
     if (facts->is_new_node)
         warn_about_new_node(facts);
-    if (facts->garage.creates_directories)
-        setup_garage_flush_warn_if_slow(facts->garage.metadata_directory, stderr);
+    setup_garage_server_warn(&facts->garage);
 }

@@ -178,7 +178,7 @@ void setup_takeover_split_choices(const struct setup_machine *machine,
     *ret_move = (struct setup_choices){.answers = *answers,
                                        .storage_ca_path = choices->storage_ca_path,
                                        .garage_config_path = choices->garage_config_path,
-                                       .garage_program = choices->garage_program,
+                                       .server.program = choices->server.program,
                                        .keeps_client_access = true};
     memcpy(ret_move->store_directory, choices->store_directory, sizeof(choices->store_directory));
     choices->keeps_client_access = true;

@@ -71,7 +71,7 @@ static struct setup_options get_options(const struct cli_line *line)
         .dry_run = cli_line_has(line, "--dry-run"),
         .prints_json = cli_line_has(line, "--json"),
         .is_verbose = cli_line_has(line, "--verbose"),
-        .given.garage_program = cli_line_get(line, "--garage"),
+        .given.server.program = cli_line_get(line, "--garage"),
         .given.garage_config_path = cli_line_get(line, "--garage-config"),
         .given.storage_ca_path = cli_line_get(line, "--storage-ca"),
         .given.certificate_path = cli_line_get(line, "--certificate"),
@@ -161,7 +161,8 @@ static int copy_values(const struct cli_line *line, struct setup_choices *given,
         {"--storage-ca", answers->storage_ca_path, sizeof(answers->storage_ca_path)},
         {"--directory", answers->directory, sizeof(answers->directory)},
         {"--create-store", given->store_directory, sizeof(given->store_directory)},
-        {"--metadata-directory", given->metadata_directory, sizeof(given->metadata_directory)},
+        {"--metadata-directory", given->server.metadata_directory,
+         sizeof(given->server.metadata_directory)},
         {"--public-name", given->public_name, sizeof(given->public_name)},
         {"--login", given->login_user, sizeof(given->login_user)},
     };
@@ -191,7 +192,7 @@ static int convert_values(const struct parser *parser)
     if (copy_values(&parser->line, given, &err) < 0)
         return report_usage_error(parser, err.text);
     setup_answers_normalize_url(&given->answers);
-    setup_answers_remove_trailing_slashes(given->metadata_directory);
+    setup_answers_remove_trailing_slashes(given->server.metadata_directory);
     given->constrains_ca = given->requires_constrained_ca;
     given->enables[SETUP_FEATURE_TLS] |= given->certificate_path || given->dns_name_count > 0 ||
                                          given->public_name[0] != '\0' || given->constrains_ca;
