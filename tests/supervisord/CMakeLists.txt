@@ -97,6 +97,7 @@ regha_test(supervisord/admin/monitor_space admin)
 regha_test(supervisord/setup/garage admin)
 regha_test(supervisord/setup/metadata setup)
 regha_test(supervisord/setup/step setup)
+regha_test(supervisord/setup/plan setup)
 regha_test(supervisord/setup/filter setup)
 add_executable(port_filter_print setup/port_filter_print.c)
 target_link_libraries(port_filter_print PRIVATE setup strict)
@@ -134,6 +135,9 @@ set_tests_properties(lab/setup_adoption PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 
 add_test(NAME lab/setup_switch COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/switch_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_switch PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 30)
+add_test(NAME lab/setup_actions COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/actions_test.py ${CMAKE_BINARY_DIR} --short)
+set_tests_properties(lab/setup_actions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 15)
 add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
@@ -168,7 +172,7 @@ regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
-foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays)
+foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup/kill_after_action)
   get_filename_component(name ${path} NAME)
   add_library(${name} MODULE ${path}.c)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables

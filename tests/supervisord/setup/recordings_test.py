@@ -12,15 +12,8 @@ import re
 import sys
 
 import setup_machine
-from setup_machine import CONFIG, NODE, ROOT, SECOND, THIRD, VIP, SetupMachine, normalize
+from setup_machine import ADOPT, DRILL, GARAGE, MOVE, PLACE, RESTORE, ROOT, SECOND, SETUP, SetupMachine, normalize
 
-PLACE = f"--vip {VIP} --directory /var/lib/images --nodes {NODE}"
-SETUP = f"setup --yes {PLACE}"
-GARAGE = f"setup --yes --recommended --vip {VIP} --nodes {NODE},{SECOND},{THIRD} --create-store /var/lib/garage"
-RESTORE = "setup --yes --restore /mnt/backup"
-DRILL = f"{RESTORE} --drill --vip 192.0.2.101 --directory /var/lib/drill"
-ADOPT = f"adopt {CONFIG} --yes --open {PLACE}"
-MOVE = "store move --yes --directory /var/lib/moved"
 LIVE, OLD_REGISTRY = SetupMachine.go_live, SetupMachine.start_old_registry
 
 # Each case begins on an empty machine. A step is the arguments of reghactl, those with the answers on a terminal,
