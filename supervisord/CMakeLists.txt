@@ -17,7 +17,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   policy/backup/pass policy/backup/retention policy/backup/schedule policy/backup/loss policy/backup/merge policy/backup/review
   policy/backup/file_format tools/admin/revisions/deletion tools/admin/revisions/plan
   tools/admin/revisions/rule tools/admin/revisions/values policy/renewal core/filter/plan
-  tools/setup/netfilter/span tools/setup/choices tools/setup/plan/plan
+  tools/setup/netfilter/span tools/setup/plan/plan
   tools/setup/adopt/reply tools/setup/compose/plan tools/setup/source/nginx_names
   policy/check/regression policy/check/verdict policy/cache/cache tools/gc/eviction/lru
   policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)

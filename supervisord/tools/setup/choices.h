@@ -4,8 +4,6 @@
  *
  * A step copies the choices of the command line, and completes its copy from a draft, the existing
  * files and the prompts. They do not change once the plan is built.
- *
- * Pure: no I/O, clock or global state.
  */
 #ifndef SUPERVISORD_SETUP_CHOICES_H
 #define SUPERVISORD_SETUP_CHOICES_H

@@ -374,6 +374,7 @@ int setup_machine_inspect(struct setup_machine *machine, const struct admin_join
 {
     *machine = (struct setup_machine){
         .join = join,
+        .was_interrupted = access(SETUP_MACHINE_UNFINISHED_PATH, F_OK) == 0,
         .storage_ca_fd = -1,
         .guessed_values = {.vrid = "51",
                            .port = "5000",

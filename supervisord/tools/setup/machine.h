@@ -8,6 +8,9 @@
 #include "supervisord/tools/admin/nodes/join.h"
 #include "supervisord/tools/setup/answers.h"
 
+/* Exists while setup brings a node into service, whose files look complete before the last action. */
+#define SETUP_MACHINE_UNFINISHED_PATH "/run/regha/setup-unfinished"
+
 struct setup_machine {
     const struct admin_join *join; /* The other node's files; NULL without --join. */
     struct host *host;
@@ -15,7 +18,7 @@ struct setup_machine {
     char local_address[ADDRESS_TEXT_BYTES]; /* An IPv4 address, for messages and guesses. */
 
     struct settings *settings; /* regha.conf; NULL if there is none. */
-    bool is_reghad_running;
+    bool is_reghad_running, was_interrupted;
     char registry_path[REGISTRY_PATH_BYTES]; /* The first registry's config.yml. */
     struct registry_config_info registry;    /* Parsed from that file; zero if there is none. */
     bool has_login;                          /* That file requires a login that can work. */

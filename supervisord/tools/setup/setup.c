@@ -13,7 +13,6 @@
 #include "supervisord/tools/setup/garage/recovery.h"
 #include "supervisord/tools/setup/jobs/prepare.h"
 #include "supervisord/tools/setup/move.h"
-#include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/rebuild/rebuild.h"
 #include "supervisord/tools/setup/requirements/node.h"
 #include "supervisord/tools/setup/reset/command.h"
@@ -66,7 +65,9 @@ static int run_takeover_and_move(struct setup_task *task, enum setup_step step, 
 
     setup_takeover_split_choices(&task->machine, &task->choices, &next.choices);
     const bool can_move = setup_takeover_can_move(&task->machine, &next.choices);
-    const int r = setup_task_run(task, can_move ? SETUP_STEP_FINISH_TAKEOVER : step, err);
+    if (can_move && !task->machine.was_interrupted)
+        step = SETUP_STEP_FINISH_TAKEOVER;
+    const int r = setup_task_run(task, step, err);
     if (r < 0 || !task->choices.is_move_pending || (task->options->dry_run && !can_move))
         return r;
     return move_adopted_images(&next, err);
@@ -187,24 +188,6 @@ static int review_draft(struct setup_task *task, struct err *err)
     return next < 0 ? next : setup_task_run(task, (enum setup_step)next, err);
 }
 
-static int begin_drill(struct setup_task *task, struct err *err)
-{
-    CLEANUP(setup_drill_fini) struct setup_drill drill = {.source.path = NULL};
-    int r = setup_task_inspect(task, NULL, err);
-
-    if (r == 0)
-        r = setup_drill_check_machine(&task->machine, &task->choices.answers, err);
-    if (r == 0)
-        r = setup_drill_prepare(&drill, task->options, &task->choices, task->call, err);
-    if (r == 0)
-        r = setup_task_run(task, SETUP_STEP_RESTORE, err);
-    task->choices.drill = NULL;
-    if (r == 0 && !task->options->dry_run)
-        puts(
-            "\nNext: run `reghactl restore` and `reghactl verify --deep`. `reghactl reset` ends the drill.");
-    return r;
-}
-
 static int join_with_files(struct setup_task *task, struct admin_join *files, struct err *err)
 {
     const int draft_result = setup_draft_leave(files, task->options, err);
@@ -256,7 +239,7 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
     case SETUP_STEP_JOIN:
         return join(task, err);
     case SETUP_STEP_RESTORE:
-        return task->options->is_drill ? begin_drill(task, err) : setup_rebuild_run(task, err);
+        return setup_rebuild_run(task, err);
     case SETUP_STEP_RECOVER_STORE:
         return setup_garage_recovery_run(task->options, task->call, err);
     case SETUP_STEP_RESET:

@@ -50,7 +50,7 @@ static int print_access(const struct setup_execution *run, struct err *err)
     setup_http_format_url(&facts->registry, facts->choices->answers.virtual_address, url);
     if (run->call->json)
         json_object_object_add(run->call->json, "url", json_object_new_string(url));
-    else if (!facts->machine->join && !facts->choices->drill && !is_adoption_unfinished(facts))
+    else if (!facts->machine->join && !facts->options->is_drill && !is_adoption_unfinished(facts))
         return print_client_instructions(facts, err);
     return 0;
 }
@@ -165,7 +165,7 @@ void setup_summary_warn(const struct setup_facts *facts)
     const struct registry_config_info *registry = &facts->registry;
 
     /* A drill's advice would direct production's clients here. A move repeats a takeover's. */
-    if (facts->choices->drill || facts->step == SETUP_STEP_FINISH_TAKEOVER)
+    if (facts->options->is_drill || facts->step == SETUP_STEP_FINISH_TAKEOVER)
         return;
     warn_about_directory(facts);
     warn_about_tag_links(facts);
@@ -251,7 +251,7 @@ int setup_summary_print(struct setup_execution *run, struct err *err)
     setup_summary_warn(facts);
     if (has_ending)
         warn_about_requirements(facts);
-    if (has_ending && !run->call->json && !facts->choices->drill)
+    if (has_ending && !run->call->json && !facts->options->is_drill)
         print_next_step(run);
     return 0;
 }

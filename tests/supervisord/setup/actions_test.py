@@ -43,8 +43,8 @@ class Interruption(Case):
         tags = self.node.shell("find /var/lib -path '*/tags/*/current/link' | sort")
         return self.node.describe() + tags.splitlines()
 
-    def interrupt(self, line: str, *preparations: Callable, check: Callable = len, ending: str = "") -> None:
-        """Kills the command after each action. `ending` replaces it once the machine has a cluster."""
+    def interrupt(self, line: str, *preparations: Callable, check: Callable = len) -> None:
+        """Kills the command after each action. `check` gets the output of the repetition."""
 
         def prepare() -> None:
             self.node.erase()
@@ -61,9 +61,6 @@ class Interruption(Case):
                 prepare()
                 self.assertIn(self.node.run(f"{kill_at(trace)} reghactl {line}").returncode, (-9, 137))
                 done = self.node.run(f"reghactl {line} 2>&1")
-                if done.returncode != 0 and ending:
-                    self.assertIn(ending, done.stdout)
-                    done = self.node.run(f"{ending} --yes 2>&1")
                 self.assertEqual(done.returncode, 0, done.stdout)
                 self.assertEqual(self.read_result(), expected)
                 check(done.stdout)
@@ -98,10 +95,10 @@ class Interruption(Case):
         self.assertIn("regha-drain.service", self.node.describe())
 
     def test_rebuild(self) -> None:
-        self.interrupt(f"{RESTORE} <key", self.node.lose_cluster, self.node.go_live, ending="reghactl setup")
+        self.interrupt(f"{RESTORE} <key", self.node.lose_cluster, self.node.go_live)
 
     def test_drill(self) -> None:
-        self.interrupt(f"{DRILL} <key", self.node.lose_cluster, self.node.go_live, ending="reghactl setup")
+        self.interrupt(f"{DRILL} <key", self.node.lose_cluster, self.node.go_live)
 
     def test_reset(self) -> None:
         line = f"{GARAGE} {WITH_HOST} --metadata-directory /var/lib/ssd"

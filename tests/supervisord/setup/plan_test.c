@@ -90,7 +90,7 @@ static void test_repetition_changes_nothing_but_finishes(void **state)
     (void)state;
     facts.garage.settings = &settings;
     assert_plan("unchanged: await-registry check-node");
-    options.opens_firewall = facts.has_unshown_password = true;
+    options.opens_firewall = machine.was_interrupted = true;
     assert_plan("unchanged: follow-firewall await-registry push-probe-image check-node");
     settings.registry_count = 0;
     assert_plan("unchanged: follow-firewall check-node");

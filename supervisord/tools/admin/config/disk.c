@@ -463,6 +463,14 @@ int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, str
     return r < 0 ? r : admin_disk_write_file(settings, &copy, err);
 }
 
+static bool is_same_file(const char *a, const char *b)
+{
+    struct stat first, second;
+
+    return lstat(a, &first) == 0 && lstat(b, &second) == 0 && first.st_dev == second.st_dev &&
+           first.st_ino == second.st_ino;
+}
+
 int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
 {
     const bool is_key = fnmatch("*.key", path, 0) == 0;
@@ -475,7 +483,8 @@ int admin_disk_keep_copy(const char *path, FILE *out, struct err *err)
                            path);
         if (is_key)
             (void)unlink(copy_path);
-        if (link(path, copy_path) == 0) {
+        /* An interrupted command may have made the link. */
+        if (is_same_file(path, copy_path) || link(path, copy_path) == 0) {
             fprintf(out, "  kept the previous file as %s\n", copy_path);
             return 0;
         }

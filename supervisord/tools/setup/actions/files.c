@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/macro.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "supervisord/settings/garage_toml.h"
 #include "supervisord/tools/admin/config/disk.h"
@@ -61,8 +62,12 @@ static bool founds_draft(const struct setup_facts *facts)
 static int save_answers(struct setup_execution *run, struct err *err)
 {
     const struct setup_facts *facts = run->facts;
-    int r = 0;
+    int r = facts->machine->is_reghad_running ? 0
+                                              : file_save_text(SETUP_MACHINE_UNFINISHED_PATH, "",
+                                                               0600, FILE_SAVE_MAKE_PARENTS, err);
 
+    if (r < 0)
+        return r;
     if (facts->is_new_node)
         setup_adopt_record_remove();
     if (facts->step != SETUP_STEP_TAKE_OVER &&

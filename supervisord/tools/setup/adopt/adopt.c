@@ -372,7 +372,8 @@ static int resume(struct setup_task *task, struct setup_adopt_record *record, st
     int r = 0;
 
     task->call->is_changed = record->phase != SETUP_ADOPT_PHASE_FINISHED;
-    if (record->phase == SETUP_ADOPT_PHASE_IMPORTING && !is_cluster_complete(&task->machine)) {
+    if (record->phase == SETUP_ADOPT_PHASE_IMPORTING &&
+        (task->machine.was_interrupted || !is_cluster_complete(&task->machine))) {
         r = repeat_setup(task, err);
         if (r == 0)
             r = join_nodes(task, err);

@@ -31,7 +31,7 @@ struct setup_facts {
     /* The present configuration. */
     bool is_new_node;   /* This machine has no regha.conf. */
     bool is_configured; /* Its regha.conf, or that of a join, has a registry. */
-    bool is_shared, has_registry_config, has_unshown_password;
+    bool is_shared, has_registry_config;
 
     /* The storage. */
     bool lacks_bucket;

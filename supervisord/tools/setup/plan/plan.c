@@ -172,9 +172,7 @@ static bool may_lack_probe_image(const struct setup_facts *facts)
     if (facts->lacks_layout || facts->lacks_bucket || facts->has_other_storage ||
         setup_step_is_takeover(facts->step))
         return true;
-    /* The last two cover a first setup that was interrupted after it had started regha. */
-    return !facts->machine->join && (facts->is_reghad_stopped || facts->has_unshown_password ||
-                                     setup_choices_name_storage(&facts->options->given));
+    return facts->machine->was_interrupted || (facts->is_reghad_stopped && !facts->machine->join);
 }
 
 static void add_service(struct setup_plan *plan, const struct setup_facts *facts)

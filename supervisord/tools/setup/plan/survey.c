@@ -20,7 +20,6 @@
 #include "supervisord/tools/setup/system/drop_ins.h"
 #include "supervisord/tools/setup/system/firewall_record.h"
 #include "supervisord/tools/setup/system/ports.h"
-#include "supervisord/tools/setup/terminal/password.h"
 
 /* Whether this node's server lacks its role, or has to finish a change of the layout. */
 static bool lacks_layout(const struct setup_garage_server *server)
@@ -258,7 +257,6 @@ int setup_survey_run(struct setup_facts *facts, struct err *err)
     facts->is_configured = setup_machine_is_configured(machine);
     facts->is_shared = admin_shared_is_enabled();
     facts->has_registry_config = access(machine->registry_path, F_OK) == 0;
-    facts->has_unshown_password = access(SETUP_PASSWORD_PATH, F_OK) == 0;
     facts->has_other_storage = setup_machine_has_other_storage(machine, &choices->answers);
     facts->has_other_directory = facts->has_other_storage && choices->answers.directory[0] != '\0';
     if (r == 0)

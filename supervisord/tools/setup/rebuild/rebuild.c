@@ -17,6 +17,7 @@
 #include "supervisord/tools/setup/draft/record.h"
 #include "supervisord/tools/setup/prompt.h"
 #include "supervisord/tools/setup/rebuild/destination.h"
+#include "supervisord/tools/setup/rebuild/drill.h"
 #include "supervisord/tools/setup/rebuild/source.h"
 #include "supervisord/tools/setup/rebuild/states.h"
 #include "supervisord/tools/setup/registry/program.h"
@@ -108,16 +109,12 @@ static int install_and_set_up(struct setup_task *task, const struct admin_join *
         r = admin_rebuild_pin_begin(snapshot, options->restore_snapshot != NULL, err);
     if (r == 0)
         r = setup_task_inspect(task, NULL, err);
-    task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     if (r == 0)
         r = setup_task_run(task, SETUP_STEP_RESTORE, err);
     if (r == -ECANCELED && !task->has_executed) {
         r = uninstall(&saved->files, former_inodes, err);
         task->call->is_changed = r != -ECANCELED;
     }
-    if (r == 0)
-        puts("\nWhen all nodes have joined, restore the images with: reghactl restore\n"
-             "Backups and scheduled garbage collections begin only after reghactl backup init.");
     return r;
 }
 
@@ -181,7 +178,7 @@ static int edit_and_install(struct setup_task *task, const struct setup_rebuild_
     return r;
 }
 
-int setup_rebuild_run(struct setup_task *task, struct err *err)
+static int begin_rebuild(struct setup_task *task, struct err *err)
 {
     CLEANUP(setup_rebuild_source_fini) struct setup_rebuild_source source = {.path = NULL};
 
@@ -199,4 +196,55 @@ int setup_rebuild_run(struct setup_task *task, struct err *err)
         return -EPERM;
     }
     return r < 0 ? r : edit_and_install(task, &source, err);
+}
+
+static int begin_drill(struct setup_task *task, struct err *err)
+{
+    CLEANUP(setup_drill_fini) struct setup_drill drill = {.source.path = NULL};
+    int r = setup_task_inspect(task, NULL, err);
+
+    if (r == 0)
+        r = setup_drill_check_machine(&task->machine, &task->choices.answers, err);
+    if (r == 0)
+        r = setup_drill_prepare(&drill, task->options, &task->choices, task->call, err);
+    if (r == 0)
+        r = setup_task_run(task, SETUP_STEP_RESTORE, err);
+    task->choices.drill = NULL;
+    return r;
+}
+
+/* Until its files are shared, an interrupted rebuild begins again, so it can take another snapshot. */
+static bool can_continue(struct setup_task *task)
+{
+    const bool is_drill = task->options->is_drill;
+    struct err ignored_err;
+
+    return (is_drill || admin_shared_is_enabled()) &&
+           setup_task_inspect(task, NULL, &ignored_err) == 0 && task->machine.was_interrupted &&
+           setup_machine_has_state(&task->machine, is_drill ? CLI_STATE_DRILL : CLI_STATE_REBUILD);
+}
+
+int setup_rebuild_run(struct setup_task *task, struct err *err)
+{
+    const bool is_drill = task->options->is_drill;
+    int r;
+
+    task->choices.enables[SETUP_FEATURE_SHARED_CONFIG] |= !is_drill;
+    if (can_continue(task)) {
+        puts("Continuing with the files of the interrupted setup. `reghactl reset` starts over.");
+        if (is_drill) /* Another address or directory would need the checks against production. */
+            task->choices = (struct setup_choices){.drill = NULL};
+        r = setup_task_run(task, SETUP_STEP_RESTORE, err);
+    } else {
+        r = is_drill ? begin_drill(task, err) : begin_rebuild(task, err);
+    }
+    if (r < 0 || task->options->dry_run)
+        return r;
+    if (is_drill)
+        puts(
+            "\nNext: run `reghactl restore` and `reghactl verify --deep`. `reghactl reset` ends the drill.");
+    else
+        puts("\nWhen all nodes have joined, restore the images with: reghactl restore\n"
+             "Backups and scheduled garbage collections begin only after reghactl backup init.");
+    return 0;
 }

@@ -3,7 +3,7 @@
  * rebuild - `setup --restore`: installs a lost cluster's configuration from a backup, and sets it up.
  *
  * Those are two plans, so that the operator can edit saved files that do not suit this machine.
- * Declining the second plan undoes the first.
+ * Declining the second plan undoes the first. A drill (drill.h) has one plan.
  */
 #ifndef SUPERVISORD_SETUP_REBUILD_REBUILD_H
 #define SUPERVISORD_SETUP_REBUILD_REBUILD_H

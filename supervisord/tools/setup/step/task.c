@@ -90,8 +90,10 @@ static int execute_and_report(struct setup_task *task, const struct setup_plan *
     task->has_executed = true;
     setup_password_recover(facts->registry.htpasswd_path, &run.secrets.password);
     int r = setup_actions_execute(plan, &run, err);
-    if (r == 0)
+    if (r == 0) {
+        (void)unlink(SETUP_MACHINE_UNFINISHED_PATH);
         r = setup_summary_print(&run, err);
+    }
     if (r < 0) /* The user exists even if a later action has failed. */
         setup_password_report(&run.secrets.password, task->call);
     else if (task->closing)

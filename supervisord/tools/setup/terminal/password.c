@@ -9,16 +9,18 @@
 #include "base/cleanup.h"
 #include "base/os/file_save.h"
 #include "base/strbuf.h"
+#include "supervisord/tools/admin/config/snapshot.h"
 
-#define LINE_BYTES (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
+#define PASSWORD_PATH ADMIN_REGHA_DIR "/.unshown-password" /* USER:PASSWORD */
+#define LINE_BYTES    (SETUP_CHOICES_USER_BYTES + HTPASSWD_PASSWORD_BYTES)
 
 int setup_password_save(const struct setup_password *password, struct err *err)
 {
     char line[LINE_BYTES];
 
     snprintf(line, sizeof(line), "%s:%s", password->user, password->secret.text);
-    const int r = file_save_text(SETUP_PASSWORD_PATH, line, 0600,
-                                 FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
+    const int r =
+        file_save_text(PASSWORD_PATH, line, 0600, FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
     explicit_bzero(line, sizeof(line));
     return r;
 }
@@ -53,7 +55,7 @@ void setup_password_recover(const char *htpasswd_path, struct setup_password *re
     char line[LINE_BYTES];
 
     *ret_password = (struct setup_password){.secret.is_generated = true};
-    if (file_read_start(SETUP_PASSWORD_PATH, line, sizeof(line)) < 0)
+    if (file_read_start(PASSWORD_PATH, line, sizeof(line)) < 0)
         return;
     if (!parse_line(line, ret_password) || !is_in_effect(ret_password, htpasswd_path)) {
         explicit_bzero(ret_password, sizeof(*ret_password));
@@ -80,5 +82,5 @@ void setup_password_report(struct setup_password *password, struct admin_call *c
 
 void setup_password_remove_file(void)
 {
-    (void)unlink(SETUP_PASSWORD_PATH);
+    (void)unlink(PASSWORD_PATH);
 }

@@ -8,11 +8,8 @@
 #define SUPERVISORD_SETUP_TERMINAL_PASSWORD_H
 
 #include "supervisord/tools/admin/call.h"
-#include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/setup/choices.h"
-
-#define SETUP_PASSWORD_PATH ADMIN_REGHA_DIR "/.unshown-password" /* USER:PASSWORD */
 
 struct setup_password {
     char user[SETUP_CHOICES_USER_BYTES];
