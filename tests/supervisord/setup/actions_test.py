@@ -194,7 +194,7 @@ class Screen(Case):
 
     def check_screen(self, output: str, *parts: str) -> None:
         screen = "\n".join(output.splitlines()[-20:])
-        for part in (f"URL is https://{VIP}:5000", "Pulls and pushes work", *parts):
+        for part in (f"URL is https://{VIP}:5000", f"Pulls .* at https://{VIP}", *parts):
             self.assertRegex(screen, part)
         self.check_login(screen)
 
