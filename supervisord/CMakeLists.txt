@@ -5,20 +5,20 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   commands/line settings/derive/endpoint_rule settings/model/requirements
   console/health/cause core/state/push_activity settings/model/cluster_state settings/model/protection
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
-  distribution/registry_version tools/admin/proxy/tar tools/setup/registry/choice policy/oom/oom
+  distribution/registry_version tools/admin/proxy/tar tools/setup/plan/registry/choice policy/oom/oom
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover
   policy/storage_policy policy/warm_up policy/operator policy/lb/lb policy/lb/evidence policy/lb/outlier
   policy/free_space policy/gc_lease policy/hook_state policy/nfs_policy policy/outdated settings/check/check
-  settings/check/environment settings/check/probe keepalived/token tools/setup/answers settings/garage_toml
-  tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/garage/config
+  settings/check/environment settings/check/probe keepalived/token tools/setup/model/answers settings/garage_toml
+  tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/system/garage/config
   policy/replica tools/admin/garage/workers tools/admin/monitor/record settings/syntax/toml_edit
   settings/model/upload_cleanup
-  tools/setup/step/step tools/setup/config tools/setup/minio_volumes tools/setup/system/zone tools/store/key
+  tools/setup/model/step tools/setup/model/config tools/setup/model/minio_volumes tools/setup/system/firewall/zone tools/store/key
   policy/backup/pass policy/backup/retention policy/backup/schedule policy/backup/loss policy/backup/merge policy/backup/review
   policy/backup/file_format tools/admin/revisions/deletion tools/admin/revisions/plan
   tools/admin/revisions/rule tools/admin/revisions/values policy/renewal core/filter/plan
-  tools/setup/netfilter/span tools/setup/plan/plan
-  tools/setup/adopt/reply tools/setup/compose/plan tools/setup/source/nginx_names
+  tools/setup/adopt/netfilter/span tools/setup/plan/plan
+  tools/setup/adopt/reply tools/setup/adopt/compose/plan tools/setup/adopt/source/nginx_names
   policy/check/regression policy/check/verdict policy/cache/cache tools/gc/eviction/lru
   policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)

@@ -11,7 +11,7 @@
 
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/settings/syntax/edit.h"
-#include "supervisord/tools/setup/minio_volumes.h"
+#include "supervisord/tools/setup/model/minio_volumes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 const char *__lsan_default_suppressions(void);

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/strbuf.h"
-#include "supervisord/tools/setup/netfilter/walk.h"
-#include "supervisord/tools/setup/system/filter.h"
+#include "supervisord/tools/setup/adopt/netfilter/walk.h"
+#include "supervisord/tools/setup/system/firewall/filter.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "supervisord/tools/setup/compose/model.h"
-#include "supervisord/tools/setup/compose/override.h"
-#include "supervisord/tools/setup/source/config.h"
-#include "supervisord/tools/setup/source/nginx.h"
-#include "supervisord/tools/setup/source/starter.h"
+#include "supervisord/tools/setup/adopt/compose/model.h"
+#include "supervisord/tools/setup/adopt/compose/override.h"
+#include "supervisord/tools/setup/adopt/source/config.h"
+#include "supervisord/tools/setup/adopt/source/nginx.h"
+#include "supervisord/tools/setup/adopt/source/starter.h"
 
 #define VARIABLES_MAX 8
 

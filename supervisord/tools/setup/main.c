@@ -15,11 +15,11 @@
 #include "base/os/trace.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/session.h"
+#include "supervisord/tools/setup/choices/arguments.h"
 #include "supervisord/tools/setup/setup.h"
-#include "supervisord/tools/setup/ssh/join.h"
-#include "supervisord/tools/setup/terminal/arguments.h"
-#include "supervisord/tools/setup/terminal/interrupt.h"
-#include "supervisord/tools/setup/terminal/password.h"
+#include "supervisord/tools/setup/system/ssh/join.h"
+#include "supervisord/tools/setup/system/terminal/interrupt.h"
+#include "supervisord/tools/setup/system/terminal/password.h"
 
 /* With -j, standard output gets only the result, and all other text goes to standard error. */
 static int run_with_json(const struct setup_options *options, struct admin_call *call,

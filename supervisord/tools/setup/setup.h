@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * setup - runs the step that step/step.h chooses for a command, and the steps that follow from it.
+ * setup - runs the step that model/step.h chooses for a command, and the steps that follow from it.
  * README.md lists them.
  */
 #ifndef SUPERVISORD_SETUP_H
 #define SUPERVISORD_SETUP_H
 
 #include "supervisord/tools/admin/call.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/model/options.h"
 #include "supervisord/tools/setup/report/closing.h"
 
 /*

@@ -11,9 +11,9 @@
 
 #include "base/cleanup.h"
 #include "base/macro.h"
-#include "supervisord/tools/setup/compose/model.h"
-#include "supervisord/tools/setup/compose/override.h"
-#include "supervisord/tools/setup/source/starter.h"
+#include "supervisord/tools/setup/adopt/compose/model.h"
+#include "supervisord/tools/setup/adopt/compose/override.h"
+#include "supervisord/tools/setup/adopt/source/starter.h"
 
 static struct setup_compose_plan decide(struct setup_compose_facts facts, const char *files)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/system/filter.h"
+#include "supervisord/tools/setup/system/firewall/filter.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which zones of firewalld get rules. tests/boot/host_system_test.py runs the real firewalld. */
-#include "supervisord/tools/setup/system/firewalld.h"
+#include "supervisord/tools/setup/system/firewall/firewalld.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

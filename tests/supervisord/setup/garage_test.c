@@ -15,7 +15,7 @@
 #include "supervisord/settings/syntax/toml_edit.h"
 #include "supervisord/tools/admin/garage/api.h"
 #include "supervisord/tools/admin/garage/version.h"
-#include "supervisord/tools/setup/garage/config.h"
+#include "supervisord/tools/setup/system/garage/config.h"
 
 static char buffer[1024];
 static struct strbuf text;

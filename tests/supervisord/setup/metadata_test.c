@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
-#include "supervisord/tools/setup/garage/flush.h"
-#include "supervisord/tools/setup/garage/metadata.h"
+#include "supervisord/tools/setup/system/garage/flush.h"
+#include "supervisord/tools/setup/system/garage/metadata.h"
 
 #define ABSENT "/nonexistent/ssd"
 

@@ -2,7 +2,7 @@
 /* Prints the filter of port 443, which may publish a container's port 5000. The argument is a unit. */
 #include <stdio.h>
 
-#include "supervisord/tools/setup/source/port_filter.h"
+#include "supervisord/tools/setup/adopt/source/port_filter.h"
 
 int main(int argc, char **argv)
 {

@@ -12,9 +12,9 @@
 #include "base/file.h"
 #include "base/macro.h"
 #include "supervisord/distribution/registry_yaml.h"
-#include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/config.h"
-#include "supervisord/tools/setup/minio_volumes.h"
+#include "supervisord/tools/setup/facts/check.h"
+#include "supervisord/tools/setup/model/config.h"
+#include "supervisord/tools/setup/model/minio_volumes.h"
 
 static const struct setup_answers sample_answers = {
     .node_count = 2,

@@ -15,9 +15,9 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/adopt/names.h"
 #include "supervisord/tools/setup/adopt/reply.h"
-#include "supervisord/tools/setup/source/config.h"
-#include "supervisord/tools/setup/source/nginx.h"
-#include "supervisord/tools/setup/source/starter.h"
+#include "supervisord/tools/setup/adopt/source/config.h"
+#include "supervisord/tools/setup/adopt/source/nginx.h"
+#include "supervisord/tools/setup/adopt/source/starter.h"
 
 #define assert_contains(text, part)                                                                \
     do {                                                                                           \

@@ -12,8 +12,8 @@
 
 #include "base/macro.h"
 #include "base/os/options.h"
-#include "supervisord/tools/setup/step/step.h"
-#include "supervisord/tools/setup/terminal/arguments.h"
+#include "supervisord/tools/setup/choices/arguments.h"
+#include "supervisord/tools/setup/model/step.h"
 
 #define IN(state)    (1U << SETUP_STATE_##state)
 #define IN_ANY_STATE (IN(COUNT) - 1)

@@ -5,7 +5,7 @@
 
 #include "supervisord/tools/admin/backup/recovery.h"
 #include "supervisord/tools/setup/plan/plan.h"
-#include "supervisord/tools/setup/terminal/password.h"
+#include "supervisord/tools/setup/system/terminal/password.h"
 
 /* The secrets exist only here, so neither the facts nor a plan can show them. */
 struct setup_secrets {

@@ -7,7 +7,7 @@
 #include "base/macro.h"
 #include "base/os/trace.h"
 #include "supervisord/tools/admin/config/disk.h"
-#include "supervisord/tools/setup/terminal/interrupt.h"
+#include "supervisord/tools/setup/system/terminal/interrupt.h"
 
 static const struct setup_action_type *get_type(enum setup_action_kind kind)
 {

@@ -14,10 +14,10 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/actions/action.h"
-#include "supervisord/tools/setup/http.h"
-#include "supervisord/tools/setup/probe_image.h"
-#include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/ssh/join.h"
+#include "supervisord/tools/setup/system/http.h"
+#include "supervisord/tools/setup/system/probe_image.h"
+#include "supervisord/tools/setup/system/ssh/join.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 #define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
 #define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)

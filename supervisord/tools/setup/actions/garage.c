@@ -12,8 +12,8 @@
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/actions/action.h"
-#include "supervisord/tools/setup/garage/metadata.h"
 #include "supervisord/tools/setup/system/aside.h"
+#include "supervisord/tools/setup/system/garage/metadata.h"
 
 /* The server. */
 

@@ -6,13 +6,13 @@
 
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/setup/actions/action.h"
-#include "supervisord/tools/setup/command.h"
-#include "supervisord/tools/setup/config.h"
-#include "supervisord/tools/setup/requirements/node.h"
-#include "supervisord/tools/setup/system/firewall_record.h"
+#include "supervisord/tools/setup/actions/requirements/node.h"
+#include "supervisord/tools/setup/facts/ports.h"
+#include "supervisord/tools/setup/model/config.h"
+#include "supervisord/tools/setup/system/command.h"
+#include "supervisord/tools/setup/system/firewall/firewall_record.h"
 #include "supervisord/tools/setup/system/package.h"
 #include "supervisord/tools/setup/system/port_limit.h"
-#include "supervisord/tools/setup/system/ports.h"
 
 /* Packages. */
 

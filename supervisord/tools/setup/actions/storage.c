@@ -5,9 +5,9 @@
 
 #include "supervisord/tools/admin/backup/move.h"
 #include "supervisord/tools/setup/actions/action.h"
-#include "supervisord/tools/setup/edits.h"
-#include "supervisord/tools/setup/http.h"
+#include "supervisord/tools/setup/plan/edits.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
+#include "supervisord/tools/setup/system/http.h"
 
 /* A bucket. */
 

@@ -9,7 +9,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/setup/adopt/names.h"
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 static bool lacks_client_settings(const struct setup_source *source)
 {

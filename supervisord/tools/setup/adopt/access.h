@@ -9,9 +9,9 @@
 
 #include "base/net/url.h"
 #include "supervisord/tools/admin/certbot/certbot.h"
+#include "supervisord/tools/setup/adopt/source/source.h"
 #include "supervisord/tools/setup/adopt/users.h"
-#include "supervisord/tools/setup/options.h"
-#include "supervisord/tools/setup/source/source.h"
+#include "supervisord/tools/setup/model/options.h"
 
 /* To initialize it, zero it. */
 struct setup_adopt_access {

@@ -15,9 +15,9 @@
 #include "supervisord/tools/setup/adopt/readiness.h"
 #include "supervisord/tools/setup/adopt/reply.h"
 #include "supervisord/tools/setup/adopt/rules.h"
-#include "supervisord/tools/setup/command.h"
-#include "supervisord/tools/setup/config.h"
-#include "supervisord/tools/setup/system/ports.h"
+#include "supervisord/tools/setup/facts/ports.h"
+#include "supervisord/tools/setup/model/config.h"
+#include "supervisord/tools/setup/system/command.h"
 
 #define DEFAULT_PORT 5000
 #define MIB          (UINT64_C(1) << 20)

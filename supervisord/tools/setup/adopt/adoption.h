@@ -6,7 +6,7 @@
 #include "supervisord/tools/setup/adopt/access.h"
 #include "supervisord/tools/setup/adopt/images.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/machine.h"
+#include "supervisord/tools/setup/facts/machine.h"
 
 /* To initialize it, zero it. */
 struct setup_adoption {

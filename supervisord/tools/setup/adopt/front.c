@@ -8,11 +8,11 @@
 
 #include "base/strbuf.h"
 #include "supervisord/tools/setup/adopt/rules.h"
+#include "supervisord/tools/setup/adopt/source/containers.h"
+#include "supervisord/tools/setup/adopt/source/proxy.h"
 #include "supervisord/tools/setup/adopt/verify.h"
-#include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/source/containers.h"
-#include "supervisord/tools/setup/source/proxy.h"
+#include "supervisord/tools/setup/facts/check.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 #define HTTPS_PORT 443
 

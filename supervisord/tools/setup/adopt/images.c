@@ -14,7 +14,7 @@
 #include "supervisord/tools/backup/mirror.h"
 #include "supervisord/tools/backup/scan.h"
 #include "supervisord/tools/setup/adopt/compare.h"
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 #include "supervisord/world/gc.h"
 
 #define MIRROR_ORIGIN "adoption"

@@ -13,7 +13,7 @@
 
 #include "supervisord/tools/admin/call.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/model/options.h"
 
 struct setup_adopt_images {
     const struct setup_options *options;

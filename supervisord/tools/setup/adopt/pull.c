@@ -9,9 +9,9 @@
 #include "base/net/node_proxy.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/daemon.h"
-#include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/http.h"
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/facts/check.h"
+#include "supervisord/tools/setup/system/http.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 #define RECOVERY_TIMEOUT_NS                                                                        \
     (15 * NS_PER_S) /* For a registry that starts, or a proxy that reloads. */

@@ -9,11 +9,11 @@
 #include "base/net/port_owner.h"
 #include "base/net/tcp_probe.h"
 #include "supervisord/tools/admin/config/daemon.h"
+#include "supervisord/tools/setup/adopt/compose/project.h"
 #include "supervisord/tools/setup/adopt/rules.h"
-#include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/compose/project.h"
-#include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/source/proxy.h"
+#include "supervisord/tools/setup/adopt/source/proxy.h"
+#include "supervisord/tools/setup/facts/check.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 #define START_OVER      "start over with `reghactl reset`"
 #define STEP_TIMEOUT_NS (3 * NS_PER_S) /* A reloaded proxy closes its port a moment later. */

@@ -4,8 +4,8 @@
 #define SUPERVISORD_SETUP_ADOPT_READINESS_H
 
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/facts/machine.h"
+#include "supervisord/tools/setup/model/options.h"
 
 /* Sets the record's stop. `port` is the one that the cluster has yet to get, or 0. */
 void setup_adopt_readiness_plan_stop(const struct setup_source *source, uint16_t port,

@@ -11,8 +11,8 @@
 #include "base/net/allowed_networks.h"
 #include "base/net/url.h"
 #include "supervisord/tools/admin/config/snapshot.h"
-#include "supervisord/tools/setup/compose/plan.h"
-#include "supervisord/tools/setup/source/source.h"
+#include "supervisord/tools/setup/adopt/compose/plan.h"
+#include "supervisord/tools/setup/adopt/source/source.h"
 #include "supervisord/tools/store/key.h"
 
 #define SETUP_ADOPT_RECORD_PATH ADMIN_LOCAL_DIR "/adoption.json"

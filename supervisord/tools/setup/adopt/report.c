@@ -5,10 +5,10 @@
 
 #include "base/cleanup.h"
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/tools/setup/adopt/compose/services.h"
 #include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/adopt/users.h"
-#include "supervisord/tools/setup/compose/services.h"
-#include "supervisord/tools/setup/config.h"
+#include "supervisord/tools/setup/model/config.h"
 
 static void print_backend(const struct setup_adopt_record *record, FILE *out)
 {

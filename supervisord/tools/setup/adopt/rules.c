@@ -8,9 +8,9 @@
 #include "base/net/port_owner.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/networks.h"
-#include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/source/containers.h"
-#include "supervisord/tools/setup/source/port_filter.h"
+#include "supervisord/tools/setup/adopt/source/containers.h"
+#include "supervisord/tools/setup/adopt/source/port_filter.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 static int set_networks(struct setup_adopt_record *record, const char *text, struct err *err)
 {

@@ -5,8 +5,8 @@
 
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/facts/machine.h"
+#include "supervisord/tools/setup/model/options.h"
 
 struct setup_adopt_rules_input {
     const struct setup_options *options;

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/users/roles.h"
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 size_t setup_adopt_users_count_kept(const struct admin_import_users *users)
 {

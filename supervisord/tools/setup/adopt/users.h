@@ -5,8 +5,8 @@
 
 #include "base/digest.h"
 #include "supervisord/tools/admin/users/import.h"
-#include "supervisord/tools/setup/options.h"
-#include "supervisord/tools/setup/source/source.h"
+#include "supervisord/tools/setup/adopt/source/source.h"
+#include "supervisord/tools/setup/model/options.h"
 
 struct setup_adopt_users {
     bool has_token_server;

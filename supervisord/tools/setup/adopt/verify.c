@@ -12,7 +12,7 @@
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/setup/adopt/reply.h"
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 #define REQUEST_TIMEOUT_S   5L
 #define OPERATOR_TIMEOUT_NS (600 * NS_PER_S)

@@ -10,8 +10,8 @@
 
 #include "probes/check/message.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/facts/machine.h"
+#include "supervisord/tools/setup/model/options.h"
 
 /* To initialize it, set the first three members and zero the rest. */
 struct setup_adopt_verifier {

@@ -5,8 +5,8 @@
 
 #include "base/net/tcp_probe.h"
 #include "supervisord/tools/setup/adopt/adoption.h"
-#include "supervisord/tools/setup/requirements/gap.h"
-#include "supervisord/tools/setup/source/containers.h"
+#include "supervisord/tools/setup/adopt/source/containers.h"
+#include "supervisord/tools/setup/facts/requirements/gap.h"
 
 /* Returns why some node cannot deliver notifications, or NULL. */
 static const char *test_endpoint(const char *host, uint16_t port, size_t node_count)

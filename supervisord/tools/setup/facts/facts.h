@@ -8,12 +8,12 @@
 #define SUPERVISORD_SETUP_FACTS_FACTS_H
 
 #include "base/net/url.h"
-#include "supervisord/tools/setup/directory.h"
-#include "supervisord/tools/setup/garage/server.h"
-#include "supervisord/tools/setup/machine.h"
-#include "supervisord/tools/setup/options.h"
-#include "supervisord/tools/setup/requirements/needs.h"
-#include "supervisord/tools/setup/system/firewall.h"
+#include "supervisord/tools/setup/facts/machine.h"
+#include "supervisord/tools/setup/facts/requirements/needs.h"
+#include "supervisord/tools/setup/model/options.h"
+#include "supervisord/tools/setup/system/directory.h"
+#include "supervisord/tools/setup/system/firewall/firewall.h"
+#include "supervisord/tools/setup/system/garage/server.h"
 
 struct setup_facts {
     const struct setup_machine *machine;

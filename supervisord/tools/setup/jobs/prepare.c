@@ -5,11 +5,11 @@
 
 #include "base/cleanup.h"
 #include "supervisord/tools/setup/actions/actions.h"
-#include "supervisord/tools/setup/prompt.h"
-#include "supervisord/tools/setup/requirements/gap.h"
-#include "supervisord/tools/setup/requirements/node.h"
-#include "supervisord/tools/setup/system/firewall_record.h"
-#include "supervisord/tools/setup/system/ports.h"
+#include "supervisord/tools/setup/actions/requirements/node.h"
+#include "supervisord/tools/setup/facts/ports.h"
+#include "supervisord/tools/setup/facts/requirements/gap.h"
+#include "supervisord/tools/setup/system/firewall/firewall_record.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 static int report_result(const struct setup_facts *facts, struct err *err)
 {

@@ -4,7 +4,7 @@
 #define SUPERVISORD_SETUP_JOBS_PREPARE_H
 
 #include "supervisord/tools/admin/call.h"
-#include "supervisord/tools/setup/options.h"
+#include "supervisord/tools/setup/model/options.h"
 
 /* Fails if a requirement stays unmet. */
 int setup_prepare_run(const struct setup_options *options, struct admin_call *call,

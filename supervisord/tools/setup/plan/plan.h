@@ -9,7 +9,7 @@
 #define SUPERVISORD_SETUP_PLAN_PLAN_H
 
 #include "supervisord/tools/setup/facts/facts.h"
-#include "supervisord/tools/setup/reset/reset.h"
+#include "supervisord/tools/setup/plan/reset.h"
 
 /* A plan is printed in this order, which groups the actions by subject. A note has only a text. */
 enum setup_action_kind {

@@ -12,14 +12,14 @@
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/command.h"
-#include "supervisord/tools/setup/config.h"
-#include "supervisord/tools/setup/edits.h"
+#include "supervisord/tools/setup/facts/ports.h"
+#include "supervisord/tools/setup/model/config.h"
+#include "supervisord/tools/setup/plan/edits.h"
 #include "supervisord/tools/setup/plan/plan.h"
-#include "supervisord/tools/setup/registry/program.h"
+#include "supervisord/tools/setup/plan/registry/program.h"
+#include "supervisord/tools/setup/system/command.h"
 #include "supervisord/tools/setup/system/drop_ins.h"
-#include "supervisord/tools/setup/system/firewall_record.h"
-#include "supervisord/tools/setup/system/ports.h"
+#include "supervisord/tools/setup/system/firewall/firewall_record.h"
 
 /* Whether this node's server lacks its role, or has to finish a change of the layout. */
 static bool lacks_layout(const struct setup_garage_server *server)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "supervisord/tools/setup/prompt.h"
+#include "supervisord/tools/setup/system/terminal/prompt.h"
 
 /* The other commands have further steps, and print their own advice. */
 bool setup_closing_has_screen(const struct setup_facts *facts)

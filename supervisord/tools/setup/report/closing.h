@@ -4,7 +4,7 @@
 #define SUPERVISORD_SETUP_REPORT_CLOSING_H
 
 #include "supervisord/tools/setup/actions/action.h"
-#include "supervisord/tools/setup/terminal/last_line.h"
+#include "supervisord/tools/setup/report/last_line.h"
 
 #define SETUP_CLOSING_NEXT_JOIN                                                                    \
     "Next: join the other nodes, and then paste the client commands on a client."

@@ -3,11 +3,11 @@
 
 #include "supervisord/tools/setup/actions/actions.h"
 #include "supervisord/tools/setup/adopt/report.h"
+#include "supervisord/tools/setup/adopt/takeover/report.h"
 #include "supervisord/tools/setup/adopt/warnings.h"
-#include "supervisord/tools/setup/check.h"
-#include "supervisord/tools/setup/requirements/gap.h"
-#include "supervisord/tools/setup/takeover/report.h"
-#include "supervisord/tools/setup/terminal/outline.h"
+#include "supervisord/tools/setup/facts/check.h"
+#include "supervisord/tools/setup/facts/requirements/gap.h"
+#include "supervisord/tools/setup/report/outline.h"
 
 static void print_join(const struct setup_facts *facts)
 {

@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "base/os/file_save.h"
 #include "base/strbuf.h"
-#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/system/command.h"
 
 #define LAUNCHER_UNIT "regha-launcher.service"
 #define TEXT_BYTES    (4 * PATH_MAX)

@@ -8,7 +8,7 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_DROP_INS_H
 #define SUPERVISORD_SETUP_SYSTEM_DROP_INS_H
 
-#include "supervisord/tools/setup/directory.h"
+#include "supervisord/tools/setup/system/directory.h"
 
 #define SETUP_DROP_INS_NAME "regha-directory.conf"
 

@@ -3,7 +3,7 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_GATEWAY_H
 #define SUPERVISORD_SETUP_SYSTEM_GATEWAY_H
 
-#include "supervisord/tools/setup/answers.h"
+#include "supervisord/tools/setup/model/answers.h"
 
 /*
  * Sets `answers->gateway` to the IPv4 default gateway on `interface`, if that responds to a ping

@@ -8,7 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
-#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/system/command.h"
 
 #define SYSTEMD_VERSION_MIN 247 /* For LoadCredential=. */
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/system/command.h"
 
 /* needrestart must not restart the node's services. */
 #define APT_GET                                                                                    \

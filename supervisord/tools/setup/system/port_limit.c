@@ -8,7 +8,7 @@
 #include "base/cleanup.h"
 #include "base/macro.h"
 #include "base/os/file_save.h"
-#include "supervisord/tools/setup/command.h"
+#include "supervisord/tools/setup/system/command.h"
 
 #define KERNEL_PATH    "/proc/sys/net/ipv4/ip_unprivileged_port_start"
 #define KERNEL_DEFAULT 1024

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* summary - prints what clients and the other nodes need after a plan has run. */
+#ifndef SUPERVISORD_SETUP_REPORT_SUMMARY_H
+#define SUPERVISORD_SETUP_REPORT_SUMMARY_H
+
+#include "supervisord/tools/setup/actions/action.h"
+
+int setup_summary_print(struct setup_execution *run, struct err *err);
+
+/* Only the summary's warnings, such as of an open registry, for a dry run or after a failure. */
+void setup_summary_warn(const struct setup_facts *facts);
+
+#endif
