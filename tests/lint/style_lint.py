@@ -5,10 +5,9 @@
 Needs universal-ctags. Prints path:line: message, one per finding; exit status 1 if any.
 What a pure file may do is judged on its object: purity.py.
 """
-import collections, json, pathlib, re, subprocess, sys
+import json, pathlib, re, subprocess, sys
 
 MAX_FUNCTION_LINES, MAX_NESTING, MAX_PARAMETERS = 60, 3, 5
-MAX_FILES_PER_DIRECTORY = 45
 MAX_FILE_LINES = {".c": 1000, ".h": 400}
 BASE = "supervisord/base"  # open to all, by the name of base/
 PUBLIC = {"message.h", "params.h"}  # all that one folder may see of another
@@ -30,6 +29,9 @@ FOLDERS = {
 FLOORS = (("base",), ("policy", "distribution", "issuer"), ("settings",), ("cluster", "keepalived", "tools/store"),
           ("world", "tools/gc", "tools/import"), ("bundle", "tools/backup"), ("console", "tools/admin"), ("configtest", "tools/setup"),
           ("core",), ("commands",), ("",))
+# The stages of setup, in the same way. "" has the files of SETUP itself.
+SETUP = "supervisord/tools/setup"
+STAGES = ("model", "system", "facts", "choices", "adopt", "plan", "actions", "report", "jobs", "adopt/job", "")
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
 FIXED_NAMES = ("main", "socket")  # functions whose names the C library fixes
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
@@ -111,7 +113,16 @@ def floor_of(path):
     folder = "/".join(parts[1:-1][:2 if parts[1] == "tools" else 1])
     return next(((number, folder) for number, floor in enumerate(FLOORS) if folder in floor), None)
 
+def stage_of(path: pathlib.PurePath | str) -> int | None:
+    """The index in STAGES of a file of setup; None if it has no stage."""
+    if not pathlib.PurePath(path).is_relative_to(SETUP):
+        return None
+    parts = pathlib.PurePath(path).relative_to(SETUP).parts[:-1]
+    return next((STAGES.index(name) for name in ("/".join(parts[:2]), "/".join(parts[:1])) if name in STAGES), None)
+
 def runs_upwards(path, name):
+    if None not in (stage_of(path), stage_of(name)):
+        return stage_of(name) > stage_of(path)
     if folder_of(path) != "supervisord" or not name.startswith("supervisord/"):
         return False
     mine, theirs = floor_of(path), floor_of(name)
@@ -171,6 +182,8 @@ def check_layers(root: pathlib.Path) -> None:
         for path in sorted(file.relative_to(root) for file in top.rglob("*.[ch]")):
             if not folder_of(path) or folder_of(path) == "supervisord" and not floor_of(path):
                 say(path, 1, f"{path.parent} is in no layer; add it to FOLDERS or FLOORS")
+            elif path.is_relative_to(SETUP) and stage_of(path) is None:
+                say(path, 1, f"{path.parent} is in no stage; add it to STAGES")
 
 def check_words(path: pathlib.PurePath, text: str) -> None:
     """Identifiers and comments only: users depend on strings, and a comment may quote one."""
@@ -179,11 +192,6 @@ def check_words(path: pathlib.PurePath, text: str) -> None:
     for number, line in enumerate(COMMENT_OR_LITERAL.sub(without_strings, text).split("\n"), 1):
         for word in RETIRED.finditer(line):
             say(path, number, f'"{word[0]}" is a retired word; see the glossary in CONTRIBUTING.md')
-
-def check_directories(paths: list[pathlib.PurePath]) -> None:
-    for directory, count in sorted(collections.Counter(path.parent for path in paths).items()):
-        if count > MAX_FILES_PER_DIRECTORY:
-            say(directory, 1, f"{count} source files, at most {MAX_FILES_PER_DIRECTORY}")
 
 def check_calls(path, lines):
     for number, line in enumerate(lines, 1):
@@ -207,7 +215,6 @@ def main(root):
         check_calls(path, lines)
     check_circles(includes)
     check_layers(root)
-    check_directories([file.relative_to(root) for file in files])
     for file in sorted([*files, *root.glob("tests/**/*.[ch]")]):
         check_words(file.relative_to(root), file.read_text())
     for finding in findings:

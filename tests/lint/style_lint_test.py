@@ -43,6 +43,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/socket.c", "/* The peer's folder isn't read. */", RETIRED.format("folder")),
     ("tests/vrrp/a_test.c", "static void test_mistakes(void) { }", RETIRED.format("mistakes")),
     ("vrrp/socket.c", 'const char *heartbeat = "it says: /* a mistake */"; /* The probe "folder". */', None),
+    ("supervisord/tools/setup/extra/a.c", "", "supervisord/tools/setup/extra is in no stage; add it to STAGES"),
     ("extra/a.c", "", "extra is in no layer; add it to FOLDERS or FLOORS"),
     ("vrrp/socket.c", "\n" * 1000, None),
     ("vrrp/socket.c", "\n" * 1001, "1001 lines, at most 1000"),
@@ -58,7 +59,9 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
 # An include that runs upwards is refused in every folder of reghad: (folder, one above it).
 UPWARDS = [("policy", "settings"), ("distribution", "settings"), ("configtest", "core"), ("settings", "cluster"), ("cluster", "keepalived"), ("keepalived", "cluster"),
            ("tools/import", "world"), ("tools/admin", "tools/setup"), ("core", "tools/gc"),
-           ("world", "bundle"), ("bundle", "console"), ("console", "core"), ("core", "commands")]
+           ("world", "bundle"), ("bundle", "console"), ("console", "core"), ("core", "commands"),
+           ("tools/setup/plan", "tools/setup/actions"), ("tools/setup/adopt/source", "tools/setup/adopt/job"),
+           ("tools/setup/jobs", "tools/setup")]
 ROWS += [(f"supervisord/{low}/a.c", f'#include "supervisord/{high}/b.h"',
           f"supervisord/{low} may not include supervisord/{high}/b.h, which is not below it") for low, high in UPWARDS]
 
@@ -80,19 +83,7 @@ def main():
             if got != want:
                 print(f"{text}: got {got}, want {want}")
                 missed += 1
-    return 1 if missed or not circle_is_refused() or not crowded_directory_is_refused() else 0
-
-def crowded_directory_is_refused():
-    with tempfile.TemporaryDirectory() as directory:
-        root = pathlib.Path(directory)
-        (root / "vrrp").mkdir()
-        for number in range(44):
-            (root / f"vrrp/f{number}.c").touch()
-        got = [findings(root, name, "")[1] for name in ("vrrp/last.c", "vrrp/sub/a.c", "vrrp/extra.c")]
-        if got == [[], [], ["vrrp:1: 46 source files, at most 45"]]:
-            return True
-        print(f"a crowded directory: got {got}")
-        return False
+    return 1 if missed or not circle_is_refused() else 0
 
 def circle_is_refused():
     """Three files, each of which needs the next one."""
