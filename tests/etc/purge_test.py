@@ -9,7 +9,8 @@ import sys
 import tempfile
 
 TREE = pathlib.Path(sys.argv[1])
-HEADERS = re.findall(r'"(# Registry configuration [^"\\]*)', (TREE / "supervisord/tools/setup/model/config.c").read_text())
+GENERATOR = TREE / "supervisord/tools/setup/model/config.c"
+HEADERS = re.findall(r'"(# Registry configuration [^"\\]*)', GENERATOR.read_text())
 CONFIG = """
 storage: {s3: {secretkey: secret}}
 http: {tls: {certificate: /etc/docker/registry/tls.crt, key: /etc/docker/registry/tls.key}}

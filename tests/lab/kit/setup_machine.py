@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One machine for regha-setup, with stand-ins for systemctl, ufw and apt-get. regha, the registry and Garage are real."""
+"""One machine for regha-setup, with stand-ins for systemctl, ufw and apt-get."""
 
 import contextlib
 import os
@@ -132,7 +132,8 @@ class SetupMachine:
         lab.add_users(directory, ROOT / "etc/sysusers.d")
         shutil.copytree(directory / "etc", directory / "fresh-etc")
         images.make(directory / "work", "app", [1000])
-        mounts = {"etc": "/etc", "state": "/var/lib", "work": "/mnt", "local": "/usr/local", programs: "/usr/local/sbin"}
+        mounts = {"etc": "/etc", "state": "/var/lib", "work": "/mnt", "local": "/usr/local"}
+        mounts[str(programs)] = "/usr/local/sbin"
         binds = [["bind", str(directory / source), target] for source, target in mounts.items()]
         self.machine = Machine("setup", [*binds, ["tmpfs", "/run", "mode=755"]])
         self.environment = {**ENVIRONMENT, "PATH": f"/usr/local/bin:{PATH}"}
@@ -156,7 +157,7 @@ class SetupMachine:
         return done.stdout
 
     def converse(self, command: str, answers: dict[str, str]) -> subprocess.CompletedProcess:
-        """Runs `command` on a terminal. Each key of `answers` is a part of a prompt; other prompts get their default."""
+        """Runs `command` on a terminal. `answers` has parts of prompts; other prompts get their default."""
         master, terminal = pty.openpty()
         words = self.machine.enter_words(["sh", "-c", f"cd /mnt; {command}"])
         process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=self.environment)
