@@ -62,7 +62,9 @@ CASES = {
 }
 # These lines depend on the host or on its speed. Other tests run the clients' commands.
 OMITTED = re.compile(
-    r"^.*(D-Bus|clock is not|kernel|of memory|flush|[Ww]aiting).*\n|(?<=On each client, paste:\n)\n(.+\n)+", re.M
+    r"^.*(D-Bus|clock is not|kernel|of memory|flush|on an SSD|[Ww]aiting).*\n"
+    r"|(?<=On each client, paste:\n)\n(.+\n)+",
+    re.M,
 )
 
 
