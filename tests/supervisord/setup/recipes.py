@@ -84,6 +84,8 @@ def paste(snippet, files, keys):
     code = snippet.code
     if snippet.verb in ("do not set", "writes") or snippet.language not in ("text", "yaml"):
         return {}
+    if "k3s" in snippet.section:  # Its files belong to the clients.
+        return {}
     if code.startswith("version: 0.1"):
         paths = re.findall(r"`(/etc/docker/registry/\S+)`", snippet.introduction)
         return {path: re.sub(r"https://[\w.-]+", "http://127.0.0.1:1", code) for path in paths if path != CONFIG_YML}
