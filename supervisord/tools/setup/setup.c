@@ -99,6 +99,9 @@ static int repeat_takeover(struct setup_task *task, struct err *err)
 
     if (r < 0)
         return r;
+    /* The inspection rolls back an interrupted change, which may have removed the marker. */
+    if (setup_state_read() == SETUP_STATE_TAKEOVER_HERE)
+        return resume_takeover(task, err);
     if (!setup_takeover_is_repetition(&task->machine, &task->choices))
         return err_set(err, EEXIST, OWN_REGISTRY_TEXT);
     return run_takeover_and_move(task, SETUP_STEP_REPEAT_TAKEOVER, err);
