@@ -37,6 +37,8 @@ exec "/srv/regha/$2"
 CA_VARIABLES = ("SSL_CERT_FILE", "CARGO_HTTP_CAINFO", "PIP_CERT", "REQUESTS_CA_BUNDLE", "MAMBA_SSL_VERIFY")
 REFERENCE = "66119ef2"
 SILENCE_LIMIT_S = 20
+# With and without micromamba. If Garage cannot be fetched, the demo would run the lighter cluster in both cases.
+DEMO_ENDINGS = {True: "All machines have been removed.", False: "All namespaces and processes have been removed."}
 
 
 class Timing(typing.NamedTuple):
@@ -99,7 +101,8 @@ def test_cold_run(command, share, has_micromamba):
     """The reference runs second, so a mirror's cache can only favour it."""
     current, reference = (time_cold_run(commit, f"tests/{command}", has_micromamba) for commit in ("HEAD", REFERENCE))
     figure = f"{current}; {current.seconds / reference.seconds:.0%} of {REFERENCE}: {reference}"
-    assert current.last_line.endswith((" 0 failed, 0 skipped", "have been removed.")), current.last_line
+    ending = DEMO_ENDINGS[has_micromamba] if command == "demo" else " 0 failed, 0 skipped"
+    assert current.last_line.endswith(ending), current.last_line
     assert current.silence_s < SILENCE_LIMIT_S and current.seconds <= share * reference.seconds, figure
     return figure
 
@@ -107,7 +110,8 @@ def test_cold_run(command, share, has_micromamba):
 def test_container():
     """The documented command, without a terminal. The fresh system replaces the image, so no registry is needed."""
     documented = re.search(r"sudo podman run (.*) \\\n +\S+ (tests/demo)", (ROOT / "tests/README.md").read_text())
-    with fresh_system("HEAD", has_micromamba=bool(shutil.which("micromamba"))) as root:
+    has_micromamba = bool(shutil.which("micromamba"))
+    with fresh_system("HEAD", has_micromamba) as root:
         podman = f"podman --root={root}.store --runroot={root}.run --storage-driver=vfs --cgroup-manager=cgroupfs"
         variables = shlex.join(f"--env={name}={value}" for name, value in network_settings().items())
         options = f"{documented[1].replace(' -it', '')} --network=host --cgroups=disabled {variables}"
@@ -117,5 +121,5 @@ def test_container():
         script = f"""[ -e /sys/fs/cgroup/cgroup.procs ] || mount -t cgroup2 none /sys/fs/cgroup
             cd {root}/srv/regha; exec {podman} run {options} --rootfs {root} {documented[2]}"""
         timing = time_output(["unshare", "--mount", "sh", "-ec", script], os.environ | {"CONTAINERS_CONF": config})
-    assert timing.last_line.endswith("have been removed."), timing.last_line
+    assert timing.last_line == DEMO_ENDINGS[has_micromamba]
     return str(timing)
