@@ -26,6 +26,14 @@ def last(output: str, lines: int = 15) -> str:
     return "\n    ".join([""] + output.strip().splitlines()[-lines:])
 
 
+def is_configured(directory: str) -> bool:
+    """Whether CMake can use this build. A container sees the builds of its host under another path."""
+    cache = ROOT / directory / "CMakeCache.txt"
+    if not cache.exists() or not cache.with_name("build.ninja").exists():
+        return False
+    return f"CMAKE_HOME_DIRECTORY:INTERNAL={ROOT}\n" in cache.read_text()
+
+
 class Summary:
     """The results so far. `say` prints a line, or keeps it where other steps print theirs meanwhile."""
 

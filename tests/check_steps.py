@@ -17,7 +17,7 @@ import time
 
 import check_prepare
 import check_pytest
-from check_run import ACTIVE_STEPS, MARK, ROOT, RUNNING, Aside, Summary, end, last, run
+from check_run import ACTIVE_STEPS, MARK, ROOT, RUNNING, Aside, Summary, end, is_configured, last, run
 from check_schedule import longest_first, run_in_lanes
 from progress import Progress
 from vrrp.stalls import Stalls
@@ -51,6 +51,8 @@ def fresh_if_changed(folder, compiler):
     if not re.search(rf"^CMAKE_C_COMPILER:\w+=(.*/)?{re.escape(compiler)}$", cache, re.M):
         print(f"  {folder} was made with another compiler: made anew", flush=True)
         shutil.rmtree(ROOT / folder)
+    elif not is_configured(folder):
+        (ROOT / folder / "CMakeCache.txt").unlink()
 
 
 def build(summary, preset):
@@ -150,7 +152,7 @@ def deep_lint(summary):
 KERNEL = "tests/boot/debian_kernel_test.py"
 PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
 UPGRADE = "tests/boot/rolling_upgrade_test.py"
-MAIN_SCENARIOS = ("boot/system", "boot/operate")
+MAIN_SCENARIOS = ("tests/boot/system_test.py", "tests/boot/operate_test.py")
 SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_input_test.py")
 
 
@@ -290,11 +292,19 @@ def whole(summary, package):
             steps_aside.join(summary)
 
 
-def main_scenarios(summary):
+def select_plain_build():
+    """The preset and its directory. After a first demo, only the tests remain to be compiled."""
+    if is_configured("build") or not is_configured("build-demo"):
+        return "gcc", "build"
+    os.environ.setdefault("REGHA_BUILD", str(ROOT / "build-demo"))
+    return "demo", "build-demo"
+
+
+def main_scenarios(summary, directory):
     print("== unit tests", flush=True)
-    unit_tests(summary, "build", "unit", "-L", "^unit$")
+    unit_tests(summary, directory, "unit", "-L", "^unit$")
     print("== the recommended cluster", flush=True)
-    run_in_lanes(summary, longest_first(job for job in boot() if job[0] in MAIN_SCENARIOS))
+    run_in_lanes(summary, [check_pytest.job(path, 900, "-m", "not long") for path in MAIN_SCENARIOS])
 
 
 def some(summary, word):
@@ -311,14 +321,16 @@ def steps(summary, options):
     needs_cache = not options.quick and not options.only
     if not options.quick and not options.full:
         os.environ.setdefault("REGHA_GARAGE", "any")
+    preset, directory = "gcc", "build"
     if needs_cache and not options.full:
+        preset, directory = select_plain_build()
         os.environ.setdefault("REGHA_DISTRIBUTION", "any")
     if options.full and os.geteuid() == 0:
         os.environ.setdefault("REGHA_GARAGE", "crate")  # the one that ships
         check_prepare.use_compiler_cache()
     preparations = check_prepare.start(options.full) if needs_cache and os.geteuid() == 0 else []
     print("== build", flush=True)
-    built = build(summary, "gcc")
+    built = build(summary, preset)
     if built and options.quick:
         print("== unit tests", flush=True)
         unit_tests(summary, "build", "unit", "-E", "^(lab|boot|long)/", "-LE", "^computes$")
@@ -332,7 +344,7 @@ def steps(summary, options):
         with tempfile.TemporaryDirectory(prefix="regha-package-") as directory:
             whole(summary, pathlib.Path(directory, "regha_HEAD.deb"))
     elif built and not options.quick:
-        main_scenarios(summary)
+        main_scenarios(summary, directory)
 
 
 def main():

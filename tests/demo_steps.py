@@ -2,17 +2,17 @@
 """Chooses the cluster of tests/demo, builds and downloads its parts side by side, and starts the demo."""
 
 import argparse
-import functools
+import dataclasses
 import os
-import pathlib
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
 import garage
 import registry
-from check_run import ACTIVE_STEPS, ROOT, RUNNING, Aside, Summary, end, last, run
+from check_run import ACTIVE_STEPS, ROOT, RUNNING, Aside, Summary, end, is_configured, last, run
 from machine import LabError
 from progress import Progress
 
@@ -20,62 +20,73 @@ TIMEOUT_S = 3600
 Commands = list[list[object]]
 
 
+@dataclasses.dataclass
+class Job:
+    name: str
+    commands: Commands
+    needs_packages: bool = True  # beyond those of `bootstrap --fetch`
+    niceness: int = 0  # Compilers can use all processors later, so they yield to the jobs that use only one.
+
+    def start(self) -> Aside:
+        return Aside(self.name, self._run, self.niceness)
+
+    def _run(self, summary: Summary) -> None:
+        with summary.timed(self.name):
+            for command in self.commands:
+                status, output = run(command, TIMEOUT_S, PYTHONPATH="tests/boot:tests/lab/kit")
+                if status:
+                    summary.fail(self.name, last(output, 25))
+                    return
+
+
 def python(module: str, call: str) -> Commands:
     return [[sys.executable, "-B", "-c", f"import {module}; {module}.{call}"]]
-
-
-def is_configured(build: pathlib.Path) -> bool:
-    """A container can see the directory of its host, under another path."""
-    cache = build / "CMakeCache.txt"
-    return (build / "build.ninja").exists() and f"CMAKE_HOME_DIRECTORY:INTERNAL={ROOT}\n" in cache.read_text()
 
 
 def select_build() -> Commands:
     """Sets REGHA_BUILD. The build of tests/check is reused; a new one takes half the time without optimization."""
     if os.environ.get("REGHA_BUILD"):
         return []
-    build = ROOT / ("build" if is_configured(ROOT / "build") else "build-demo")
-    os.environ["REGHA_BUILD"] = str(build)
-    configure = ["cmake", "-G", "Ninja", "-B", build, "-S", ROOT, "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG="]
-    compile_programs = ["cmake", "--build", build, "--target", "programs"]
-    return [compile_programs] if is_configured(build) else [configure, compile_programs]
+    directory = "build" if is_configured("build") else "build-demo"
+    os.environ["REGHA_BUILD"] = str(ROOT / directory)
+    compile_programs = ["cmake", "--build", directory, "--target", "programs"]
+    if is_configured(directory):
+        return [compile_programs]
+    shutil.rmtree(ROOT / directory, ignore_errors=True)
+    return [["cmake", "--preset", "demo", "-DBUILD_TESTING=OFF"], compile_programs]
 
 
-def plan_recommended_cluster() -> dict[str, Commands]:
-    return {
-        "building the registry": python("registry", "program()"),
-        "installing the machines' Debian": python("nspawn_machine", "make_root(print)"),
-        "fetching docker": python("real_clients", "search_path('docker')"),
-        "packaging Garage": python("recommended", "garage_package()"),
-    }
+def plan_recommended_cluster() -> list[Job]:
+    return [
+        Job("installing the machines' Debian", python("nspawn_machine", "make_root(print)"), needs_packages=False),
+        Job("building the registry", python("registry", "program()"), needs_packages=False, niceness=5),
+        Job("fetching docker", python("real_clients", "search_path('docker')")),
+        Job("packaging Garage", python("recommended", "garage_package()")),
+    ]
 
 
-def plan_lighter_cluster() -> dict[str, Commands]:
+def plan_lighter_cluster() -> list[Job]:
     if not os.environ.get("REGHA_LAB_REGISTRY") and not registry.find_without_building(3):
         print("demo: the registry is Debian's docker-registry 2.8; REGHA_LAB_REGISTRY=3 builds Distribution 3")
         os.environ["REGHA_LAB_REGISTRY"] = "2"
-    return {
-        "preparing the registry": python("registry", "program()"),
-        "fetching containerd": python("engines", "unpack('containerd', 'containerd')"),
-    }
+    return [
+        Job("preparing the registry", python("registry", "program()"), needs_packages=False),
+        Job("fetching containerd", python("engines", "unpack('containerd', 'containerd')")),
+    ]
 
 
-def run_job(name: str, commands: Commands, summary: Summary) -> None:
-    with summary.timed(name):
-        for command in commands:
-            status, output = run(command, TIMEOUT_S, PYTHONPATH="tests/boot:tests/lab/kit")
-            if status:
-                summary.fail(name, last(output, 25))
-                return
-
-
-def prepare(jobs: dict[str, Commands]) -> None:
-    """The first failure ends the other jobs."""
-    print(f"== Preparation: {', '.join(jobs)}")
+def prepare(jobs: list[Job], installation: subprocess.Popen[bytes]) -> None:
+    """The first failure ends the other jobs, but not the installation, which would leave dpkg's work half done."""
+    print(f"== Preparation: {', '.join(job.name for job in jobs)}")
     summary = Summary()
-    running = [Aside(name, functools.partial(run_job, name, commands)) for name, commands in jobs.items()]
+    waiting = [job for job in jobs if job.needs_packages]
+    running = [job.start() for job in jobs if not job.needs_packages]
     try:
-        while running and not summary.failures:
+        while (waiting or running) and not summary.failures:
+            if installation.poll():
+                raise LabError("the packages could not be installed")
+            if waiting and installation.returncode == 0:
+                running.append(waiting.pop().start())
             time.sleep(0.1)
             for job in [job for job in running if job.has_ended()]:
                 running.remove(job)
@@ -112,10 +123,13 @@ def main() -> None:
         signal.signal(number, signal.default_int_handler)
     os.environ.setdefault("REGHA_GARAGE", "any")
     os.environ.setdefault("REGHA_DISTRIBUTION", "any")
-    with Progress(lambda: ", ".join(ACTIVE_STEPS) or "fetching Garage"):
+    with (
+        subprocess.Popen([ROOT / "tests/bootstrap", "--demo"]) as installation,
+        Progress(lambda: ", ".join(ACTIVE_STEPS) or "fetching packages"),
+    ):
         is_recommended = is_recommended_cluster(options)
         jobs = plan_recommended_cluster() if is_recommended else plan_lighter_cluster()
-        prepare({"building regha": select_build()} | jobs)
+        prepare([*jobs, Job("building regha", select_build(), niceness=10)], installation)
     script = ROOT / ("tests/boot/demo.py" if is_recommended else "tests/lab/kit/demo.py")
     os.execv(sys.executable, [sys.executable, "-B", script, *sys.argv[1:]])
 

@@ -27,10 +27,18 @@ HOSTS = (
     ("mount -t tmpfs tmpfs /sys/fs/cgroup;", "writable /sys/fs/cgroup"),
 )
 PREPARATION = """
-import demo_steps, progress
+import demo_steps, progress, subprocess
 with progress.Progress(lambda: ", ".join(sorted(demo_steps.ACTIVE_STEPS)), 0.05):
     failing = "until [ -e {flag} ]; do sleep 0.05; done; echo the cause; false"
-    demo_steps.prepare({{"endless": [["sleep", 3600]], "failing": [["sh", "-c", failing]]}})
+    jobs = [demo_steps.Job("endless", [["sleep", 3600]]), demo_steps.Job("failing", [["sh", "-c", failing]])]
+    demo_steps.prepare(jobs, subprocess.Popen("true"))
+"""
+INSTALLATION = """
+import demo_steps, subprocess
+script = "until [ -e {directory}/early ]; do sleep 0.05; done; touch {directory}/installed; exit {status}"
+early = demo_steps.Job("early", [["touch", "{directory}/early"]], needs_packages=False)
+late = demo_steps.Job("late", [["cp", "{directory}/installed", "{directory}/late"]])
+demo_steps.prepare([early, late], subprocess.Popen(["timeout", "60", "sh", "-c", script]))
 """
 PLAYGROUND = """
 import playground, signal
@@ -73,13 +81,19 @@ class Hosts(unittest.TestCase):
         for host, command, packages in (
             ("", "tests/check", "--check"),
             ("", "tests/check --full", ""),
-            ("", "tests/demo --keep --picture page.png", "--demo"),
+            ("", "tests/demo --keep --picture page.png", "--fetch"),
             (UBUNTU, "tests/check --quick", "--quick"),
-            (UBUNTU, "REGHA_ANY_SYSTEM=1 tests/demo", "--demo"),
+            (UBUNTU, "REGHA_ANY_SYSTEM=1 tests/demo", "--fetch"),
             (NOBODY, "tests/check --quick", "--unit"),
-            (HOSTS[-1][0], "tests/demo --store folder", "--demo"),
+            (HOSTS[-1][0], "tests/demo --store folder", "--fetch"),
         ):
             self.assertEqual(self.run_on(host, command).stdout, f"installs {packages}\n")
+
+    def test_first_process_of_a_container_runs_the_command_as_its_child(self):
+        (self.tree / "tests/bootstrap").write_text("#!/bin/sh\necho $PPID; exit 9\n")
+        for command in ("tests/demo", "tests/check"):
+            done = self.run_on("unshare --pid --fork --mount-proc", command)
+            self.assertEqual((done.returncode, done.stdout), (9, "2\n"))
 
     def test_wrong_option_installs_nothing(self):
         for command in ("demo --kep", "demo --store", "demo --store ceph", "check --only", "check --full --quick"):
@@ -109,6 +123,13 @@ class Output(unittest.TestCase):
         self.read_until(r"\.\.\. \d+ s: endless, failing$")
         flag.touch()
         self.assertRegex(self.child.stdout.read(), "(?s)the cause.*failing has failed")
+
+    def test_only_jobs_that_need_packages_wait_for_their_installation(self):
+        for status in (0, 1):
+            directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            self.start(INSTALLATION.format(directory=directory, status=status))
+            output = self.child.stdout.read()
+            self.assertEqual((self.child.wait(), (directory / "late").exists()), (status, status == 0), output)
 
     def test_kept_cluster_follows_the_printed_commands(self):
         def enter(name):

@@ -27,7 +27,9 @@ def _unpack(staging, release, packages):
     (staging / "sources.list").write_text(f"deb [signed-by={keyring}] {mirror} {release} main\n")
     options = (f"Dir::State={staging}", f"Dir::State::status={staging}/status", f"Dir::Cache={staging}",
                f"Dir::Etc::SourceList={staging}/sources.list", "Dir::Etc::SourceParts=-", "APT::Sandbox::User=root")
-    apt = ["apt-get", "-qq", *(f"-o{option}" for option in options)]
+    # In Debian's container image, this hook deletes the downloads of the host's apt, which may be running.
+    (staging / "apt.conf").write_text("#clear APT::Update::Post-Invoke;\n")
+    apt = ["apt-get", "-qq", "-c", staging / "apt.conf", *(f"-o{option}" for option in options)]
     for command in (["update"], ["install", "--download-only", "--no-install-recommends", *packages]):
         subprocess.run(apt + command, check=True, capture_output=True, text=True)
     for package in (staging / "archives").glob("*.deb"):
