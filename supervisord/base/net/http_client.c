@@ -106,7 +106,8 @@ static int perform(struct transfer *transfer, struct http_client_response *respo
                    struct err *err)
 {
     response->result = curl_easy_perform(transfer->curl);
-    trace_curl_write(transfer->curl, response->result, false);
+    if (!transfer->request->connects_only)
+        trace_curl_write(transfer->curl, response->result, false);
     curl_easy_getinfo(transfer->curl, CURLINFO_RESPONSE_CODE, &response->status);
     curl_easy_getinfo(transfer->curl, CURLINFO_RETRY_AFTER, &response->retry_after_s);
     if (response->result == CURLE_OK)
@@ -148,11 +149,13 @@ void http_client_free_response(struct http_client_response *response)
 bool http_client_get_header(const struct http_client_response *response, const char *name,
                             char *value, size_t size_bytes)
 {
+    const char *start = NULL;
     char prefix[64];
 
     value[0] = '\0';
     snprintf(prefix, sizeof(prefix), "\n%s:", name);
-    const char *start = strcasestr(response->headers, prefix);
+    for (const char *next = response->headers; (next = strcasestr(next, prefix)); next++)
+        start = next;
     if (!start)
         return false;
     start += strlen(prefix);

@@ -3,7 +3,8 @@
  * net/http_client - one blocking HTTP request of a tool, on a connection of its own.
  *
  * By default it verifies the server, follows no redirect, and ignores the proxies of the
- * environment. Every request appears in the trace of --verbose.
+ * environment. Every request appears in the trace of --verbose. Bulk transfers need reused
+ * connections and concurrent requests, which tools/store/http.h provides.
  */
 #ifndef SUPERVISORD_BASE_NET_HTTP_CLIENT_H
 #define SUPERVISORD_BASE_NET_HTTP_CLIENT_H
@@ -21,7 +22,7 @@ enum http_client_verification {
 struct http_client_request {
     const char *url;
     const char *method;     /* NULL means GET, or POST if there is a body. */
-    const char *headers[2]; /* Each is "Name: value" or NULL. */
+    const char *headers[2]; /* "Name: value", NULL, or "Name:" to omit a default header. */
     const char *body;
     size_t body_bytes;                 /* 0 if `body` is a string. */
     const char *user_password, *token; /* A redirect to another host gets neither. */
@@ -57,7 +58,10 @@ int http_client_send(const struct http_client_request *request,
                      struct http_client_response *ret_response, struct err *err);
 void http_client_free_response(struct http_client_response *response);
 
-/* Copies the value of a header. Returns false and "" if it is absent or does not fit. */
+/*
+ * Copies the value of a header. Returns false and "" if it is absent or does not fit. Of several, the
+ * last one counts, because a reverse proxy can put its own Server header before the backend's.
+ */
 bool http_client_get_header(const struct http_client_response *response, const char *name,
                             char *value, size_t size_bytes);
 

@@ -24,6 +24,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def respond(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append((self.command, self.headers["Authorization"], body))
+        self.server.user_agent = self.headers["User-Agent"]
         self.send_response(307 if "Location" in self.server.headers else 200)
         for name, value in {**self.server.headers, "Content-Length": 5}.items():
             self.send_header(name, value)
@@ -63,6 +64,13 @@ class Client(unittest.TestCase):
         self.assertEqual(self.send(server, connects_only=1), (OK, 0, "-", ""))
         self.assertEqual(server.requests, [("GET", "Bearer t", b""), ("POST", None, b""), ("PUT", "other", b"data")])
 
+    def test_user_agent_can_be_omitted(self):
+        server = self.serve()
+        self.send(server)
+        self.assertRegex(server.user_agent, "^regha/")
+        self.send(server, header="User-Agent:")
+        self.assertIsNone(server.user_agent)
+
     def test_ignores_the_proxy_of_the_environment(self):
         server, proxy = self.serve(), self.serve()
         self.send(server, http_proxy=proxy.url, no_proxy="", NO_PROXY="")
@@ -86,6 +94,7 @@ class Client(unittest.TestCase):
         for headers, expected in (
             ({"x-test": "\t a b"}, "a b"),
             ({"Not-X-Test": "a", "X-Tests": "a"}, "-"),
+            ({"X-Test": "proxy", "x-test": "backend"}, "backend"),
             ({"X-Test": "a" * 16}, "-"),
             ({"Long": "a" * 40000, "X-Test": "a"}, "-"),
         ):
