@@ -210,13 +210,16 @@ int admin_proxy_run(struct admin_call *call, struct err *err)
 
 /*
  * Returns the HTTP status, or 0 without a response. The request has no secret, and the certificate
- * need not contain the node's address, so it is not verified.
+ * need not contain the node's address, so it is not verified. It has no User-Agent, because existing
+ * rules may depend on that.
  */
 static long request_health(const struct address *address, uint32_t *ret_rules_hash)
 {
     char host[ADDRESS_TEXT_BYTES], url[PROBE_URL_BYTES], hash[16];
-    const struct http_client_request request = {
-        .url = url, .verification = HTTP_CLIENT_VERIFY_NOTHING, .timeout_s = CHECK_TIMEOUT_S};
+    const struct http_client_request request = {.url = url,
+                                                .headers = {"User-Agent:"},
+                                                .verification = HTTP_CLIENT_VERIFY_NOTHING,
+                                                .timeout_s = CHECK_TIMEOUT_S};
     CLEANUP(http_client_free_response) struct http_client_response response = {.body = NULL};
     struct err ignored_err;
 
