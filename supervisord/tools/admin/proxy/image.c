@@ -16,13 +16,12 @@
 #define BLOB_HEADER          "Content-Type: application/octet-stream"
 #define URL_BYTES            2048
 #define TAG_LENGTH           16
-#define TOKEN_LIFETIME_S     60
 #define CONNECT_TIMEOUT_S    5L
 #define PULL_STALL_TIMEOUT_S 15L
 #define TIMEOUT_S            300L
 
 struct request {
-    const char *host; /* NULL for this node. */
+    char host[ADDRESS_TEXT_BYTES]; /* "" for this node. */
     const char *method;
     char path[URL_BYTES];      /* Relative to REPOSITORY_PATH. */
     const char *header, *body; /* A download has no body. */
@@ -38,19 +37,14 @@ static void free_request(struct request *request)
 
 static char *sign_token(const struct admin_proxy_config *config, bool may_push)
 {
-    const struct issuer_scopes scopes = {
-        1,
-        {{NODE_PROXY_WEB_REPOSITORY,
-          may_push ? ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH : ISSUER_ACTION_PULL}},
-        .is_truncated = false};
+    const unsigned actions =
+        may_push ? ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH : ISSUER_ACTION_PULL;
     const struct admin_file *key =
         admin_snapshot_find(config->files, config->info.signing_key_path);
-    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {.key = NULL};
-    struct err ignored_err;
 
-    if (!key || issuer_token_load_signer(key->data, &signer, &ignored_err) < 0)
+    if (!key)
         return NULL;
-    return issuer_token_sign(&signer, "regha-admin", &scopes, TOKEN_LIFETIME_S);
+    return issuer_token_sign_once(key->data, "regha-admin", NODE_PROXY_WEB_REPOSITORY, actions);
 }
 
 /*
@@ -87,7 +81,8 @@ static int send_request(const struct admin_proxy_config *config, struct request 
                         struct err *err)
 {
     CLEANUP(cleanup_free_string) char *token = sign_token(config, request->body != NULL);
-    const char *host = request->host ? request->host : admin_proxy_get_registry_host(&config->info);
+    const char *host =
+        request->host[0] != '\0' ? request->host : admin_proxy_get_registry_host(&config->info);
     char url[URL_BYTES];
 
     if (!token)
@@ -186,12 +181,11 @@ static int download(const struct admin_proxy_config *config, struct request *req
     const struct settings *settings = config->state->settings;
     const struct settings_router *router =
         settings_find_router(settings, settings->registries[0].router_name);
-    char vip[ADDRESS_TEXT_BYTES];
     const int r = send_request(config, request, err);
 
     if (r != -ECONNREFUSED || !router || router->params.address_count == 0)
         return r;
-    request->host = address_format_host(vrrp_params_client_facing_address(&router->params), vip);
+    address_format_host(vrrp_params_client_facing_address(&router->params), request->host);
     return send_request(config, request, err);
 }
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "base/file.h"
+#include "base/os/file_save.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "supervisord/cluster/join_server.h"
@@ -32,7 +32,6 @@
 #define SAVED_LIST_PATH  PROCESS_SHARED_CONFIG_DIR "/saved"
 #define NEW_STATE_DIR    PROCESS_SHARED_CONFIG_DIR ".new"
 #define SAVED_COPIES_MAX 1000
-#define DURABLE          (FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY)
 
 static int set_generation(struct admin_state *state, const struct file *file, struct err *err)
 {
@@ -81,7 +80,7 @@ void admin_state_free(struct admin_state **state)
 static int create_state_dir(const struct file *file)
 {
     const struct file_replace_params params = {
-        .path = NEW_STATE_DIR "/" STATE_NAME, .mode = 0600, .flags = DURABLE};
+        .path = NEW_STATE_DIR "/" STATE_NAME, .mode = 0600, .flags = FILE_SAVE_DURABLE};
     int r = file_make_parent_dirs(NEW_STATE_DIR);
 
     if (r == 0 && mkdir(NEW_STATE_DIR, 0700) < 0 && errno != EEXIST)
@@ -99,7 +98,8 @@ static int create_state_dir(const struct file *file)
 static int write_state_file(const struct admin_generation *generation, struct file *ret_file,
                             struct err *err)
 {
-    const struct file_replace_params params = {.path = STATE_PATH, .mode = 0600, .flags = DURABLE};
+    const struct file_replace_params params = {
+        .path = STATE_PATH, .mode = 0600, .flags = FILE_SAVE_DURABLE};
     int r = admin_generation_encode(generation, &ret_file->bytes, &ret_file->length_bytes, err);
 
     if (r < 0)
@@ -143,7 +143,8 @@ static bool has_data(const struct file *on_disk, const struct admin_file *file)
  */
 static int write_copy(const char *path, const struct file *edit, const char *copy)
 {
-    const struct file_replace_params params = {.path = copy, .mode = 0600, .flags = DURABLE};
+    const struct file_replace_params params = {
+        .path = copy, .mode = 0600, .flags = FILE_SAVE_DURABLE};
 
     if (edit->bytes && edit->stat.st_uid == 0)
         return file_replace(AT_FDCWD, &params, edit->bytes, edit->length_bytes);

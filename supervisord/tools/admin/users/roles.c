@@ -232,11 +232,3 @@ int admin_roles_enable(struct admin_change *change, struct err *err)
 
     return r < 0 ? r : admin_roles_set(&target, &(struct admin_roles_realm){.host = NULL}, err);
 }
-
-int admin_roles_get_port(struct admin_change *change, struct err *err)
-{
-    CLEANUP(admin_target_close) struct admin_target target = {.change = NULL};
-    const int r = admin_target_open(change, NULL, &target, err);
-
-    return r < 0 ? r : select_port(&target);
-}

@@ -32,9 +32,6 @@ int admin_roles_set(struct admin_target *target, const struct admin_roles_realm 
 /* Turns on the roles of the first registry. Set its certificate first. */
 int admin_roles_enable(struct admin_change *change, struct err *err);
 
-/* Returns the port that the first registry's issuer has or would get, or a negative errno. */
-int admin_roles_get_port(struct admin_change *change, struct err *err);
-
 /* Adapts the realm to a new certificate or public name. Does nothing without roles. */
 int admin_roles_update_realm(struct admin_target *target, struct err *err);
 
