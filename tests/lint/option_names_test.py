@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests that option_names.py finds a misspelt name in each kind of use."""
 
+import pathlib
 import unittest
 
 import option_names
@@ -33,6 +34,21 @@ class Names(unittest.TestCase):
 
     def test_options_of_other_programs_are_ignored(self):
         self.assertEqual(unknown_names('cli_line_has(line, "--force"); run("systemctl", "--now")'), [])
+
+    def test_option_of_another_command_is_reported(self):
+        sources = option_names.read_sources(pathlib.Path(__file__).resolve().parents[2])
+        edits = {
+            "commands/node.c": ("--once", "--deep"),
+            "tools/admin/backup/promote.c": ("--all-settings", "--all"),  # Its handler passes it as a callback.
+            "tools/admin/cache/request.c": ("--open", "--off"),
+            "tools/setup/choices/arguments.c": ("--drill", "--details"),
+        }
+        for path, (right, wrong) in edits.items():
+            sources[path] = sources[path].replace(f'"{right}")', f'"{wrong}")', 1)
+        errors = list(option_names.check(sources))
+        self.assertEqual(len(errors), len(edits), errors)
+        for error, (path, (_, wrong)) in zip(errors, edits.items(), strict=True):
+            self.assertRegex(error, f'{path}:.*"{wrong}"')
 
 
 if __name__ == "__main__":
