@@ -16,7 +16,6 @@
 #include "supervisord/tools/setup/choices/questions.h"
 #include "supervisord/tools/setup/facts/check.h"
 #include "supervisord/tools/setup/facts/contents.h"
-#include "supervisord/tools/setup/model/nodes.h"
 #include "supervisord/tools/setup/report/outline.h"
 #include "supervisord/tools/setup/system/command.h"
 #include "supervisord/tools/setup/system/terminal/interrupt.h"

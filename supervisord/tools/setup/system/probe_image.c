@@ -10,24 +10,18 @@
 #include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/setup/system/http.h"
 
-#define PUSH_TOKEN_LIFETIME_S 60
-#define LOGIN_BYTES           1024
+#define LOGIN_BYTES 1024
 
 /* With roles, the probes' login cannot push, and a node that joins knows no other password. */
 static char *sign_push_token(const char *key_path)
 {
-    static const struct issuer_scopes scopes = {
-        1, {{"regha/any", ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH}}, .is_truncated = false};
     CLEANUP(file_free) struct file key = {.bytes = NULL};
-    struct issuer_signer signer = {.key = NULL};
     struct err ignored_err;
-    char *token = NULL;
 
-    if (file_read(key_path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &key, &ignored_err) == 0 &&
-        issuer_token_load_signer(key.bytes, &signer, &ignored_err) == 0)
-        token = issuer_token_sign(&signer, "regha-setup", &scopes, PUSH_TOKEN_LIFETIME_S);
-    issuer_token_free_signer(&signer);
-    return token;
+    if (file_read(key_path, ADMIN_SNAPSHOT_FILE_BYTES_MAX, &key, &ignored_err) < 0)
+        return NULL;
+    return issuer_token_sign_once(key.bytes, "regha-setup", "regha/any",
+                                  ISSUER_ACTION_PULL | ISSUER_ACTION_PUSH);
 }
 
 void setup_probe_image_push(const struct settings *settings,

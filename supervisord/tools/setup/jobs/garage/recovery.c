@@ -5,9 +5,9 @@
 
 #include "base/cleanup.h"
 #include "supervisord/settings/managed_store.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/nodes/invite.h"
+#include "supervisord/tools/setup/facts/check.h"
 #include "supervisord/tools/setup/system/garage/server.h"
 #include "supervisord/tools/setup/system/terminal/prompt.h"
 
@@ -71,18 +71,6 @@ static int confirm(const struct setup_options *options, const struct admin_chang
     return plan(change, step, err); /* A server may have returned meanwhile. */
 }
 
-static bool has_lost_machine(const struct settings *settings)
-{
-    struct err ignored_err;
-
-    for (size_t i = 0; i < settings->node_count; i++)
-        if ((int)i != settings->self_index &&
-            admin_daemon_command(settings, NULL, &ignored_err, "wait 1s heard %s",
-                                 settings->nodes[i].name) < 0)
-            return true;
-    return false;
-}
-
 static int commit(struct admin_change *change, const struct admin_layout_record *record,
                   struct err *err)
 {
@@ -90,7 +78,7 @@ static int commit(struct admin_change *change, const struct admin_layout_record 
 
     if (r == 0)
         r = admin_garage_files_put_record(change, record, err);
-    if (r == 0 && has_lost_machine(change->settings))
+    if (r == 0 && !setup_check_are_all_nodes_reachable(change->settings))
         r = admin_key_request_rotation(change, "setup --recover-store", err);
     return r < 0 ? r : admin_change_commit(change, err);
 }
