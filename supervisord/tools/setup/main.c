@@ -81,7 +81,7 @@ static int run(const struct setup_options *options, char **argv, struct err *err
     admin_session_finish(&call, r);
     if (r != 0)
         return r;
-    r = setup_ssh_join_offer(options, &invite, err);
+    r = setup_ssh_join_offer(options, &invite, closing.has_screen, err);
     setup_closing_print(&closing, r == SETUP_SSH_JOIN_DONE, &call);
     return r < 0 ? r : 0;
 }

@@ -207,6 +207,13 @@ class Screen(Case):
         for secret in re.findall(r"(?:only now|the cluster):\s+(\S+)", done.stdout):
             self.assertEqual(self.node.run(f"grep -rlF -D skip -e {secret} /etc /var/lib /run").stdout, "")
 
+    def test_takeover_warns_before_the_joins_scroll_its_output_away(self) -> None:
+        self.node.start_old_registry()
+        self.node.shell("ln -s /bin/true /usr/local/lib/regha/join-nodes")
+        command = f"reghactl setup {PLACE},{SECOND} --shared-config --login me"
+        output = self.node.converse(command, {"Make these": "y"}).stdout
+        self.assertRegex(output, "(?s)shown only now.*First save any password")
+
     def test_interruption_loses_no_secret(self) -> None:
         command = f"reghactl setup {PLACE}"
         output = self.node.converse(f"{kill_at('action init-backup')} {command}", BACKUP_ANSWERS).stdout
@@ -219,4 +226,4 @@ if __name__ == "__main__":
     if not setup_machine.is_available():
         print("skipped: needs root, docker-registry, skopeo and Garage")
         sys.exit(77)
-    suite.main(long=("Interruption", "Refusal", "Reset.test_other_plans", "Screen.test_interruption_loses_no_secret"))
+    suite.main(long=("Interruption", "Refusal", "Reset.test_other*", "Screen.test_inter*", "Screen.test_takeover*"))

@@ -16,7 +16,7 @@ struct script {
     char path[PATH_MAX];
     char *argv[SETTINGS_NODES_MAX + 5];
     const char *token;
-    bool ends_command;
+    bool ends_command, may_scroll_secrets_away;
 };
 
 static int execute_script(const struct script *script, struct err *err)
@@ -36,27 +36,27 @@ static int execute_script(const struct script *script, struct err *err)
 
 /* Returns false if there is nothing to offer, or the operator declines. */
 static bool offer_script(const struct setup_options *options, struct admin_invite *invite,
-                         struct script *ret_script)
+                         struct script *script)
 {
     struct err ignored_err;
 
-    *ret_script = (struct script){.token = invite->token};
+    script->token = invite->token;
     if (invite->node_count == 0 || options->prints_json || !setup_prompt_is_interactive(options))
         return false;
     /* The nodes fetch their configuration from reghad. */
-    if (process_find_program("", "join-nodes", ret_script->path, &ignored_err) < 0 ||
+    if (process_find_program("", "join-nodes", script->path, &ignored_err) < 0 ||
         !setup_command_check_unit_state("is-active", "reghad.service"))
         return false;
 
-    char **argument = ret_script->argv;
-    *argument++ = ret_script->path;
+    char **argument = script->argv;
+    *argument++ = script->path;
     fputs("\nSetup can install this directory's packages and run the join line on", stdout);
     for (size_t i = 0; i < invite->node_count; i++) {
         *argument++ = invite->addresses[i];
         printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
     }
     puts(".");
-    if (options->request == SETUP_REQUEST_TAKE_OVER)
+    if (script->may_scroll_secrets_away)
         puts("First save any password or key above, because more output follows.");
     return setup_prompt_confirm("Do that now, with your ssh?", true);
 }
@@ -83,13 +83,12 @@ static bool run_script(struct script *script)
 }
 
 int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
-                         struct err *err)
+                         bool has_closing_screen, struct err *err)
 {
-    struct script script;
+    struct script script = {.ends_command = true, .may_scroll_secrets_away = !has_closing_screen};
 
     if (!offer_script(options, invite, &script))
         return 0;
-    script.ends_command = true;
     const bool have_joined = run_script(&script);
     sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
     return have_joined ? SETUP_SSH_JOIN_DONE : err_set(err, EIO, "not all nodes have joined");
@@ -98,7 +97,7 @@ int setup_ssh_join_offer(const struct setup_options *options, struct admin_invit
 int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
                        struct err *err)
 {
-    struct script script;
+    struct script script = {.ends_command = false};
 
     if (!offer_script(options, invite, &script))
         return 0;
