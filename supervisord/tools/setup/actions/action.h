@@ -42,6 +42,10 @@ struct setup_action_type {
     bool undo_moves_files; /* It then has the configuration's lock, and Ctrl-C is delayed. */
     /* Names what this action may have changed, and a reset has left. */
     void (*describe_remains)(const struct setup_reset *reset);
+    struct {
+        const char *pattern,
+            *text; /* The same for each path that matches, with glob(3)'s braces. */
+    } remaining_files;
 };
 
 /* Each kind has a name in exactly one of these. */

@@ -2,6 +2,7 @@
 #include "supervisord/tools/setup/actions/actions.h"
 
 #include <assert.h>
+#include <glob.h>
 #include <string.h>
 
 #include "base/macro.h"
@@ -105,9 +106,25 @@ int setup_actions_undo_files(const struct setup_plan *plan, const struct setup_r
     return lock_fd < 0 ? lock_fd : undo(plan, reset, true, err);
 }
 
+static void print_matching_paths(const char *pattern, const char *text)
+{
+    glob_t paths;
+
+    if (glob(pattern, GLOB_BRACE, NULL, &paths) != 0)
+        return;
+    for (size_t i = 0; i < paths.gl_pathc; i++)
+        printf("  %s, %s\n", paths.gl_pathv[i], text);
+    globfree(&paths);
+}
+
 void setup_actions_print_remains(const struct setup_reset *reset)
 {
-    for (enum setup_action_kind kind = 0; kind < SETUP_ACTION_COUNT; kind++)
-        if (get_type(kind)->describe_remains)
-            get_type(kind)->describe_remains(reset);
+    for (enum setup_action_kind kind = 0; kind < SETUP_ACTION_COUNT; kind++) {
+        const struct setup_action_type *type = get_type(kind);
+
+        if (type->describe_remains)
+            type->describe_remains(reset);
+        if (type->remaining_files.pattern)
+            print_matching_paths(type->remaining_files.pattern, type->remaining_files.text);
+    }
 }

@@ -2,7 +2,6 @@
 /* files - the actions on the configuration, and on the records from which a command is repeated. */
 #include <dirent.h>
 #include <errno.h>
-#include <glob.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -102,19 +101,6 @@ static void describe_copy(const struct setup_facts *facts)
 static int keep_copy(struct setup_execution *run, struct err *err)
 {
     return admin_disk_keep_copy(run->facts->machine->registry_path, run->call->out, err);
-}
-
-static void describe_remaining_copies(const struct setup_reset *reset)
-{
-    glob_t paths;
-
-    (void)reset;
-    if (glob("{" SETUP_CONFIG_REGISTRY_DIR "/*," GARAGE_TOML_PATH "}.before-setup*", GLOB_BRACE,
-             NULL, &paths) != 0)
-        return;
-    for (size_t i = 0; i < paths.gl_pathc; i++)
-        printf("  %s, the copy of a file that setup has replaced\n", paths.gl_pathv[i]);
-    globfree(&paths);
 }
 
 /* Writing the configuration. */
@@ -383,8 +369,10 @@ const struct setup_action_type setup_actions_for_files[SETUP_ACTION_COUNT] = {
     [SETUP_ACTION_SAVE_ANSWERS] = {"save-answers", .execute = save_answers},
     [SETUP_ACTION_BEGIN_ADOPTION] = {"begin-adoption", .execute = begin_adoption,
                                      .undo = abandon_adoption},
-    [SETUP_ACTION_KEEP_CONFIG] = {"keep-config", .describe = describe_copy, .execute = keep_copy,
-                                  .describe_remains = describe_remaining_copies},
+    [SETUP_ACTION_KEEP_CONFIG] =
+        {"keep-config", .describe = describe_copy, .execute = keep_copy,
+         .remaining_files = {"{" SETUP_CONFIG_REGISTRY_DIR "/*," GARAGE_TOML_PATH "}.before-setup*",
+                             "the copy of a file that setup has replaced"}},
     [SETUP_ACTION_WRITE_FILES] = {"write-files", .describe = describe_files,
                                   .summarize = summarize_files, .execute = write_files,
                                   .describe_undo = describe_files_undo, .undo = move_files_aside,

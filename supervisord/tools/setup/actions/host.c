@@ -121,9 +121,11 @@ static int close_firewall(const struct setup_reset *reset, struct err *err)
     return 0;
 }
 
+/* That release has left no record of its rules. */
 static void describe_remaining_rules(const struct setup_reset *reset)
 {
-    if (reset->has_firewall_rules)
+    if (reset->has_firewall_rules || access("/etc/ufw", F_OK) == 0 ||
+        access("/etc/firewalld", F_OK) == 0)
         puts("  any firewall rule that you or regha 0.4.0 have added");
 }
 

@@ -137,9 +137,11 @@ const struct setup_action_type setup_actions_for_storage[SETUP_ACTION_COUNT] = {
                                        .execute = remove_empty_directory},
     [SETUP_ACTION_CREATE_DIRECTORY] = {"create-directory", .describe = describe_directory,
                                        .execute = create_directory},
-    [SETUP_ACTION_UPDATE_DROP_INS] = {"update-drop-ins", .describe = describe_drop_ins,
-                                      .execute = update_drop_ins, .undo = remove_drop_ins,
-                                      .undo_moves_files = true},
+    [SETUP_ACTION_UPDATE_DROP_INS] =
+        {"update-drop-ins", .describe = describe_drop_ins, .execute = update_drop_ins,
+         .undo = remove_drop_ins, .undo_moves_files = true,
+         .remaining_files = {"/etc/systemd/system/*.d/" SETUP_DROP_INS_NAME,
+                             "because no valid regha.conf names its registry"}},
     [SETUP_NOTE_ABANDONED_STORAGE] =
         {"abandoned-storage",
          .text =

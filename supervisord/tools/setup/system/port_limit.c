@@ -37,6 +37,8 @@ int setup_port_limit_lower(unsigned port, struct err *err)
 {
     char text[TEXT_BYTES];
 
+    if (access(KERNEL_PATH, W_OK) < 0) /* A container can have a read-only /proc/sys. */
+        return err_set_from_errno(err, "cannot set " SETUP_PORT_LIMIT_SYSCTL " for port %u", port);
     snprintf(text, sizeof(text), CONFIG_FORMAT, port);
     /* The file comes first, because a repeated setup checks only the kernel. */
     const int r = file_save_text(SETUP_PORT_LIMIT_CONFIG, text, 0644, FILE_SAVE_MAKE_PARENTS, err);
@@ -94,7 +96,7 @@ int setup_port_limit_withdraw(struct err *err)
             return 0;
     if (port < KERNEL_DEFAULT && port == setup_port_limit_read() && !is_set_in_other_file())
         r = set_limit(KERNEL_DEFAULT, err);
-    else
+    else if (setup_port_limit_read() != KERNEL_DEFAULT)
         printf(SETUP_PORT_LIMIT_SYSCTL
                " stays %u until the next boot, because it is also set elsewhere.\n",
                setup_port_limit_read());
