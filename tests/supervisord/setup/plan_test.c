@@ -223,8 +223,10 @@ static void test_reset_undoes_what_has_evidence(void **state)
     check_reset(&reset, "start-regha open-firewall lower-port-limit begin-adoption start-garage "
                         "update-drop-ins write-files");
     const struct setup_plan plan = setup_plan_make_reset(&reset);
+    const struct setup_plan restoration = setup_plan_make_restoration();
     for (enum setup_action_kind kind = 0; kind < SETUP_ACTION_COUNT; kind++)
-        assert_int_equal(setup_plan_has(&plan, kind), find_type(kind)->undo != NULL);
+        assert_int_equal(setup_plan_has(&plan, kind) || setup_plan_has(&restoration, kind),
+                         find_type(kind)->undo != NULL);
     reset.is_correction = true;
     check_reset(&reset, "start-regha start-garage update-drop-ins write-files");
 }

@@ -14,7 +14,7 @@ struct setup_secrets {
 };
 
 struct setup_execution {
-    struct setup_facts *facts; /* Only `garage` and `firewall` follow the changes. */
+    struct setup_facts *facts; /* Only `garage`, `firewall` and `saved` follow the changes. */
     struct admin_call *call;
 
     /* The results, for later actions and for the report. */

@@ -2,13 +2,16 @@
 /* files - the actions on the configuration, and on the records from which a command is repeated. */
 #include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/macro.h"
 #include "base/os/file_save.h"
 #include "base/os/process.h"
+#include "base/strbuf.h"
 #include "supervisord/settings/garage_toml.h"
+#include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -338,6 +341,69 @@ static void describe_remaining_files(const struct setup_reset *reset)
              " disabled, and without " SETUP_CONFIG_REGISTRY_PATH);
 }
 
+/* Restoring it from a backup. */
+
+static ino_t find_inode(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 ? status.st_ino : 0;
+}
+
+/* The installation keeps a replaced file as a hard link, so the inode identifies that copy. */
+static bool put_back(const char *path, ino_t former_inode)
+{
+    char pattern[PATH_MAX];
+    glob_t copies;
+
+    if (find_inode(path) == former_inode)
+        return true;
+    if (former_inode == 0)
+        return unlink(path) == 0;
+    if (strbuf_format_exact(pattern, sizeof(pattern), "%s.before-setup*", path) < 0 ||
+        glob(pattern, 0, NULL, &copies) != 0)
+        return false;
+    for (size_t i = 0; i < copies.gl_pathc; i++)
+        if (find_inode(copies.gl_pathv[i]) == former_inode)
+            (void)rename(copies.gl_pathv[i], path);
+    globfree(&copies);
+    return find_inode(path) == former_inode;
+}
+
+static void describe_saved_files(const struct setup_facts *facts)
+{
+    (void)admin_join_print_plan(facts->saved->config, stdout);
+}
+
+static int restore_files(struct setup_execution *run, struct err *err)
+{
+    struct setup_saved_config *saved = run->facts->saved;
+    const bool is_explicit = run->facts->options->restore_snapshot != NULL;
+
+    for (size_t i = 0; i < saved->config->files.count; i++)
+        saved->former_inodes[i] = find_inode(saved->config->files.files[i].path);
+    setup_record_remove();
+    const int r = admin_join_install(saved->config, run->call, err);
+    return r < 0 ? r : admin_rebuild_pin_begin(saved->snapshot, is_explicit, err);
+}
+
+static int remove_restored_files(const struct setup_reset *reset, struct err *err)
+{
+    const struct admin_snapshot *files = &reset->saved->config->files;
+
+    for (size_t i = 0; i < files->count; i++)
+        if (!put_back(files->files[i].path, reset->saved->former_inodes[i]))
+            return err_set(
+                err, EIO,
+                "cannot undo the change of %s; `reghactl reset` moves the restored files aside",
+                files->files[i].path);
+    /* This removes the pin. An earlier, interrupted rebuild from this snapshot would need it. */
+    if (access(ADMIN_REGHA_CONF, F_OK) < 0)
+        (void)admin_rebuild_pin_begin("", true, err);
+    puts("The restored files were removed again.");
+    return 0;
+}
+
 /* Sharing it. */
 
 /* By now, a rebuild has installed nginx and the saved files, and regha.conf can still be edited. */
@@ -378,6 +444,9 @@ const struct setup_action_type setup_actions_for_files[SETUP_ACTION_COUNT] = {
                                   .describe_undo = describe_files_undo, .undo = move_files_aside,
                                   .undo_moves_files = true,
                                   .describe_remains = describe_remaining_files},
+    [SETUP_ACTION_RESTORE_FILES] = {"restore-files", .describe = describe_saved_files,
+                                    .execute = restore_files, .undo = remove_restored_files,
+                                    .undo_moves_files = true},
     [SETUP_NOTE_ROLES] = {"roles", .describe = describe_roles, .is_always_shown = true},
     [SETUP_ACTION_TEST_PROXY_RULES] = {"test-proxy-rules", .execute = test_proxy_rules},
     [SETUP_ACTION_SHARE_CONFIG] =

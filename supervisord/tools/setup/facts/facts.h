@@ -15,6 +15,13 @@
 #include "supervisord/tools/setup/system/firewall/firewall.h"
 #include "supervisord/tools/setup/system/garage/server.h"
 
+/* What a rebuild installs from the backup. */
+struct setup_saved_config {
+    const struct admin_join *config;
+    const char *snapshot;
+    ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX]; /* Per file, for the undo; 0 if it is new. */
+};
+
 struct setup_facts {
     const struct setup_machine *machine;
     const struct setup_options *options;
@@ -26,7 +33,8 @@ struct setup_facts {
     struct registry_config_info registry; /* The first registry's config.yml. */
     struct url client_url;                /* The host is "" if it is unknown, and for a join. */
     bool has_other_files, has_other_storage, has_other_directory;
-    char *file_changes; /* Describes the differences, in lines. */
+    char *file_changes;               /* Describes the differences, in lines. */
+    struct setup_saved_config *saved; /* NULL except in the first plan of a rebuild. */
 
     /* The present configuration. */
     bool is_new_node;   /* This machine has no regha.conf. */

@@ -2,26 +2,22 @@
 #include "supervisord/tools/setup/jobs/rebuild.h"
 
 #include <errno.h>
-#include <glob.h>
-#include <sys/stat.h>
 
 #include "base/cleanup.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/backup/config.h"
-#include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/choices/draft/record.h"
+#include "supervisord/tools/setup/actions/actions.h"
 #include "supervisord/tools/setup/choices/rebuild/destination.h"
 #include "supervisord/tools/setup/choices/rebuild/drill.h"
 #include "supervisord/tools/setup/choices/rebuild/source.h"
 #include "supervisord/tools/setup/choices/rebuild/states.h"
 #include "supervisord/tools/setup/facts/ports.h"
 #include "supervisord/tools/setup/plan/registry/program.h"
-#include "supervisord/tools/setup/system/terminal/interrupt.h"
 #include "supervisord/tools/setup/system/terminal/prompt.h"
 
 static int edit_registry(const struct setup_options *options,
@@ -45,77 +41,38 @@ static int edit_registry(const struct setup_options *options,
     return admin_target_set_conf_string(&target, "backup.rebuild_from", location, err);
 }
 
-static ino_t find_inode(const char *path)
+static int uninstall(const struct setup_plan *plan, const struct setup_saved_config *saved,
+                     struct admin_call *call, struct err *err)
 {
-    struct stat status;
+    const int r = setup_actions_undo_files(plan, &(struct setup_reset){.saved = saved}, err);
 
-    return lstat(path, &status) == 0 ? status.st_ino : 0;
-}
-
-/* The installation keeps a replaced file as a hard link, so the inode identifies that copy. */
-static bool put_back(const char *path, ino_t former_inode)
-{
-    char pattern[PATH_MAX];
-    glob_t copies;
-
-    if (find_inode(path) == former_inode)
-        return true;
-    if (former_inode == 0)
-        return unlink(path) == 0;
-    if (strbuf_format_exact(pattern, sizeof(pattern), "%s.before-setup*", path) < 0 ||
-        glob(pattern, 0, NULL, &copies) != 0)
-        return false;
-    for (size_t i = 0; i < copies.gl_pathc; i++)
-        if (find_inode(copies.gl_pathv[i]) == former_inode)
-            (void)rename(copies.gl_pathv[i], path);
-    globfree(&copies);
-    return find_inode(path) == former_inode;
-}
-
-static int uninstall(const struct admin_snapshot *files, const ino_t *former_inodes,
-                     struct err *err)
-{
-    SETUP_INTERRUPT_BLOCK_IN_SCOPE();
-
-    for (size_t i = 0; i < files->count; i++)
-        if (!put_back(files->files[i].path, former_inodes[i]))
-            return err_set(
-                err, EIO,
-                "cannot undo the change of %s; `reghactl reset` moves the restored files aside",
-                files->files[i].path);
-    /* An explicit snapshot has no pin. That of an earlier, interrupted rebuild stays. */
-    if (access(ADMIN_REGHA_CONF, F_OK) < 0)
-        (void)admin_rebuild_pin_begin("", true, err);
-    puts("The restored files were removed again.");
+    if (r < 0)
+        return r;
+    call->is_changed = false;
     return -ECANCELED;
 }
 
-static int install_and_set_up(struct setup_task *task, const struct admin_join *saved,
+static int install_and_set_up(struct setup_task *task, const struct admin_join *config,
                               const char *snapshot, struct err *err)
 {
     const struct setup_options *options = task->options;
-    ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX] = {0};
+    struct setup_saved_config saved = {.config = config, .snapshot = snapshot};
+    struct setup_facts facts = {.options = options, .saved = &saved};
+    struct setup_execution run = {.facts = &facts, .call = task->call};
+    const struct setup_plan plan = setup_plan_make_restoration();
 
     puts(options->dry_run ? "\nSetup would first:" : "\nSetup will first:");
-    task->call->is_changed |= admin_join_print_plan(saved, stdout) > 0 && options->dry_run;
+    setup_actions_print(&plan, &facts, false);
+    task->call->is_changed |= options->dry_run; /* The configuration is not shared yet. */
     int r = setup_prompt_confirm_plan(options, "\nRestore this configuration?", err);
     if (r < 0 || options->dry_run)
         return r;
-    for (size_t i = 0; i < saved->files.count; i++)
-        former_inodes[i] = find_inode(saved->files.files[i].path);
-    setup_record_remove();
-    r = admin_join_install(saved, task->call, err);
-    if (r == 0)
-        r = admin_rebuild_pin_begin(snapshot, options->restore_snapshot != NULL, err);
+    r = setup_actions_execute(&plan, &run, err);
     if (r == 0)
         r = setup_task_inspect(task, NULL, err);
     if (r == 0)
         r = setup_task_run(task, SETUP_STEP_RESTORE, err);
-    if (r == -ECANCELED && !task->has_executed) {
-        r = uninstall(&saved->files, former_inodes, err);
-        task->call->is_changed = r != -ECANCELED;
-    }
-    return r;
+    return r == -ECANCELED && !task->has_executed ? uninstall(&plan, &saved, task->call, err) : r;
 }
 
 static int check_ports(const struct setup_options *options, const struct admin_join *files,

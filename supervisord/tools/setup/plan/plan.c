@@ -247,6 +247,14 @@ struct setup_plan setup_plan_make_preparation(const struct setup_facts *facts)
     return plan;
 }
 
+struct setup_plan setup_plan_make_restoration(void)
+{
+    struct setup_plan plan = {.count = 0};
+
+    add_change(&plan, SETUP_ACTION_RESTORE_FILES);
+    return plan;
+}
+
 /* The files are the evidence for the other actions, so they go last, and a reset can be repeated. */
 struct setup_plan setup_plan_make_reset(const struct setup_reset *reset)
 {

@@ -13,6 +13,7 @@
 
 /* A plan is printed in this order, which groups the actions by subject. A note has only a text. */
 enum setup_action_kind {
+    SETUP_ACTION_RESTORE_FILES,
     SETUP_ACTION_SAVE_ANSWERS,
     SETUP_ACTION_CREATE_BUCKET,
     SETUP_ACTION_TEST_BUCKET,
@@ -69,6 +70,9 @@ struct setup_plan setup_plan_make(const struct setup_facts *facts);
 
 /* For `setup --prepare`, which has only the options, the settings and the facts of the host. */
 struct setup_plan setup_plan_make_preparation(const struct setup_facts *facts);
+
+/* The first of a rebuild's two plans. Its facts have only the options and `saved`. */
+struct setup_plan setup_plan_make_restoration(void);
 
 /* Lists the actions to undo. */
 struct setup_plan setup_plan_make_reset(const struct setup_reset *reset);

@@ -18,6 +18,7 @@ struct setup_reset {
     /* Set by the caller. */
     const struct setup_options *options;
     bool is_correction; /* Another cluster follows at once, and needs the same ports. */
+    const struct setup_saved_config *saved; /* Only to undo a declined rebuild. */
 
     struct settings *settings; /* NULL if regha.conf is missing or invalid. */
     bool is_set_up, has_config, has_drop_ins, has_firewall_rules, has_port_limit;
