@@ -97,6 +97,12 @@ class Interruption(Case):
     def test_rebuild(self) -> None:
         self.interrupt(f"{RESTORE} <key", self.node.lose_cluster, self.node.go_live)
 
+    def test_rebuild_continues_only_with_its_snapshot(self) -> None:
+        self.node.lose_cluster()
+        self.node.run(f"{kill_at('action share-config')} reghactl {RESTORE} <key")
+        self.assertIn("already set up", self.node.run(f"reghactl {RESTORE} --snapshot 1999 <key").stderr)
+        self.assertIn("Continuing", self.ctl(f"{RESTORE} --snapshot 2 <key"))
+
     def test_drill(self) -> None:
         self.interrupt(f"{DRILL} <key", self.node.lose_cluster, self.node.go_live)
 

@@ -170,6 +170,15 @@ static int begin_drill(struct setup_task *task, struct err *err)
     return r;
 }
 
+/* `prefix` is the value of --snapshot, or NULL for any snapshot. */
+static bool uses_snapshot(const struct settings *settings, const char *prefix)
+{
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (!prefix || string_has_prefix(settings->registries[i].backup.rebuild_snapshot, prefix))
+            return true;
+    return false;
+}
+
 /* Until its files are shared, an interrupted rebuild begins again, so it can take another snapshot. */
 static bool can_continue(struct setup_task *task)
 {
@@ -178,7 +187,9 @@ static bool can_continue(struct setup_task *task)
 
     return (is_drill || admin_shared_is_enabled()) &&
            setup_task_inspect(task, NULL, &ignored_err) == 0 && task->machine.was_interrupted &&
-           setup_machine_has_state(&task->machine, is_drill ? CLI_STATE_DRILL : CLI_STATE_REBUILD);
+           setup_machine_has_state(&task->machine,
+                                   is_drill ? CLI_STATE_DRILL : CLI_STATE_REBUILD) &&
+           uses_snapshot(task->machine.settings, task->options->restore_snapshot);
 }
 
 int setup_rebuild_run(struct setup_task *task, struct err *err)
