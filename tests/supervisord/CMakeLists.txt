@@ -98,6 +98,9 @@ regha_test(supervisord/setup/garage admin)
 regha_test(supervisord/setup/metadata setup)
 regha_test(supervisord/setup/step setup)
 regha_test(supervisord/setup/plan setup)
+add_test(NAME supervisord/setup/planning COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/setup/planning_test.py ${CMAKE_BINARY_DIR})
+set_tests_properties(supervisord/setup/planning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;plain")
 regha_test(supervisord/setup/filter setup)
 add_executable(port_filter_print setup/port_filter_print.c)
 target_link_libraries(port_filter_print PRIVATE setup strict)
@@ -172,7 +175,7 @@ regha_test(supervisord/gc/revival gc)
 add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
-foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup/kill_after_action)
+foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup/kill_after_action setup/keep_groups)
   get_filename_component(name ${path} NAME)
   add_library(${name} MODULE ${path}.c)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Werror)  # `strict` is for executables
