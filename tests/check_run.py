@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import threading
@@ -31,7 +32,8 @@ def is_configured(directory: str) -> bool:
     cache = ROOT / directory / "CMakeCache.txt"
     if not cache.exists() or not cache.with_name("build.ninja").exists():
         return False
-    return f"CMAKE_HOME_DIRECTORY:INTERNAL={ROOT}\n" in cache.read_text()
+    source = re.search(r"^CMAKE_HOME_DIRECTORY:INTERNAL=(.+)", cache.read_text(), re.M)
+    return source is not None and pathlib.Path(source[1]).resolve() == ROOT
 
 
 class Summary:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Today's releases of containerd, BuildKit, crane and the kubelet, built or fetched once into the lab's cache."""
 import hashlib
+import os
 import pathlib
 import shutil
 import tempfile
@@ -50,7 +51,9 @@ def build_containerd_client():
 def find_crane():
     """The directory of crane. tests/check needs it, also without micromamba."""
     source = f"github.com/google/go-containerregistry/cmd/crane@v{conda_forge.VERSIONS['crane']}"
-    path = conda_forge.find("crane", "crane") or golang.build("crane", source)
+    # With the flags of `distribution-package --quick`, both builds share Go's compiled library.
+    options = ["-gcflags=all=-l -dwarf=false"] if os.environ.get("REGHA_DISTRIBUTION") == "any" else []
+    path = conda_forge.find("crane", "crane") or golang.build("crane", source, *options)
     if not path:
         raise unittest.SkipTest("crane is not in PATH, and could be neither fetched nor built")
     return pathlib.Path(path).parent
