@@ -15,8 +15,9 @@ import pytest
 from nspawn_machine import root_with, run, wait_for
 from package import released_package
 from recommended import NAME, VIP, Node, RecommendedCluster, find_join_line, find_password
-from registry_client import RegistryClient, make_image
+from registry_client import make_image
 from run import say
+from switch_bed import NamedClient
 
 pytestmark = pytest.mark.long
 SETUP = f"reghactl setup --yes --recommended --vip {VIP} --directory /mnt/images"
@@ -65,11 +66,12 @@ def release(request: pytest.FixtureRequest) -> pathlib.Path:
 
 @pytest.fixture
 def cluster(open_cluster: Callable) -> Iterator[RecommendedCluster]:
-    """Two machines that share /mnt."""
-    with tempfile.TemporaryDirectory() as shared:
+    """Two machines that share /mnt. /mnt/backup is another file system, as a backup requires."""
+    with tempfile.TemporaryDirectory() as shared, tempfile.TemporaryDirectory(dir="/dev/shm") as backup:
         script = "chmod 755 .; mkdir mirror backup; cd mirror; apt-get download docker-registry"
         run("sh", "-ec", f"{script}; dpkg-scanpackages . >Packages", cwd=shared, seconds=300)
-        with open_cluster(root=root_with(say, "nginx", "ufw"), nspawn_options=[f"--bind={shared}:/mnt"]) as cluster:
+        mounts = [f"--bind={shared}:/mnt", f"--bind={backup}:/mnt/backup"]
+        with open_cluster(root=root_with(say, "nginx", "ufw"), nspawn_options=mounts) as cluster:
             cluster.boot("n1", "n2", node_class=FreshNode)
             cluster.members = list(cluster.nodes.values())
             yield cluster
@@ -123,8 +125,8 @@ def test_tuned_nginx_is_replaced(cluster: RecommendedCluster, release: pathlib.P
     node.write("/etc/nginx/conf.d/registry.conf", TUNED_SITE)
     node.shell("systemctl restart docker-registry nginx")
     wait_for("the old registry", lambda: node.shell("ss -Hltn sport 5000"), 30, 0.2)
-    RegistryClient(cluster.lan.name, f"{node.address}:8080", None, ()).push("app", "1", make_image("app"))
+    NamedClient(cluster.lan.name, f"{node.address}:8080", None, ()).push("app", "1", make_image("app"))
     options = f"--public-name {NAME} --vip {VIP} --nodes {node.address} --directory /mnt/images"
     node.shell(f"reghactl adopt --yes --cutover --open {options}")
-    cluster.client = RegistryClient(cluster.lan.name, f"{VIP}:8080", None, ())
+    cluster.client = NamedClient(cluster.lan.name, f"{VIP}:8080", None, ())
     cluster.pull("app", "1")
