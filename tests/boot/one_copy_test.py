@@ -40,7 +40,13 @@ def failed_zones(node):
 
 
 def layer_blocks(node):
-    return {file.name for file in garage.block_files(node.disk.path, LAYER_BYTES)}
+    return {file.stem for file in garage.block_files(node.disk.path, LAYER_BYTES)}
+
+
+def used_layer_blocks(node):
+    """Garage keeps the blocks of the client check's cancelled uploads for a while, but does not copy them."""
+    is_used = re.compile(r"Refcount:\s+[1-9]").search
+    return {name for name in layer_blocks(node) if is_used(node.shell(f"garage block info {name}"))}
 
 
 @pytest.mark.parametrize("lose", [lose_disk, lose_machine])
@@ -52,7 +58,7 @@ def test_recovery(cluster, lose):
     status, output = survivor.try_shell(command)
     assert status != 0 and "is running; if that machine was just lost" in output, output
     survivor.shell("reghactl wait 4m redundant")
-    saved_blocks, key = layer_blocks(survivor), survivor.read(CLUSTER_KEY)
+    saved_blocks, key = used_layer_blocks(survivor), survivor.read(CLUSTER_KEY)
     secret = survivor.read("/etc/regha/garage/rpc.secret").strip()
 
     cluster.on_all(lose, lost)
