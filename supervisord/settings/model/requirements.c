@@ -296,10 +296,11 @@ void requirements_derive(const struct requirements_input *input, struct requirem
                  "Garage");
     if (settings->registry_count == 0 || settings_is_local_node_witness(settings))
         return;
-    if (input->registries[0].config) {
+    if (input->registries[0].config)
         add_node_proxy(ret_list, settings, input->registries[0].config);
-        add_port_limit(ret_list, input->registries[0].config);
-    }
+    for (size_t i = 0; i < settings->registry_count; i++)
+        if (input->registries[i].config)
+            add_port_limit(ret_list, input->registries[i].config);
     add_storage(ret_list, input);
     for (size_t i = 0; i < settings->registry_count; i++)
         add_registry(ret_list, &settings->registries[i], input->registries[i].certbot_options);

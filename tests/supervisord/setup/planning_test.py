@@ -9,7 +9,9 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import shutil
+import socket
 import subprocess
 import sys
 import threading
@@ -139,6 +141,16 @@ class Edits(Case):
         self.plan(f"setup --yes --nodes n1={NODE},n2={THIRD}", rf"\+.*n2.*{THIRD}")
         self.plan(f"setup --yes --nodes n1={NODE},n3={THIRD}", r"-.*n2", r"\+.*n3")
         self.refuse("setup --yes --constrain-ca", "only a new CA")
+
+    def test_port_limit_admits_every_registry(self) -> None:
+        self.check(SETUP)
+        for port in (900, 800, 1000):
+            shell(f"sed s/:5000/:{port}/ {CONFIG} >/etc/docker/registry/{port}.yml")
+            entry = f'{{ name = "r{port}"; config = "/etc/docker/registry/{port}.yml"; }}'
+            pathlib.Path(CONF).write_text(re.sub(r"(?ms)^(registries = .*?\}) \);$", rf"\1, {entry} );", read(CONF)))
+        self.plan("setup --yes", r"set net\S+=800 in")
+        with socket.create_server(("127.0.0.1", 800)):  # Like a registry that has a capability.
+            self.plan("setup --yes", r"set net\S+=900 in")
 
     def test_directory_to_bucket_and_back(self) -> None:
         self.check(SETUP)

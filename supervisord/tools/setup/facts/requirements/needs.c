@@ -90,6 +90,25 @@ int setup_needs_derive(struct setup_needs *needs, const struct settings *setting
     return r;
 }
 
+static uint16_t find_privileged_port(const struct setup_needs *needs)
+{
+    /* Before the installation, the program on the first registry's port can be an old registry. */
+    bool ignores_listener = !needs->is_installed;
+    struct peer_status_gap gap;
+    uint16_t lowest = 0;
+
+    REQUIREMENTS_FOR_EACH (item, &needs->list) {
+        if (item->kind != REQUIREMENT_PORT_LIMIT)
+            continue;
+        const bool is_unmet =
+            ignores_listener ? item->port < setup_port_limit_read() : setup_gap_find(item, &gap);
+        if (is_unmet && (lowest == 0 || item->port < lowest))
+            lowest = item->port;
+        ignores_listener = false;
+    }
+    return lowest;
+}
+
 int setup_needs_find_unmet(struct setup_needs *needs, bool is_lenient, struct err *err)
 {
     struct peer_status_gap gap;
@@ -99,12 +118,8 @@ int setup_needs_find_unmet(struct setup_needs *needs, bool is_lenient, struct er
             needs->packages[needs->package_count++] = item;
         if (item->kind == REQUIREMENT_UNIT && setup_gap_find(item, &gap))
             needs->units[needs->unit_count++] = item;
-        /* Before the installation, the program on that port can be an old registry. */
-        if (item->kind == REQUIREMENT_PORT_LIMIT &&
-            (needs->is_installed ? setup_gap_find(item, &gap)
-                                 : item->port < setup_port_limit_read()))
-            needs->privileged_port = item->port;
     }
+    needs->privileged_port = find_privileged_port(needs);
     if (is_lenient)
         return 0;
     REQUIREMENTS_FOR_EACH (item, &needs->list)

@@ -16,7 +16,7 @@ struct setup_needs {
     /* The unmet requirements that setup can meet. */
     size_t package_count, unit_count;
     const struct requirement *packages[REQUIREMENTS_MAX], *units[REQUIREMENT_UNIT_COUNT];
-    uint16_t privileged_port; /* The registry's port if the sysctl forbids it, or 0. */
+    uint16_t privileged_port; /* The lowest registry port that the sysctl forbids, or 0. */
 };
 
 int setup_needs_derive(struct setup_needs *needs, const struct settings *settings,
