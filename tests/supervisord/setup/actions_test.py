@@ -144,6 +144,20 @@ class Refusal(Case):
         self.assertIn("wrote /etc/regha/ca.key", self.decline(RESTORE, Recovery=key, Restore="y"))
         self.decline(DRILL, Recovery=key)
 
+    def test_rebuild_keeps_the_saved_answers(self) -> None:
+        key = self.node.lose_cluster()
+        self.node.run(f"{kill_at('action save-answers')} reghactl {SETUP} --recommended")
+        self.decline(RESTORE, Recovery=key, Restore="y")
+        self.node.shell("ls /var/lib/regha/draft /etc/regha/local/draft.json")
+
+    def test_second_rebuild_keeps_the_pin_of_the_first(self) -> None:
+        key = self.node.lose_cluster()
+        self.node.run(f"{kill_at('action restore-files')} reghactl {RESTORE} <key")
+        self.decline(f"{RESTORE} --snapshot 2", Recovery=key, Restore="y")
+        for change in ("printf another >rebuild-pending", "mv rebuild-pending rebuild-restored", "rm rebuild-restored"):
+            self.node.shell(f"cd /etc/regha/local; {change}")
+            self.decline(RESTORE, Recovery=key, Restore="y")
+
 
 class Reset(Case):
     def check_remains(self, line: str) -> None:

@@ -19,13 +19,23 @@ static bool names_snapshot(const char *path, const char *snapshot)
     return file_read_start(path, name, sizeof(name)) > 0 && strcmp(name, snapshot) == 0;
 }
 
-int admin_rebuild_pin_begin(const char *snapshot, bool is_explicit, struct err *err)
+struct admin_rebuild_pin admin_rebuild_pin_read(void)
+{
+    struct admin_rebuild_pin pin = {.snapshot = ""};
+
+    if (file_read_start(PENDING_PATH, pin.snapshot, sizeof(pin.snapshot)) <= 0)
+        pin.is_released = file_read_start(RESTORED_PATH, pin.snapshot, sizeof(pin.snapshot)) > 0;
+    return pin;
+}
+
+int admin_rebuild_pin_write(const char *snapshot, bool is_released, struct err *err)
 {
     unlink(PENDING_PATH);
     unlink(RESTORED_PATH);
-    if (is_explicit)
+    if (snapshot[0] == '\0')
         return 0;
-    return file_save_text(PENDING_PATH, snapshot, 0600, FILE_SAVE_MAKE_PARENTS, err);
+    return file_save_text(is_released ? RESTORED_PATH : PENDING_PATH, snapshot, 0600,
+                          FILE_SAVE_MAKE_PARENTS, err);
 }
 
 int admin_rebuild_pin_release(const char *snapshot, struct err *err)

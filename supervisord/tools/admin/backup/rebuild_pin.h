@@ -12,7 +12,13 @@
 
 #include "base/err.h"
 
-int admin_rebuild_pin_begin(const char *snapshot, bool is_explicit, struct err *err);
+struct admin_rebuild_pin {
+    char snapshot[64]; /* "" unless setup has chosen one by default. */
+    bool is_released;
+};
+
+struct admin_rebuild_pin admin_rebuild_pin_read(void);
+int admin_rebuild_pin_write(const char *snapshot, bool is_released, struct err *err);
 
 /* Call after a complete restore of `snapshot`. */
 int admin_rebuild_pin_release(const char *snapshot, struct err *err);

@@ -382,14 +382,17 @@ static int restore_files(struct setup_execution *run, struct err *err)
 
     for (size_t i = 0; i < saved->config->files.count; i++)
         saved->former_inodes[i] = find_inode(saved->config->files.files[i].path);
+    saved->former_pin = admin_rebuild_pin_read();
     setup_record_remove();
     const int r = admin_join_install(saved->config, run->call, err);
-    return r < 0 ? r : admin_rebuild_pin_begin(saved->snapshot, is_explicit, err);
+    return r < 0 ? r : admin_rebuild_pin_write(is_explicit ? "" : saved->snapshot, false, err);
 }
 
 static int remove_restored_files(const struct setup_reset *reset, struct err *err)
 {
     const struct admin_snapshot *files = &reset->saved->config->files;
+    const struct admin_rebuild_pin *pin = &reset->saved->former_pin;
+    struct json_object *draft = reset->saved->former_draft;
 
     for (size_t i = 0; i < files->count; i++)
         if (!put_back(files->files[i].path, reset->saved->former_inodes[i]))
@@ -397,11 +400,9 @@ static int remove_restored_files(const struct setup_reset *reset, struct err *er
                 err, EIO,
                 "cannot undo the change of %s; `reghactl reset` moves the restored files aside",
                 files->files[i].path);
-    /* This removes the pin. An earlier, interrupted rebuild from this snapshot would need it. */
-    if (access(ADMIN_REGHA_CONF, F_OK) < 0)
-        (void)admin_rebuild_pin_begin("", true, err);
     puts("The restored files were removed again.");
-    return 0;
+    const int r = admin_rebuild_pin_write(pin->snapshot, pin->is_released, err);
+    return r < 0 || !draft ? r : setup_record_write(draft, err);
 }
 
 /* Sharing it. */

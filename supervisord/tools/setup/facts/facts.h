@@ -8,6 +8,7 @@
 #define SUPERVISORD_SETUP_FACTS_FACTS_H
 
 #include "base/net/url.h"
+#include "supervisord/tools/admin/backup/rebuild_pin.h"
 #include "supervisord/tools/setup/facts/machine.h"
 #include "supervisord/tools/setup/facts/requirements/needs.h"
 #include "supervisord/tools/setup/model/options.h"
@@ -20,6 +21,8 @@ struct setup_saved_config {
     const struct admin_join *config;
     const char *snapshot;
     ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX]; /* Per file, for the undo; 0 if it is new. */
+    struct admin_rebuild_pin former_pin;
+    struct json_object *former_draft; /* The saved answers of an interrupted setup, or NULL. */
 };
 
 struct setup_facts {

@@ -12,6 +12,7 @@
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/actions/actions.h"
+#include "supervisord/tools/setup/choices/draft/record.h"
 #include "supervisord/tools/setup/choices/rebuild/destination.h"
 #include "supervisord/tools/setup/choices/rebuild/drill.h"
 #include "supervisord/tools/setup/choices/rebuild/source.h"
@@ -56,7 +57,9 @@ static int install_and_set_up(struct setup_task *task, const struct admin_join *
                               const char *snapshot, struct err *err)
 {
     const struct setup_options *options = task->options;
-    struct setup_saved_config saved = {.config = config, .snapshot = snapshot};
+    CLEANUP(setup_record_free) struct json_object *draft = setup_record_load();
+    struct setup_saved_config saved = {
+        .config = config, .snapshot = snapshot, .former_draft = draft};
     struct setup_facts facts = {.options = options, .saved = &saved};
     struct setup_execution run = {.facts = &facts, .call = task->call};
     const struct setup_plan plan = setup_plan_make_restoration();

@@ -231,13 +231,8 @@ static int write_file(const char *path, const char *text, struct err *err)
     return file_save_text(path, text, 0600, FILE_SAVE_DURABLE | FILE_SAVE_MAKE_PARENTS, err);
 }
 
-int setup_record_save(const struct setup_choices *choices, struct err *err)
+int setup_record_write(struct json_object *record, struct err *err)
 {
-    CLEANUP(setup_record_free) struct json_object *record = json_object_new_object();
-
-    if (!record)
-        return err_set(err, ENOMEM, "out of memory");
-    setup_record_update(record, choices);
     const int r = write_file(RECORD_PATH,
                              json_object_to_json_string_ext(
                                  record, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE),
@@ -247,6 +242,16 @@ int setup_record_save(const struct setup_choices *choices, struct err *err)
     /* systemd gives the directory to reghad's user when the service starts. */
     (void)mkdir(PROCESS_STATE_DIR, 0700);
     return write_file(PROCESS_DRAFT_PATH, "", err);
+}
+
+int setup_record_save(const struct setup_choices *choices, struct err *err)
+{
+    CLEANUP(setup_record_free) struct json_object *record = json_object_new_object();
+
+    if (!record)
+        return err_set(err, ENOMEM, "out of memory");
+    setup_record_update(record, choices);
+    return setup_record_write(record, err);
 }
 
 void setup_record_remove(void)

@@ -17,6 +17,7 @@ void setup_record_free(struct json_object **record); /* For CLEANUP(). */
 
 /* Returns NULL if there is no draft, or if its file is damaged. */
 struct json_object *setup_record_load(void);
+int setup_record_write(struct json_object *record, struct err *err);
 int setup_record_save(const struct setup_choices *choices, struct err *err);
 void setup_record_remove(void);
 
