@@ -79,9 +79,11 @@ static int run(const struct setup_options *options, char **argv, struct err *err
         r = options->prints_json ? run_with_json(options, &call, err)
                                  : setup_run(options, &call, &closing, err);
     admin_session_finish(&call, r);
-    if (r != 0)
+    if (r != 0) {
+        setup_closing_print_secrets(&closing, &call);
         return r;
-    r = setup_ssh_join_offer(options, &invite, closing.has_screen, err);
+    }
+    r = setup_ssh_join_offer(options, &invite, err);
     setup_closing_print(&closing, r == SETUP_SSH_JOIN_DONE, &call);
     return r < 0 ? r : 0;
 }

@@ -15,6 +15,7 @@ from setup_machine import ADOPT, CONFIG, DRILL, GARAGE, MOVE, OLD_CONFIG, PLACE,
 BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
 SYSCTL, PORT_FILE = "net.ipv4.ip_unprivileged_port_start", "/etc/sysctl.d/60-regha-port.conf"
 WITH_HOST = "--port 1000 --open-firewall --node-proxy"
+RECOVERY_KEY = r"recovery key .*:\s+\w{64}"
 BACKUP_ANSWERS = {"Daily backup": "/run/backup", "Make these": "y"}
 
 
@@ -223,16 +224,37 @@ class Screen(Case):
         self.node.shell(f"printf '#!/bin/sh\\nseq 100; exit 1' >{script}; chmod +x {script}")
         done = self.node.converse(f"reghactl setup {PLACE},{SECOND}", BACKUP_ANSWERS)
         self.assertEqual((done.returncode, done.stdout.count("\n100\n")), (1, 1), done.stdout)
-        self.check_screen(done.stdout, r"recovery key .*:\s+\w{64}", "Next: join the other nodes")
+        self.check_screen(done.stdout, RECOVERY_KEY, "Next: join the other nodes")
         for secret in re.findall(r"(?:only now|the cluster):\s+(\S+)", done.stdout):
             self.assertEqual(self.node.run(f"grep -rlF -D skip -e {secret} /etc /var/lib /run").stdout, "")
 
-    def test_takeover_warns_before_the_joins_scroll_its_output_away(self) -> None:
+    def take_over(self, options: str) -> str:
         self.node.start_old_registry()
+        command = f"reghactl setup {options} --shared-config --tls --login admin"
+        return self.node.converse(command, BACKUP_ANSWERS).stdout
+
+    def test_takeover_with_its_move(self) -> None:
+        self.check_screen(self.take_over(f"{PLACE} --adopt"), RECOVERY_KEY, "Next: point")
+
+    def test_takeover_before_its_move(self) -> None:
         self.node.shell("ln -s /bin/true /usr/local/lib/regha/join-nodes")
-        command = f"reghactl setup {PLACE},{SECOND} --shared-config --login me"
-        output = self.node.converse(command, {"Make these": "y"}).stdout
-        self.assertRegex(output, "(?s)shown only now.*First save any password")
+        self.check_screen(self.take_over(f"{PLACE},{SECOND}"), RECOVERY_KEY, "Next: repeat this command")
+
+    def test_takeover_whose_move_fails(self) -> None:
+        self.node.shell("touch /var/lib/images")
+        screen = "\n".join(self.take_over(f"{PLACE} --adopt").splitlines()[-12:])
+        self.assertRegex(screen, rf"{RECOVERY_KEY}\nreghactl setup: ")
+        self.check_login(screen)
+        self.node.shell("rm /var/lib/images")
+        output = self.node.converse(f"reghactl setup {PLACE} --adopt", BACKUP_ANSWERS).stdout
+        self.assertRegex(output, r"URL is .*\s+Pulls .* at https.*\s+Next: point.*\n$")
+
+    def test_rebuild(self) -> None:
+        self.node.erase()
+        answers = {"Recovery": self.node.lose_cluster(), "Restore": "y", "Make these": "y"}
+        self.node.go_live()
+        output = self.node.converse("reghactl setup --restore /mnt/backup", answers).stdout
+        self.assertRegex(output, rf"URL is https://{VIP}:5000\s+Pulls .*\s+Next: run `reghactl restore`.*\n.*\n$")
 
     def test_interruption_loses_no_secret(self) -> None:
         command = f"reghactl setup {PLACE}"
@@ -246,4 +268,5 @@ if __name__ == "__main__":
     if not setup_machine.is_available():
         print("skipped: needs root, docker-registry, skopeo and Garage")
         sys.exit(77)
-    suite.main(long=("Interruption", "Refusal", "Reset.test_other*", "Screen.test_inter*", "Screen.test_takeover*"))
+    screens = "Screen.test_inter*", "Screen.test_takeover*", "Screen.test_rebuild*"
+    suite.main(long=("Interruption", "Refusal", "Reset.test_other*", *screens))

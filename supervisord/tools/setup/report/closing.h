@@ -14,14 +14,20 @@
 struct setup_closing {
     struct setup_last_line last_line;
     bool has_screen, has_invited_nodes;
+    bool is_rebuild, is_takeover;
     struct url client_url;
     struct setup_secrets secrets;
 };
 
+/* Whether new secrets wait for the end of the command. Every screen has them. */
+bool setup_closing_has_secrets(const struct setup_options *options);
 bool setup_closing_has_screen(const struct setup_facts *facts);
 void setup_closing_prepare(struct setup_closing *closing, const struct setup_execution *run);
 
 /* Wipes the secrets. `have_joined`: the invited nodes have joined since the preparation. */
 void setup_closing_print(struct setup_closing *closing, bool have_joined, struct admin_call *call);
+
+/* Prints and wipes only the secrets, for a command that has failed after the preparation. */
+void setup_closing_print_secrets(struct setup_closing *closing, struct admin_call *call);
 
 #endif

@@ -8,11 +8,11 @@
 
 #define START_TIMEOUT_NS (3 * NS_PER_S) /* The issuer and nginx can start after the registry. */
 
-struct setup_last_line setup_last_line_derive(const struct setup_execution *run)
+struct setup_last_line setup_last_line_derive(const struct setup_execution *run, bool should_serve)
 {
     const struct setup_facts *facts = run->facts;
     const struct registry_config_info *info = &facts->registry;
-    struct setup_last_line line = {.should_serve = run->should_serve,
+    struct setup_last_line line = {.should_serve = should_serve,
                                    .awaits_nodes =
                                        run->awaits_nodes && setup_step_has_ending(facts->step)};
     struct url url;

@@ -244,7 +244,7 @@ int setup_summary_print(struct setup_execution *run, struct err *err)
     if (setup_step_is_move(facts->step) &&
         facts->choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         print_pending_store(run->call);
-    if (!setup_closing_has_screen(facts))
+    if (!setup_closing_has_secrets(facts->options))
         setup_password_report(&run->secrets.password, run->call);
     if (run->invitation)
         fputs(run->invitation, stdout);

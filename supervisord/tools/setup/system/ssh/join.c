@@ -16,7 +16,7 @@ struct script {
     char path[PATH_MAX];
     char *argv[SETTINGS_NODES_MAX + 5];
     const char *token;
-    bool ends_command, may_scroll_secrets_away;
+    bool ends_command;
 };
 
 static int execute_script(const struct script *script, struct err *err)
@@ -56,8 +56,6 @@ static bool offer_script(const struct setup_options *options, struct admin_invit
         printf("%s %s", i > 0 ? "," : "", invite->addresses[i]);
     }
     puts(".");
-    if (script->may_scroll_secrets_away)
-        puts("First save any password or key above, because more output follows.");
     return setup_prompt_confirm("Do that now, with your ssh?", true);
 }
 
@@ -83,9 +81,9 @@ static bool run_script(struct script *script)
 }
 
 int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
-                         bool has_closing_screen, struct err *err)
+                         struct err *err)
 {
-    struct script script = {.ends_command = true, .may_scroll_secrets_away = !has_closing_screen};
+    struct script script = {.ends_command = true};
 
     if (!offer_script(options, invite, &script))
         return 0;

@@ -13,7 +13,7 @@
  * to offer or the operator declines, and fails if a node has not joined.
  */
 int setup_ssh_join_offer(const struct setup_options *options, struct admin_invite *invite,
-                         bool has_closing_screen, struct err *err);
+                         struct err *err);
 
 /* Like setup_ssh_join_offer(), but for a command that continues. Returns 0 on success. */
 int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
