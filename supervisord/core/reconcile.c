@@ -744,7 +744,8 @@ static void update_probe_schedules(struct core *core, struct monotime now)
         probe_set_update_applicability(
             probes, i,
             world_readiness_should_run_probe(&core->world, params->name) &&
-                world_readiness_is_write_probe_allowed(&core->world, params),
+                world_readiness_is_write_probe_allowed(&core->world, params) &&
+                !world_readiness_is_probed_server_absent(&core->world, params),
             now);
     }
     for (size_t i = 0; i < core->world.registry_count; i++) {

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/net/url.h"
+#include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/world/vip_health.h"
 
 #define UNCONFIRMED_OUTAGE_MAX_NS (24 * NS_PER_HOUR)
@@ -47,6 +49,21 @@ bool world_readiness_is_write_probe_allowed(const struct world *world,
             world->registries[i]->should_run)
             return true;
     return false;
+}
+
+bool world_readiness_is_probed_server_absent(const struct world *world,
+                                             const struct probe_params *params)
+{
+    const struct settings *settings = world->settings;
+    struct url url;
+
+    if (params->type != PROBE_TYPE_GARAGE && params->type != PROBE_TYPE_S3)
+        return false;
+    /* With any other store, the operator may run a server on the witness. */
+    if (settings->registry_count == 0 || settings->registries[0].store.managed_directory[0] == '\0')
+        return false;
+    return settings_is_local_node_witness(settings) && url_parse(params->url, &url) == URL_OK &&
+           registry_endpoint_is_loopback(url.host);
 }
 
 const char *world_readiness_probe_health_name(const struct world *world,

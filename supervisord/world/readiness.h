@@ -30,6 +30,10 @@ bool world_readiness_should_run_probe(const struct world *world, const char *pro
 bool world_readiness_is_write_probe_allowed(const struct world *world,
                                             const struct probe_params *params);
 
+/* Whether the probe asks this node's server of the created Garage, although this is a witness. */
+bool world_readiness_is_probed_server_absent(const struct world *world,
+                                             const struct probe_params *params);
+
 /* Like probe_health_name(), but returns "disabled" for a disabled probe. */
 const char *world_readiness_probe_health_name(const struct world *world,
                                               const struct probe_state *probe);

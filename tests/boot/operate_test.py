@@ -350,8 +350,10 @@ def test_add_a_witness(cluster):
     witness.power_on()
     node.write(REGHA_CONF, re.sub(r"(?ms)^(nodes = \(.*?\})\s*\);", rf"\1, {entry} );", node.read(REGHA_CONF)))
     cluster.paste_join_line(follow("Add a witness", node), "n4")
+    node.shell("reghactl wait 4m redundant")
+    assert re.search(r"^store .* not-applicable ", witness.shell("reghactl show probes"), re.M)
     cluster.wait_healthy()
-    assert re.search(r"^n4 +witness ", node.shell("reghactl show cluster"), re.M)
+    assert re.search(r"^n4 +witness +well ", node.shell("reghactl show cluster"), re.M)
 
 
 @pytest.mark.long

@@ -8,6 +8,7 @@
 #include "base/strbuf.h"
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
+#include "supervisord/world/readiness.h"
 #include "supervisord/world/redundancy.h"
 #include "supervisord/world/spare_nodes.h"
 
@@ -205,7 +206,7 @@ void maintenance_query_start(struct maintenance_query *query, const struct world
         }
         params[count++].minio_check = PROBE_MINIO_CHECK_MAINTENANCE;
     }
-    if (garage_probe)
+    if (garage_probe && !world_readiness_is_probed_server_absent(world, garage_probe))
         params[count++] = *garage_probe;
     if (count > 0)
         send_queries(query, params, count);

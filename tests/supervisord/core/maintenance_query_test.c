@@ -136,6 +136,45 @@ static void skips_query_without_minio_probe(void **unused)
     loop_free(loop);
 }
 
+/* The loop never runs, so no request is sent. */
+static bool is_garage_queried(bool is_witness, const char *managed_directory)
+{
+    struct settings_node node = {.name = "n1", .is_witness = is_witness};
+    struct probe_params probe = {
+        .type = PROBE_TYPE_GARAGE, .url = "http://127.0.0.1:3903", .rise = 1, .fall = 1};
+    struct settings_registry registry = {.store = {.kind = STORE_KIND_GARAGE,
+                                                   .is_on_nodes = true,
+                                                   .spare_node_count = 1,
+                                                   .health_url = "http://127.0.0.1:3903"}};
+    struct settings settings = {.probes = &probe,
+                                .probe_count = 1,
+                                .nodes = &node,
+                                .node_count = 1,
+                                .registries = &registry,
+                                .registry_count = 1};
+    struct storage_maintenance_check answer = {.kind = STORAGE_MAINTENANCE_NOT_CHECKED};
+    struct maintenance_query query;
+    struct loop *loop;
+    struct err err;
+
+    snprintf(registry.store.managed_directory, sizeof(registry.store.managed_directory), "%s",
+             managed_directory);
+    assert_int_equal(loop_new(NS_PER_S, &loop, &err), 0);
+    maintenance_query_init(&query, loop, &answer);
+    maintenance_query_start(&query, &(struct world){.settings = &settings}, monotime_now());
+    maintenance_query_fini(&query);
+    loop_free(loop);
+    return answer.kind != STORAGE_MAINTENANCE_NO_SERVER_CONFIGURED;
+}
+
+static void witness_has_no_server_of_the_created_garage(void **unused)
+{
+    (void)unused;
+    assert_false(is_garage_queried(true, "/var/lib/garage"));
+    assert_true(is_garage_queried(true, ""));
+    assert_true(is_garage_queried(false, "/var/lib/garage"));
+}
+
 /* Runs the query on n1 of three nodes, for a store that has no health API. */
 static enum storage_maintenance_result query_spare_nodes(struct settings_store store,
                                                          bool is_n2_reachable, bool is_n3_refusing)
@@ -199,6 +238,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(skips_query_without_minio_probe),
+        cmocka_unit_test(witness_has_no_server_of_the_created_garage),
         cmocka_unit_test(counts_unavailable_nodes_of_other_stores),
         cmocka_unit_test(queries_only_the_local_minio),
     };
