@@ -339,15 +339,14 @@ def test_remove_a_node(cluster):
     for path in (CLUSTER_KEY, "/etc/regha/credentials/registry-probe", "/etc/docker/registry/token.key"):
         assert node.read(path) != removed.read(path)
     removed.shell(inline("Remove a node", "systemctl") + " garage")
+    cluster.destroy("n4")
 
 
 @pytest.mark.long
 @pytest.mark.steps
 def test_add_a_witness(cluster):
-    node, witness, entry = cluster.nodes["n1"], cluster.nodes["n4"], blocks("Add a witness", "text")[0].strip()
-    witness.shut_down()
-    witness.reinstall()
-    witness.power_on()
+    node, witness = cluster.nodes["n1"], cluster.add_machine("n4")
+    entry = blocks("Add a witness", "text")[0].strip()
     node.write(REGHA_CONF, re.sub(r"(?ms)^(nodes = \(.*?\})\s*\);", rf"\1, {entry} );", node.read(REGHA_CONF)))
     cluster.paste_join_line(follow("Add a witness", node), "n4")
     node.shell("reghactl wait 4m redundant")
