@@ -21,7 +21,7 @@ def check_sample(samples, output):
     """The output has each line of the manual's sample, except for numbers, sizes, digests and omissions."""
 
     def shapes(text):
-        return {" ".join(re.sub(r"sha256:\S+|\d[\d.]*( (Ki)?B)?", "N", line).split()) for line in text.splitlines()}
+        return {" ".join(re.sub(r"sha256:\S+|\d[\d.]*( (Ki|Mi)?B)?", "N", line).split()) for line in text.splitlines()}
 
     assert shapes("".join(samples)) - {"..."} <= shapes(output), output
 
