@@ -213,6 +213,10 @@ def test_repair_a_damaged_image(cluster):
         wait_for(f"{expected} from {command}", lambda: expected in first.try_shell(command)[1], 300, 1)
     cluster.client.push("damaged", "v1", image)
     first.shell(check)
+    cluster.pull("damaged", "v1")
+    cluster.check_docker()
+    wait_for("the warning", lambda: "storage-blocks-corrupt" in first.try_shell("reghactl show health")[1], 90, 1)
+    cluster.on_all(lambda node: node.shell("systemctl restart garage"))  # The warning would stay for an hour.
     check_images(cluster, [("damaged", "v1")])
 
 
