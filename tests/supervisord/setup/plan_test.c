@@ -188,6 +188,8 @@ static void test_each_phase_of_a_move_meets_the_requirements(void **state)
     assert_plan("install-packages write-files start-garage enable-units join-layout");
     choices.move_phase = SETUP_MOVE_PHASE_COPY;
     facts.has_other_storage = facts.has_stale_drop_ins = true;
+    choices.enables[SETUP_FEATURE_SHARED_CONFIG] = true;
+    facts.is_shared = false;
     assert_plan("install-packages start-garage create-garage-bucket test-bucket enable-units "
                 "move-images (write-files) (update-drop-ins)");
 }

@@ -91,13 +91,17 @@ static void add_files(struct setup_plan *plan, const struct setup_facts *facts)
 }
 
 /* Once the configuration is shared, a change needs the other nodes, so this follows all edits. */
+static void add_sharing(struct setup_plan *plan, const struct setup_facts *facts)
+{
+    if (!facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG] || facts->is_shared)
+        return;
+    if (facts->registry.has_node_proxy && facts->settings->registries[0].has_proxy_rules)
+        add(plan, SETUP_ACTION_TEST_PROXY_RULES);
+    add_change(plan, SETUP_ACTION_SHARE_CONFIG);
+}
+
 static void add_start(struct setup_plan *plan, const struct setup_facts *facts)
 {
-    if (facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !facts->is_shared) {
-        if (facts->registry.has_node_proxy && facts->settings->registries[0].has_proxy_rules)
-            add(plan, SETUP_ACTION_TEST_PROXY_RULES);
-        add_change(plan, SETUP_ACTION_SHARE_CONFIG);
-    }
     /* An adopted registry keeps its unit, so that the operator can return to it. */
     if (facts->is_registry_unit_on && facts->settings->registry_count > 0 &&
         !facts->has_old_registry)
@@ -124,12 +128,13 @@ static void add_configuration(struct setup_plan *plan, const struct setup_facts 
         add(plan, SETUP_ACTION_START_GARAGE);
     if (facts->choices->backup_location[0] != '\0')
         add(plan, SETUP_ACTION_INIT_BACKUP);
+    add_sharing(plan, facts);
     add_start(plan, facts);
     if (facts->choices->move_phase == SETUP_MOVE_PHASE_END)
         add_change(plan, SETUP_ACTION_END_MOVE);
 }
 
-/* The files name the new storage, so they change last. */
+/* The files name the new storage, so they change last. A copy never shares the configuration. */
 static void add_move(struct setup_plan *plan, const struct setup_facts *facts)
 {
     add_ports(plan, facts);
