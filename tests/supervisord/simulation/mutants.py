@@ -130,8 +130,8 @@ MUTANTS = [
         [
             (
                 f"{SHARED}/state.c",
-                "(FILE_REPLACE_FSYNC_FILE | FILE_REPLACE_FSYNC_DIRECTORY)",
-                "FILE_REPLACE_FSYNC_DIRECTORY",
+                "STATE_PATH, .mode = 0600, .flags = FILE_SAVE_DURABLE",
+                "STATE_PATH, .mode = 0600, .flags = FILE_REPLACE_FSYNC_DIRECTORY",
             )
         ],
     ),
