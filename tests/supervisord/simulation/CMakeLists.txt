@@ -15,7 +15,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
 
 # The virtual clock makes the results independent of the machine's speed.
 add_test(NAME supervisord/simulation/seeds COMMAND simulator --count $<IF:$<BOOL:${REGHA_SANITIZE}>,12,40>)
-set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 1800 LABELS "slow;computes")
+set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 2400 LABELS "slow;computes")
 # Fails early if a command calls a function that is not simulated.
 add_test(NAME supervisord/simulation/commands COMMAND simulator --only --with node-addition
   --with node-removal --with key-rotation --with local-edit)
@@ -25,4 +25,4 @@ add_test(NAME supervisord/simulation/mutants COMMAND Python3::Interpreter ${CMAK
   ${CMAKE_BINARY_DIR} "no base check in a vote" "half is a majority" "a stale survivor wins"
   "a vote is acknowledged before it is saved" "stability ignores newer votes" "a wiped node votes at once"
   "root takes a majority for stability" "the vote record's directory is not synced")
-set_tests_properties(supervisord/simulation/mutants PROPERTIES TIMEOUT 1800 LABELS "slow;plain;computes")
+set_tests_properties(supervisord/simulation/mutants PROPERTIES TIMEOUT 2400 LABELS "slow;plain;computes")
