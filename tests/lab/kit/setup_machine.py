@@ -41,6 +41,8 @@ STAND_INS = {
 cd /run/test
 for unit; do :; done
 start() { [ -e "$unit.pid" ] || { setsid "$@" >"$unit.log" 2>&1 </dev/null & echo $! >"$unit.pid"; }; }
+# The real unit has Type=notify, so systemctl returns only when reghad answers.
+await_reghad() { until reghactl show nodes >/dev/null 2>&1; do kill -0 "$(cat "$unit.pid")" || exit; sleep 0.1; done; }
 stop() {
     [ -e "$unit.pid" ] || return 0
     kill "$(cat "$unit.pid")"
@@ -55,7 +57,7 @@ disable) rm -f "units/$unit" ;;
 esac
 echo "systemctl $*" >>calls
 case "$*" in
-"enable --now reghad.service") start regha-init ;;
+"enable --now reghad.service") start regha-init; await_reghad ;;
 "restart reghad.service") [ ! -e "$unit.pid" ] || reghactl reload ;;
 "restart garage.service") stop; start /usr/local/bin/garage server ;;
 "stop "* | "disable --now "*) stop ;;
