@@ -12,7 +12,7 @@
 int file_save_bytes(const struct file_replace_params *params, const void *bytes, size_t length,
                     struct err *err);
 
-/* The short form, for a string in a file of the calling user. */
+/* Saves a string in a file that the calling user owns. */
 int file_save_text(const char *path, const char *text, mode_t mode, unsigned flags,
                    struct err *err);
 

@@ -20,7 +20,7 @@
 struct setup_saved_config {
     const struct admin_join *config;
     const char *snapshot;
-    ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX]; /* Per file, for the undo; 0 if it is new. */
+    ino_t former_inodes[ADMIN_SNAPSHOT_FILES_MAX]; /* The undo reads these. A new file has 0. */
     struct admin_rebuild_pin former_pin;
     struct json_object *former_draft; /* The saved answers of an interrupted setup, or NULL. */
 };

@@ -27,7 +27,7 @@ void setup_closing_prepare(struct setup_closing *closing, const struct setup_exe
 /* Wipes the secrets. `have_joined`: the invited nodes have joined since the preparation. */
 void setup_closing_print(struct setup_closing *closing, bool have_joined, struct admin_call *call);
 
-/* Prints and wipes only the secrets, for a command that has failed after the preparation. */
+/* Prints and wipes only the secrets. Call this if the command fails after the preparation. */
 void setup_closing_print_secrets(struct setup_closing *closing, struct admin_call *call);
 
 #endif

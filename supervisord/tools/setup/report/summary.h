@@ -7,7 +7,7 @@
 
 int setup_summary_print(struct setup_execution *run, struct err *err);
 
-/* Only the summary's warnings, such as of an open registry, for a dry run or after a failure. */
+/* Prints only the summary's warnings. Setup calls this in a dry run and after a failure. */
 void setup_summary_warn(const struct setup_facts *facts);
 
 #endif

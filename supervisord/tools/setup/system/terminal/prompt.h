@@ -35,7 +35,7 @@ bool setup_prompt_confirm_if_interactive(const struct setup_options *options, co
 int setup_prompt_confirm_plan(const struct setup_options *options, const char *question,
                               struct err *err);
 
-/* Returns "sudo " or "", for the commands that the operator is to run. */
+/* Returns the prefix that the operator needs for a printed command: "sudo " or "". */
 const char *setup_prompt_get_sudo_prefix(void);
 
 /* Makes the terminal standard input again after a redirection. Returns false if there is none. */
