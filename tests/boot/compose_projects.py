@@ -4,6 +4,7 @@
 import shutil
 
 from lab_kit import client_programs
+from nspawn_machine import wait_for
 from old_registries import BCRYPT, CERTIFICATE, KEY, USERS, OldRegistry, import_image, start_docker, write_users
 from recommended import ADDRESSES, NAME
 from rights import ACTIONS, ALLOWED, LOGINS, SOURCES, grant
@@ -234,6 +235,16 @@ class BehindNginx(Proxied):
     }}
 """
     proxy_file, reload_command = f"{PROJECT}/nginx.conf", "docker exec app-proxy-1 nginx -s reload"
+
+    def find_serving_workers(self):
+        master = "$(docker inspect --format '{{.State.Pid}}' app-proxy-1)"
+        return set(self.front.shell(f"pgrep --parent {master} --exact --full 'nginx: worker process *'").split())
+
+    def set_backend(self, backend):
+        """The reload returns while the former workers still accept connections, which they then close."""
+        former_workers = self.find_serving_workers()
+        super().set_backend(backend)
+        wait_for("new workers of nginx", lambda: not former_workers & self.find_serving_workers())
 
     def prepare(self):
         self.import_programs("nginx", "busybox")
