@@ -12,7 +12,8 @@
 #
 # A run with a newer package upgrades one node at a time, the Active node last, and stops unless the cluster can
 # lose a node. That check is omitted with fewer than three hosts, or with `--skip-tags redundancy`, which suits a
-# cluster that is unfinished or already degraded.
+# cluster that is unfinished or already degraded. The playbook does not move the VIP away, so the upgrade of a busy
+# Active node can cause a failover.
 - name: Inspect the hosts
   hosts: regha
   gather_facts: false

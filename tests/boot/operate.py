@@ -86,10 +86,16 @@ def running_version(node):
     return next(row["version"] for row in node.show_json("nodes") if row["self"])
 
 
+def prepare_for_package(node):
+    node.shell(inline("Upgrade regha", "reghactl wait").replace("1h", "10m"))
+    if node.has_vip():
+        node.shell(inline("Upgrade regha", "reghactl switchover"))
+
+
 def install_in_turn(cluster, nodes, package):
     """Upgrades or downgrades the nodes, the Active one last."""
     for node in sorted(nodes, key=lambda node: node.has_vip()):
-        node.shell("reghactl wait 10m redundant")
+        prepare_for_package(node)
         # As NEWS.md advises, because the issuer of that release drops its open requests.
         needs_drain = "0.4.0" in running_version(node)
         if needs_drain:

@@ -13,6 +13,9 @@ from operate import follow, install_in_turn, printed_password, running_version, 
 
 pytestmark = pytest.mark.steps
 REPOSITORY, TAG = "team/app", "before"
+# As on a busy machine, a restart of regha-vrrp takes longer than its peers wait for an advert.
+SLOW_VRRP_START = """cd /run/systemd/system; mkdir -p regha-vrrp.service.d
+    printf '[Service]\\nExecStartPre=/bin/sleep 0.5\\n' >regha-vrrp.service.d/slow.conf; systemctl daemon-reload"""
 
 
 @pytest.fixture(scope="module")
@@ -20,6 +23,7 @@ def cluster(open_cluster, former):
     with pytest.MonkeyPatch.context() as patch, open_cluster(regha=former) as cluster:
         patch.setattr(distribution, "SELECTED", registry.Registry(2))
         cluster.create().push(REPOSITORY, TAG)
+        cluster.on_all(lambda node: node.shell(SLOW_VRRP_START))
         yield cluster
 
 

@@ -11,7 +11,7 @@ import shutil
 
 import pytest
 
-from operate import CLUSTER_KEY, blocks, follow, guide, printed_password, running_version, under_load
+from operate import CLUSTER_KEY, blocks, follow, prepare_for_package, printed_password, running_version, under_load
 from procedure_cluster import ProcedureCluster
 from recommended import RecommendedCluster
 from run import BUILD
@@ -43,7 +43,7 @@ def ends_with_docker(cluster):
 def install(node, regha, heading, file_name):
     """The registry and Garage must keep running."""
     version, servers = running_version(node), node.shell("pidof docker-registry garage")
-    node.shell(guide("REBOOT A NODE")[0].replace("1h", "10m"))
+    prepare_for_package(node)
     if regha.is_dir():
         node.install(regha)
         node.shell(blocks("Upgrade regha", "")[0].removeprefix("cmake --install build\n"))
