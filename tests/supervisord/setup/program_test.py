@@ -50,7 +50,7 @@ esac
 
 
 class Stage:
-    def __init__(self, folder, programs):
+    def __init__(self, folder, programs, mounts=()):
         self.folder = folder
         subprocess.run(["cp", "-a", "/etc", str(folder / "etc")], check=True)
         shutil.rmtree(folder / "etc/regha", ignore_errors=True)
@@ -66,7 +66,7 @@ class Stage:
             (folder / name).chmod(0o600)
         self.machine = Machine("setup", [["bind", str(folder / "etc"), "/etc"], ["tmpfs", "/run", "mode=755"],
                                          ["bind", str(programs), "/usr/local/sbin"],
-                                         ["bind", str(folder / "state"), "/var/lib"]])
+                                         ["bind", str(folder / "state"), "/var/lib"], *mounts])
 
     def begin(self):
         self.machine.switch_on()

@@ -17,6 +17,7 @@ from program_test import ADDRESS, NODE, Stage
 import ceph
 import garage
 from machine import wait_for
+from registry import Registry
 
 
 def run_setup(stage, url, *words):
@@ -105,6 +106,7 @@ def on_ceph(stage, server):
     assert done.returncode == 0, done.stdout + done.stderr
     assert 'kind = "ceph"' in stage.read("/etc/regha/regha.conf")
     assert "multipartcopythresholdsize: 5368709120" in stage.read("/etc/docker/registry/config.yml")
+    assert stage.machine.pids(Registry().process)
     set_quota("set", "--max-objects=1")
     set_quota("enable")
     wait_for("health to name the quota", lambda: "storage-quota-reached" in reghactl("-j", "show", "health").stdout,
@@ -123,7 +125,7 @@ def main(programs):
         return garage.SKIPPED
     with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
         os.chmod(directory, 0o755)
-        stage = Stage(pathlib.Path(directory), pathlib.Path(programs).resolve())
+        stage = Stage(pathlib.Path(directory), pathlib.Path(programs).resolve(), Registry().mounts())
         (stage.folder / "etc/default/minio").unlink()
         stack.callback(stage.machine.switch_off)
         stage.begin()

@@ -13,6 +13,7 @@ import garage
 import images
 import swift
 from machine import wait_for
+from registry import Registry
 
 CLUSTER = ("--nodes", NODE, "--address", ADDRESS)
 
@@ -36,6 +37,7 @@ def set_up(stage, group, *words, store=garage):
         rows = json.loads(stage.machine.run("reghactl", "-j", "show", "probes").stdout)
         return probes <= {row["name"] for row in rows if row["health"] == "up"}
     wait_for("the probes to succeed", probes_are_up, 300, every=0.5)
+    assert stage.machine.pids(Registry().process)
     before = stage.files()
     assert stage.setup("--yes", *keys(stage, store)).returncode == 0 and stage.files() == before
     print(f"ok setup wrote {group}", flush=True)
@@ -131,7 +133,7 @@ def main(programs, store):
         return f"{store} could not be installed"
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
-        stage = Stage(pathlib.Path(folder), pathlib.Path(programs).resolve())
+        stage = Stage(pathlib.Path(folder), pathlib.Path(programs).resolve(), Registry().mounts())
         (stage.folder / "etc/default/minio").unlink()
         try:
             stage.begin()
