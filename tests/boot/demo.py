@@ -17,7 +17,7 @@ from lab_kit import LabError, real_clients
 from nspawn_machine import MachineError, run, wait_for
 from progress import Progress
 from recommended import VIP, RecommendedCluster
-from takeover import seconds_until_served
+from takeover import time_power_off
 from traffic import Traffic
 
 MB = 1000 * 1000
@@ -59,7 +59,9 @@ class Demo:
         self.client.shell(f"docker push {IMAGE}; docker rmi {IMAGE}")
         self.log(f"docker has pushed {IMAGE}, {LAYER_MB} MB")
 
-    def wait_for_return(self, node):
+    def restore_power(self, node):
+        self.activity = f"booting {node.node_name}"
+        node.power_on()
         self.activity = f"waiting for the storage of {node.node_name} to catch up"
         self.cluster.wait_healthy()
         self.log(f"{node.node_name} has power again, and its storage has caught up")
@@ -82,18 +84,17 @@ class Demo:
             pull.result()
         self.log("docker has finished the pull from another node")
         self.reghactl(self.other_than(sender), "show cluster")
-        self.activity = f"booting {sender.node_name}"
-        sender.power_on()
-        self.wait_for_return(sender)
+        self.restore_power(sender)
 
     def power_off_active_node(self):
+        """Returns that node, which stays off."""
         print("\n== The Active node loses power")
         active = self.cluster.active()
-        self.activity = f"switching {active.node_name} off and on"
+        self.activity = f"switching {active.node_name} off"
         self.cluster.push("small", "1")
-        seconds = seconds_until_served(self.cluster, "small", "1")
+        seconds = time_power_off(active, self.cluster.client, "small", "1")
         self.log(f"{seconds:.2f} s after the loss of {active.node_name}, a client had logged in and read a manifest")
-        self.wait_for_return(active)
+        return active
 
     def planned_maintenance(self):
         print("\n== The Active node is drained")
@@ -103,6 +104,7 @@ class Demo:
             self.reghactl(active, "drain")
             self.reghactl(active, "ready")
             failures = traffic.take_failures()
+        self.cluster.wait_healthy()
         self.log(f"a client without retries has pushed and pulled {traffic.count} images, and {len(failures)} failed")
 
     def save_status_page(self, path):
@@ -136,9 +138,11 @@ def main():
             demo.set_up()
             if options.picture:
                 demo.save_status_page(options.picture.resolve())
-            demo.power_off_during_pull()
-            demo.power_off_active_node()
             demo.planned_maintenance()
+            demo.power_off_during_pull()
+            lost_node = demo.power_off_active_node()
+            if options.keep:
+                demo.restore_power(lost_node)
         if options.keep:
             demo.keep()
     print("\nAll machines have been removed.")
