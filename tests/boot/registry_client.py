@@ -8,7 +8,6 @@ import http.client
 import json
 import random
 import re
-import select
 import ssl
 import urllib.parse
 
@@ -164,14 +163,25 @@ class Command:
         if self._connection.sock is None:
             self._connection = self._client.connect(self._client.host)
 
+    def _get_response_or_hang_up(self, delay_s, request):
+        """select() would take the session tickets of a new TLS connection for the response."""
+        sock = self._connection.sock
+        sock.settimeout(delay_s)
+        try:
+            response = self._connection.getresponse()
+        except TimeoutError:
+            raise HungUp(request) from None
+        sock.settimeout(self._client.timeout_s)
+        return response
+
     def _exchange(self, method, path, body, media_type):
         self._reconnect_if_closed()
         self._connection.request(method, path, body, self._headers | {"Content-Type": media_type})
-        if self._client.hang_up and "Authorization" in self._headers:
-            pattern, delay_s = self._client.hang_up
-            if re.match(pattern, f"{method} {path}") and not select.select([self._connection.sock], [], [], delay_s)[0]:
-                raise HungUp(f"{method} {path[:70]}")
-        response = self._connection.getresponse()
+        pattern, delay_s = self._client.hang_up or (None, None)
+        if pattern and "Authorization" in self._headers and re.match(pattern, f"{method} {path}"):
+            response = self._get_response_or_hang_up(delay_s, f"{method} {path[:70]}")
+        else:
+            response = self._connection.getresponse()
         response.body = response.read()
         return response
 

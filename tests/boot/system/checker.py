@@ -16,6 +16,7 @@
     false-works    A node's client check reported that pulls work, although none had for a minute.
     false-alarm    The check of a node without a fault failed, although all pulls had worked for a minute.
     no-verdict     No node's check ever had a result.
+    few-hang-ups   Nearly all clients that were to cancel a write have waited for its answer.
 """
 
 import collections
@@ -28,6 +29,7 @@ from system.model import Model
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30
 VERDICT_LIMIT_S = 60
+CANCELLED_WRITES_MIN, HANG_UP_SHARE_MIN = 100, 0.1
 OUTAGE_LIMIT_S = 15  # on an idle machine
 LOAD_FACTOR = 5  # The takeover, the probe's connection, its login and its two requests can each meet a pause.
 NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"
@@ -162,6 +164,13 @@ def check_service(history, gap_limit_s):
                 yield Violation("health-silent", fault, f"{len(reports)} good reports")
 
 
+def check_hang_ups(history):
+    writes = [write for write in history.select("write") if write.name.startswith("cancelled-")]
+    count = len(history.select("hang-up"))
+    if len(writes) >= CANCELLED_WRITES_MIN and count < HANG_UP_SHARE_MIN * len(writes):
+        yield Violation("few-hang-ups", writes[-1], f"only {count} of {len(writes)} clients have hung up")
+
+
 def check_verdicts(history, periods):
     probes, verdicts = history.select("read", "probe"), history.select("verdict")
     for verdict in verdicts:
@@ -185,6 +194,7 @@ def find_violations(history, gap_limit_s):
         *check_errors(history, periods),
         *check_disk_notices(history),
         *check_verification(history, model),
+        *check_hang_ups(history),
         *check_verdicts(history, periods),
         *check_usage(history),
         *check_service(history, gap_limit_s),
