@@ -22,6 +22,7 @@ import sysconfig
 import tempfile
 
 import emulator
+from lab_kit import registry
 from nspawn_machine import run
 
 RELEASE = "bookworm"
@@ -36,7 +37,7 @@ ETC_FILES = ["passwd", "group", "protocols", "services"]
 UNUSED_LIBRARY = tuple(name for name in emulator.NOT_NEEDED if name not in ("email", "lib-dynload"))
 INIT = """#!/bin/busybox sh
 export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 HOME=/root PYTHONPATH=/regha/tests/lab/kit:/regha/tests/lab
-export REGHA_LAB_REGISTRY=2 # The initramfs has only the programs of TOOLS.
+export REGHA_LAB_REGISTRY={registry_version}
 /bin/busybox --install -s /usr/bin
 chmod 755 /
 mount -t proc proc /proc
@@ -86,6 +87,7 @@ def copy_programs(files, system):
     tools = [emulator.find_tool(name) for name in TOOLS]
     for tool in tools:
         files.copy(tool)
+    files.copy(registry.program(), registry.Registry().path)
     files.copy(sys.executable, "usr/bin/python3")
     library = pathlib.Path(sysconfig.get_path("stdlib"))
     files.copy_tree(library, but=UNUSED_LIBRARY)
@@ -113,7 +115,8 @@ def write_files(path, system, command):
     for name in ("proc", "sys", "run", "tmp", "srv", "media", "mnt", "root", "var/lib", "usr/local/sbin"):
         files.put(name, stat.S_IFDIR | 0o755)
     files.put("dev/console", stat.S_IFCHR | 0o600, device=(5, 1))
-    files.put("init", stat.S_IFREG | 0o755, INIT.format(command=shlex.join(command)).encode())
+    init = INIT.format(command=shlex.join(command), registry_version=registry.selected_version())
+    files.put("init", stat.S_IFREG | 0o755, init.encode())
     files.put("usr/sbin/modprobe", stat.S_IFLNK | 0o777, b"/bin/busybox")
     files.copy_tree(system / "lib", "usr/lib")
     for name in ETC_FILES:

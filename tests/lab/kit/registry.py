@@ -140,6 +140,13 @@ class Registry:
         return [["overlay", f"{package().parent}/root/usr/lib", "/usr/lib"]] if self.version == 3 else []
 
 
+class InstalledRegistry(Registry):
+    """The registry on a host that already has its program at `path`, such as the emulator."""
+
+    def mounts(self):
+        return []
+
+
 def configuration(endpoint="http://127.0.0.1:9000"):
     return f"""\
 version: 0.1

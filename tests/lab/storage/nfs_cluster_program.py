@@ -16,6 +16,7 @@ from lab import VIP, Lab
 from machine import wait_for
 from node import Node
 from push_client import PushClient, digest, manifest
+from registry import InstalledRegistry
 
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
 EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text", page=guide.STORAGE)
@@ -31,7 +32,7 @@ class NfsCluster:
         self.lab = lab = Lab(("n1", "n2")).__enter__()  # The emulator is powered off, so nothing is cleaned up.
         self.server = nfs.Server(lab, EXPORTS_LINE)
         self.server.run("install", "-d", "-o", "docker-registry", nfs.EXPORT)
-        self.nodes = [Node(lab, name) for name in lab.names]
+        self.nodes = [Node(lab, name, InstalledRegistry()) for name in lab.names]
         for node in self.nodes:
             node.power_on()
             nfs.start_lock_services(node)
@@ -48,7 +49,7 @@ class NfsCluster:
     def remount_with_defaults(self, node):
         """While regha keeps running."""
         node.ctl("maint", "--force")
-        wait_for("the registry to stop", lambda: not node.pids("docker-registry"), 120, 0.5)
+        wait_for("the registry to stop", lambda: not node.pids(node.registry.process), 120, 0.5)
         self.mount(node, "defaults")
         wait_for("the code", lambda: "nfs-options-unsafe" in node.health_codes(own=True), 30, 1)
         node.ctl("ready")
@@ -105,6 +106,7 @@ def setup_refuses_defaults_and_accepts_the_guide(cluster):
     for node in cluster.nodes:
         node.start()
     cluster.wait_ready()
+    assert all(node.pids(node.registry.process) for node in cluster.nodes)
     assert "NFS" not in output(cluster.nodes[0].run("reghad", "-t"))
     assert not any("nfs-options-unsafe" in node.health_codes() for node in cluster.nodes)
 

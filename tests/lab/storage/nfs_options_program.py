@@ -17,6 +17,7 @@ import time
 import nfs
 from lab import VIP, Lab
 from node import Node
+from registry import InstalledRegistry
 
 ROUNDS = 20
 
@@ -152,7 +153,7 @@ def main():
     faulthandler.dump_traceback_later(1200, exit=True)  # A call can hang for ever.
     lab = Lab(()).__enter__()  # The emulator is powered off afterwards, which is faster than cleaning up.
     server = nfs.Server(lab, f"{nfs.EXPORT} 192.0.2.0/24(rw,sync,no_subtree_check)")
-    clients = [Node(lab, name) for name in ("n1", "n2")]
+    clients = [Node(lab, name, InstalledRegistry()) for name in ("n1", "n2")]
     for client in clients:
         client.power_on()
         nfs.start_lock_services(client)
