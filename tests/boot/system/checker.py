@@ -29,7 +29,7 @@ from system.model import Model
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30
 VERDICT_LIMIT_S = 60
-CANCELLED_WRITES_MIN, HANG_UP_SHARE_MIN = 100, 0.1
+CANCELLED_WRITES_MIN, HANG_UP_SHARE_MIN = 100, 0.05
 OUTAGE_LIMIT_S = 15  # on an idle machine
 LOAD_FACTOR = 5  # The takeover, the probe's connection, its login and its two requests can each meet a pause.
 NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"

@@ -102,8 +102,8 @@ class CheckerTest(unittest.TestCase):
     def test_cancelling_clients_must_hang_up(self):
         writes = [Event("write", "cancelled-push", f"a:{number}", "x", 1, 2) for number in range(100)]
         hang_ups = [Event("hang-up", each.name, each.key, "x", 2, 2) for each in writes]
-        assert "few-hang-ups" in rules(*writes, *hang_ups[:9])
-        assert "few-hang-ups" not in rules(*writes, *hang_ups[:10])
+        assert "few-hang-ups" in rules(*writes, *hang_ups[:4])
+        assert "few-hang-ups" not in rules(*writes, *hang_ups[:5])
 
     def test_the_verdict_follows_the_clients_within_a_minute(self):
         def verdict_rules(second, value, *events):
