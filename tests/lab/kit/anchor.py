@@ -10,15 +10,28 @@ import json
 import os
 import signal
 import socket
+import subprocess
 import sys
 
 import kernel
+
+CGROUPS = "/sys/fs/cgroup"
+
+
+def mount_sysfs():
+    """The host's cgroups of version 2 stay readable, because dockerd does not start without them."""
+    cgroups = os.open(CGROUPS, os.O_PATH) if os.path.exists(f"{CGROUPS}/cgroup.controllers") else None
+    kernel.mount("sysfs", "/sys", "sysfs")
+    if cgroups is not None:
+        kernel.bind(f"/proc/self/fd/{cgroups}", CGROUPS)
+        os.close(cgroups)
+        subprocess.run(["mount", "--no-mtab", "-o", "remount,bind,ro", CGROUPS], check=True)
 
 
 def set_up(hostname, mounts):
     kernel.make_private()
     kernel.mount("proc", "/proc", "proc")
-    kernel.mount("sysfs", "/sys", "sysfs")
+    mount_sysfs()
     socket.sethostname(hostname)
     for kind, *words in mounts:
         if kind == "bind":

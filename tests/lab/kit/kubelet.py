@@ -34,8 +34,8 @@ def preparation():
     lines = []
     mounts = [line.split() for line in pathlib.Path("/proc/mounts").read_text().splitlines()]
     for _, path, kind, options, *_ in (mount for mount in mounts if mount[1].startswith("/sys/fs/cgroup")):
-        if kind == "cgroup2" and path != "/sys/fs/cgroup":
-            continue  # crun refuses to run if it sees both versions of cgroups
+        if kind == "cgroup2":
+            continue  # anchor.py has mounted it, unless the host has both versions of cgroups, which crun refuses.
         read_only = "" if kind == "tmpfs" else f"; mount -o remount,bind,ro {path}"
         lines.append(f"mkdir -p {path}; mount -t {kind} -o {options.replace('ro,', '')} none {path}{read_only}")
     lines.append("mount -t tmpfs none /var/log; mount -t tmpfs none /var/tmp")
