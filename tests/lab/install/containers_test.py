@@ -87,7 +87,6 @@ class Host(Machine):
 
     def power_on(self):
         self.lab.switch_on(self, ADDRESSES[self.name])
-        self.run("mount", "-t", "cgroup2", "none", "/sys/fs/cgroup")
 
     def shell(self, script):
         return self.run("sh", "-ec", f"cd {self.disk / 'example'}\n{script}", environment=VARIABLES, seconds=300).stdout
