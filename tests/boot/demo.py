@@ -67,34 +67,31 @@ class Demo:
         self.log(f"{node.node_name} has power again, and its storage has caught up")
 
     def power_off_during_pull(self):
-        print("\n== The node that sends a pull loses power")
+        """Returns the lost node, which stays off. Any node can get the pull, so the VIP first moves to that one."""
+        print("\n== The Active node loses power while it sends an image")
         self.activity = "docker is pulling"
+        self.cluster.push("small", "1")
         before = {node: sent_bytes(node) for node in self.cluster.members}
         for node in before:
             run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
 
-        def find_sender():
-            return next((node for node in before if sent_bytes(node) - before[node] > LAYER_MB * MB / 2), None)
+        def sent_share(node):
+            return (sent_bytes(node) - before[node]) / (LAYER_MB * MB)
 
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             pull = pool.submit(self.client.shell, f"docker pull {IMAGE}")
-            sender = wait_for("half of the layer", find_sender, 120, 0.1)
-            sender.cut_power()
-            self.log(f"{sender.node_name} had sent half of the image, and is now off, with its registry and storage")
+            wait_for("the download", lambda: max(map(sent_share, before)) > 0.1, 120, 0.1)
+            sender = max(before, key=sent_share)
+            if not sender.has_vip():
+                self.reghactl(sender, f"switchover to {sender.node_name}")
+            wait_for("half of the layer", lambda: sent_share(sender) > 0.5, 120, 0.1)
+            self.log(f"{sender.node_name} has sent {sent_share(sender):.0%}, and fails with its registry and storage")
+            seconds = time_power_off(sender, self.cluster.client, "small", "1")
+            self.log(f"{seconds:.2f} s later, another client had logged in and read a manifest")
             pull.result()
         self.log("docker has finished the pull from another node")
         self.reghactl(self.other_than(sender), "show cluster")
-        self.restore_power(sender)
-
-    def power_off_active_node(self):
-        """Returns that node, which stays off."""
-        print("\n== The Active node loses power")
-        active = self.cluster.active()
-        self.activity = f"switching {active.node_name} off"
-        self.cluster.push("small", "1")
-        seconds = time_power_off(active, self.cluster.client, "small", "1")
-        self.log(f"{seconds:.2f} s after the loss of {active.node_name}, a client had logged in and read a manifest")
-        return active
+        return sender
 
     def planned_maintenance(self):
         print("\n== The Active node is drained")
@@ -139,8 +136,7 @@ def main():
             if options.picture:
                 demo.save_status_page(options.picture.resolve())
             demo.planned_maintenance()
-            demo.power_off_during_pull()
-            lost_node = demo.power_off_active_node()
+            lost_node = demo.power_off_during_pull()
             if options.keep:
                 demo.restore_power(lost_node)
         if options.keep:
