@@ -5,6 +5,7 @@ import pathlib
 import re
 import signal
 import subprocess
+import threading
 
 import pytest
 
@@ -13,6 +14,8 @@ from nspawn_machine import run, wait_for
 from run import ROOT, say
 
 pytestmark = pytest.mark.long
+
+DEADLINE_S = 3600
 
 
 def read_until(demo, ending):
@@ -34,7 +37,10 @@ def demo():
     if not garage.find():
         pytest.skip(garage.MISSING)
     with subprocess.Popen([ROOT / "tests/demo", "--keep"], stdout=subprocess.PIPE, text=True) as process:
+        deadline = threading.Timer(DEADLINE_S, process.terminate)
+        deadline.start()
         yield process
+        deadline.cancel()
         process.terminate()
         process.communicate()
 
