@@ -180,7 +180,7 @@ def check_verdicts(history, periods):
         if verdict.value and served == {False} and probes[0].start <= since:
             yield Violation("false-works", verdict, f"{verdict.key} reports that pulls work")
         elif verdict.value is False and served == {True} and not is_disturbed(own_periods, verdict):
-            yield Violation("false-alarm", verdict, f"{verdict.key} reports that pulls fail")
+            yield Violation("false-alarm", verdict, f"{verdict.key} reports that pulls fail: {verdict.detail}")
     if verdicts and all(verdict.value is None for verdict in verdicts):
         yield Violation("no-verdict", verdicts[-1], f"{len(verdicts)} samples are not verified")
 

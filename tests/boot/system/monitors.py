@@ -74,6 +74,8 @@ def watch_verdicts(cluster, history):
             with history.record("verdict", "pull", node.node_name) as event:
                 values = node.metric_values("regha_client_check_success", 'registry="registry",operation="pull"')
                 event.value = bool(values[0]) if values else None
+            if event.value is False:
+                event.detail = node.http_get("/health")[1]
             yield
 
 
