@@ -129,7 +129,8 @@ static enum probe_check_cause classify_transfer(const struct probe_transaction *
     if (transfer == PROBE_TRANSFER_LOCAL_ERROR)
         return PROBE_CHECK_CAUSE_INCONCLUSIVE;
     if (transfer == PROBE_TRANSFER_TLS_ERROR && t->request.trust == PROBE_TRUST_CA)
-        return PROBE_CHECK_CAUSE_UNTRUSTED;
+        return t->request.has_met_other_key ? PROBE_CHECK_CAUSE_CERTIFICATE
+                                            : PROBE_CHECK_CAUSE_UNTRUSTED;
     if (transfer == PROBE_TRANSFER_TLS_ERROR || transfer == PROBE_TRANSFER_WRONG_KEY)
         return PROBE_CHECK_CAUSE_CERTIFICATE;
     if (transfer == PROBE_TRANSFER_TIMEOUT && response->stage >= PROBE_STAGE_CONNECT)
@@ -146,7 +147,11 @@ static void fail_with_response(struct probe_transaction *t, enum probe_check_ste
     struct strbuf text = strbuf_from_buffer(buffer, sizeof(buffer));
 
     if (response->transfer != PROBE_TRANSFER_DONE) {
-        strbuf_add(&text, probe_verdict_describe_transfer(response->transfer));
+        const bool is_wrong_key =
+            response->transfer == PROBE_TRANSFER_TLS_ERROR && t->request.has_met_other_key;
+
+        strbuf_add(&text, probe_verdict_describe_transfer(is_wrong_key ? PROBE_TRANSFER_WRONG_KEY
+                                                                       : response->transfer));
         if (response->detail[0] != '\0' && response->transfer != PROBE_TRANSFER_DNS_ERROR &&
             response->transfer != PROBE_TRANSFER_CONNECTION_REFUSED)
             strbuf_format(&text, ": %s", probe_outcome_sanitize_text(response->detail).text);
@@ -670,6 +675,20 @@ static void handle_ca_verification(struct probe_transaction *t,
     evaluate_challenge(t, response);
 }
 
+/*
+ * Each request can reach another node, which may still have the previous certificate. Clients that
+ * trust its CA accept it. Even a write is safe to repeat, because the handshake has failed.
+ */
+static bool repeat_for_other_key(struct probe_transaction_request *request,
+                                 const struct probe_transaction_response *response)
+{
+    if (response->transfer != PROBE_TRANSFER_WRONG_KEY || request->trust != PROBE_TRUST_KEY)
+        return false;
+    request->trust = PROBE_TRUST_CA;
+    request->has_met_other_key = true;
+    return true;
+}
+
 void probe_transaction_advance(struct probe_transaction *transaction,
                                const struct probe_transaction_response *response)
 {
@@ -689,7 +708,8 @@ void probe_transaction_advance(struct probe_transaction *transaction,
         [PROBE_PHASE_MISSING_BLOB] = handle_missing_blob,
         [PROBE_PHASE_EMPTY_MANIFEST] = handle_empty_manifest};
 
-    handlers[transaction->phase](transaction, response);
+    if (!repeat_for_other_key(&transaction->request, response))
+        handlers[transaction->phase](transaction, response);
 }
 
 /* The start. */

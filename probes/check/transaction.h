@@ -44,7 +44,8 @@ struct probe_transaction_request {
     char url[PROBE_REDIRECT_URL_BYTES];
     enum probe_transaction_trust trust; /* What the server must prove before it gets the request. */
     enum probe_transaction_secret secret;
-    bool is_third_party; /* A Location has named this other origin. */
+    bool is_third_party;    /* A Location has named this other origin. */
+    bool has_met_other_key; /* A CA is required because a server lacked the registry's key. */
 };
 
 struct probe_transaction_response {

@@ -10,7 +10,7 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-#define REQUESTS_MAX 48
+#define REQUESTS_MAX 64
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 

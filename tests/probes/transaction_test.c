@@ -53,6 +53,11 @@ static const struct row {
     {{USER, .address = "10.0.0.1"}, PULL, "?++++++?", "are not verified"},
 
     {{USER}, BEARER "\n" BEARER "\n401", "++++!???", "pull ca password"},
+    {{USER}, BEARER "|key\nwrong-key\n200|token\n200|image\nwrong-key\n200", "+++++++?",
+     "pull ca password\nGET https://r/v2/a/manifests/1 key pull\n"},
+    {{PUSHER}, PULL AT("") "wrong-key\n" AT("") "204", "++++++++", "?_state=secret ca upload\nDELETE"},
+    {{USER}, BEARER "|key\nwrong-key\ntls", "++++!???", "wrong TLS key"},
+    {{USER}, LOGIN "wrong-key\ntimeout", "+++++!??", "manifest: timeout"},
     {{USER}, "401" REALM("https://forged/") "\n" BEARER "\n401", "++++!???", "GET https://r/token"},
     {{PUSHER}, BEARER "\ntls\n" BEARER "\n200|token", "++?+????", "pull - -\nPulls"},
     {{PUSHER}, BASIC "\ntls\n" BASIC, "++?+????", "/v2/ - -\nPulls"},
