@@ -21,7 +21,7 @@ from takeover import time_power_off
 from traffic import Traffic
 
 MB = 1000 * 1000
-LAYER_MB, LINK_LIMIT = 50, "tbf rate 100mbit burst 128kb latency 50ms"
+LAYER_MB, LINK_LIMIT = 50, "tbf rate 40mbit burst 128kb latency 50ms"
 IMAGE = f"{VIP}:5000/demo"
 
 
@@ -82,14 +82,16 @@ class Demo:
             pull = pool.submit(self.client.shell, f"docker pull {IMAGE}")
             wait_for("the download", lambda: max(map(sent_share, before)) > 0.1, 120, 0.1)
             sender = max(before, key=sent_share)
+            for node in before.keys() - {sender}:
+                run(*f"tc -n {node.name} qdisc del dev eth0 root".split())
             if not sender.has_vip():
                 self.reghactl(sender, f"switchover to {sender.node_name}")
             wait_for("half of the layer", lambda: sent_share(sender) > 0.5, 120, 0.1)
-            self.log(f"{sender.node_name} has sent {sent_share(sender):.0%}, and fails with its registry and storage")
+            self.log(f"{sender.node_name} has sent {sent_share(sender):.0%} of the image, and loses power")
             seconds = time_power_off(sender, self.cluster.client, "small", "1")
             self.log(f"{seconds:.2f} s later, another client had logged in and read a manifest")
             pull.result()
-        self.log("docker has finished the pull from another node")
+        self.log("docker has finished the pull")
         self.reghactl(self.other_than(sender), "show cluster")
         return sender
 
