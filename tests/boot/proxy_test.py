@@ -222,6 +222,22 @@ def test_renewal_reaches_every_nginx(cluster):
         wait_for("the reload", lambda node=node: former != certificate(node, 443) == certificate(node, 5000), 90, 1)
 
 
+def test_check_accepts_the_previous_certificate_of_one_nginx(cluster):
+    """The drained node's requests are balanced across the other two, whose keys differ."""
+    drained, current, outdated = cluster.members
+    triggers, key_file = "regha-proxy-update.path regha-proxy-update.timer", "/run/regha/proxy/tls.pem"
+    with contextlib.ExitStack() as undo:
+        undo.callback(outdated.shell, f"systemctl start {triggers} regha-proxy-update.service")
+        outdated.shell(f"systemctl stop {triggers}")
+        current.shell("reghactl certificate renew")
+        former_key = outdated.shell(f"openssl pkey -pubout -in {key_file}")
+        wait_for("a new key", lambda: current.shell(f"openssl pkey -pubout -in {key_file}") != former_key)
+        undo.callback(drained.shell, "reghactl ready")
+        drained.shell("reghactl drain")
+        for _ in range(20):
+            assert "Pulls and pushes work" in drained.shell("reghactl check")
+
+
 def test_rules_of_the_guide_log_requests(cluster):
     node = cluster.members[0]
     node.write("/root/rules.conf", guide.blocks("Add nginx rules", "nginx", "10.0.0.")[0])
