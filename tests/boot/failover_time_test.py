@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recommended cluster fails over as fast as in the previous release, which is measured in the same run."""
+"""The recommended cluster fails over as fast as that of release 0.2.0. Both run at once, and lose power in turns.
 
+A failover either takes the VRRP timer, or also waits until the circuit breaker has cut off the lost Garage server.
+A median jumps between those two times, so the test compares the means.
+"""
+
+import math
 import os
 import pathlib
 import statistics
@@ -10,30 +15,52 @@ import pytest
 from package import make_build
 from recommended import RecommendedCluster
 from registry_client import make_image
-from run import BUILD
-from takeover import seconds_until_served
+from run import BUILD, say
+from takeover import time_power_off
 
 FORMER_COMMIT = "5e29ecbc"
 TOLERANCE_S = 0.1  # The power fails at any moment of an advertisement interval.
 
 
-def measure(build, count):
-    with RecommendedCluster(build) as cluster:
-        cluster.create().client.push("app", "1", make_image("app"))
-        for _ in range(count):
-            cluster.wait_healthy()
-            cluster.on_all(lambda node: node.shell("reghactl wait 4m redundant"))
-            yield seconds_until_served(cluster, "app", "1")
+def wait_redundant(cluster):
+    cluster.wait_healthy()
+    cluster.on_all(lambda node: node.shell("reghactl wait 4m redundant"))
+
+
+def time_failovers(clusters):
+    """Returns the seconds by cluster. No machine boots or catches up during a measurement."""
+    for cluster in clusters:
+        wait_redundant(cluster)
+    actives = {cluster: cluster.active() for cluster in clusters}
+    seconds = {cluster: time_power_off(node, cluster.client, "app", "1") for cluster, node in actives.items()}
+    for node in actives.values():
+        node.power_on()
+    return seconds
+
+
+def describe(times):
+    return f"mean {statistics.mean(times):.2f} s, {min(times):.2f} to {max(times):.2f} s"
 
 
 @pytest.mark.long
-@pytest.mark.default_repeat(7)
+@pytest.mark.default_repeat(20)
 def test_failover_is_no_slower(work, repeat):
+    assert repeat >= 2, "the standard error needs at least two rounds"
     former_build = pathlib.Path(os.environ.get("REGHA_FORMER_BUILD") or make_build(work, FORMER_COMMIT))
-    former, current = (sorted(measure(build, repeat)) for build in (former_build, BUILD))
-    figure = "; ".join(
-        f"{name}: median {statistics.median(times):.2f} s, {times[0]:.2f} to {times[-1]:.2f} s"
-        for name, times in ((FORMER_COMMIT, former), ("this build", current))
+    former_times, current_times = [], []
+    with RecommendedCluster(former_build) as former, RecommendedCluster(BUILD) as current:
+        for cluster in (former, current):
+            cluster.create().client.push("app", "1", make_image("app"))
+        for number in range(repeat):
+            seconds = time_failovers((former, current) if number % 2 else (current, former))
+            say(f"{FORMER_COMMIT}: {seconds[former]:.2f} s; this build: {seconds[current]:.2f} s")
+            former_times.append(seconds[former])
+            current_times.append(seconds[current])
+    difference = statistics.mean(current_times) - statistics.mean(former_times)
+    standard_error = math.sqrt((statistics.variance(former_times) + statistics.variance(current_times)) / repeat)
+    figure = (
+        f"{FORMER_COMMIT}: {describe(former_times)}; this build: {describe(current_times)}; "
+        f"difference {difference:+.3f} s, with a standard error of {standard_error:.3f} s"
     )
-    assert statistics.median(current) <= statistics.median(former) + TOLERANCE_S, figure
+    assert difference <= TOLERANCE_S, figure
     return figure

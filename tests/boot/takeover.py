@@ -11,14 +11,6 @@ from registry_client import REQUEST_ERRORS
 ATTEMPT_INTERVAL_S = 0.05
 
 
-def seconds_until_served(cluster, repository, tag):
-    """Powers the Active node off and on again, and returns the result of time_power_off()."""
-    active = cluster.active()
-    seconds = time_power_off(active, cluster.client, repository, tag)
-    active.power_on()
-    return seconds
-
-
 def time_power_off(node, client, repository, tag, limit_s=30, attempt_timeout_s=3):
     """From the loss of the node to the first login and manifest of a client that starts after it."""
     client, served = client.using(timeout_s=attempt_timeout_s), []
