@@ -19,7 +19,7 @@ from run import BUILD, say
 from takeover import time_power_off
 
 FORMER_COMMIT = "5e29ecbc"
-TOLERANCE_S = 0.1  # The power fails at any moment of an advertisement interval.
+TOLERANCE_S = 0.1  # About three standard errors of 20 rounds. With fewer rounds, the test can fail by chance.
 
 
 def wait_redundant(cluster):
