@@ -91,6 +91,13 @@ static int get_status(const struct probe_transaction_response *response)
     return response->transfer == PROBE_TRANSFER_DONE ? response->reply->status : 0;
 }
 
+/* The specification prescribes neither a type nor a header for /v2/, but a page is no registry. */
+static bool is_web_page(const struct probe_reply *reply)
+{
+    return reply->is_html && !reply->has_registry_api_header &&
+           memchr(reply->body_prefix, '<', reply->body_prefix_bytes) != NULL;
+}
+
 static enum probe_check_cause classify_status(const struct probe_transaction *t,
                                               const struct probe_reply *reply)
 {
@@ -289,7 +296,7 @@ static void handle_upload(struct probe_transaction *t,
 static void handle_upload_server(struct probe_transaction *t,
                                  const struct probe_transaction_response *response)
 {
-    if (get_status(response) == 401 && response->reply->has_registry_api_header) {
+    if (get_status(response) == 401) {
         fail(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_OTHER_SERVER,
              "a registry responds there, but the token is not sent to another origin");
         t->result.steps[PROBE_CHECK_UPLOAD].state = PROBE_CHECK_NOT_VERIFIED;
@@ -417,17 +424,16 @@ static void handle_pull(struct probe_transaction *t,
                         const struct probe_transaction_response *response)
 {
     const int status = get_status(response);
-    const bool is_from_registry = response->reply->has_registry_api_header;
+    const bool has_content = status == 200 && !is_web_page(response->reply);
     bool continues = false;
 
     if (probe_redirect_is_status(status)) {
         continues = follow_location(t, response->reply->location);
-    } else if (t->phase == PROBE_PHASE_CATALOG && status == 200 && is_from_registry) {
+    } else if (t->phase == PROBE_PHASE_CATALOG && has_content) {
         pass(t, PROBE_CHECK_MANIFEST, "the cache's storage is readable");
         skip(t, PROBE_CHECK_BLOB, PROBE_CHECK_CAUSE_SIDE_EFFECT,
              "a pull would use the upstream's quota");
-    } else if (t->options.avoids_notifications && is_from_registry &&
-               (status == 304 || status == 200)) {
+    } else if (t->options.avoids_notifications && (status == 304 || has_content)) {
         pass(t, PROBE_CHECK_MANIFEST, t->target.image_reference);
         skip(t, PROBE_CHECK_BLOB,
              t->options.may_redirect ? PROBE_CHECK_CAUSE_OMITTED : PROBE_CHECK_CAUSE_SIDE_EFFECT,
@@ -591,7 +597,7 @@ static void evaluate_challenge(struct probe_transaction *t,
         t->phase = PROBE_PHASE_DONE;
     } else if (status == 401 && t->challenge.scheme != PROBE_AUTH_SCHEME_NONE) {
         begin_login(t);
-    } else if (status == 200 && !reply->is_html) {
+    } else if (status == 200 && !is_web_page(reply)) {
         pass(t, PROBE_CHECK_CHALLENGE, "the registry requires no login");
         pass(t, PROBE_CHECK_LOGIN, "not required");
         begin_pull(t);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Feeds a transaction with one line of text per response. '|' separates the parts of a line: a status
- * or a transfer's error, headers, a JSON body, and words for what check.c would have found.
+ * or a transfer's error, headers, a body, and words for what check.c would have found.
  */
 #ifndef TESTS_PROBES_TRANSACTION_SCRIPT_H
 #define TESTS_PROBES_TRANSACTION_SCRIPT_H
@@ -54,7 +54,7 @@ static inline void script_respond(struct probe_transaction *transaction, char *l
         const char *part = strsep(&line, "|");
 
         script_apply_word(part, &response);
-        if (part[0] == '{')
+        if (part[0] == '{' || part[0] == '<')
             (void)probe_reply_add_body(&reply, part, strlen(part));
         else
             (void)probe_reply_add_header(&reply, part, strlen(part));

@@ -12,6 +12,7 @@
 
 /* clang-format off */
 #define API        "|Docker-Distribution-Api-Version: registry/2.0"
+#define HTML       "|Content-Type: text/html"
 #define REALM(url) "|WWW-Authenticate: Bearer realm=\"" url "\""
 #define BEARER     "401" REALM("https://r/token")
 #define BASIC      "401|WWW-Authenticate: Basic realm=x"
@@ -46,7 +47,9 @@ static const struct row {
     {{USER}, "tls", "++!?????", "TLS failed"},
     {{USER}, BEARER "|key|expired", "++!?????", "the certificate expired"},
     {{USER}, "403|key|Server: nginx", "+++!????", "challenge: HTTP 403 from nginx"},
-    {{USER}, "200|key|Content-Type: text/html", "+++!????", "unusable response"},
+    {{USER}, "200|key" HTML "|<html>", "+++!????", "unusable response"},
+    {{USER}, "200|key" HTML API "\n200|image\n200", "+++++++?", "Pulls work"},
+    {{USER}, "200|key" HTML "|{}\n200|image\n200", "+++++++?", "Pulls work"},
     {{USER}, "401|key", "+++!????", "HTTP 401"},
     {{USER}, BASIC "|key" REALM("https://r/token") ",service=regha-issuer", "+++!????", "additional Basic"},
     {{USER}, "429|key", "+++?????", "HTTP 429"},
@@ -94,9 +97,14 @@ static const struct row {
     {{USER}, LOGIN "200|image\n307|Location: http://127.0.0.1/b", "++++++!?", "loopback"},
     {{USER}, LOGIN HOP HOP HOP HOP HOP HOP HOP HOP HOP HOP HOP, "+++++!??", "too many"},
     {{USER, .options.avoids_notifications = true}, LOGIN "304" API, "++++++??", "Pulls work"},
+    {{USER, .options.avoids_notifications = true}, LOGIN "304", "++++++??", "Pulls work"},
+    {{USER, .options.avoids_notifications = true}, LOGIN "200|image", "++++++??", "Pulls work"},
+    {{USER, .options.avoids_notifications = true}, LOGIN "200" HTML "|<html>", "+++++!??", "unusable"},
     {{USER, .options = {.avoids_notifications = true, .may_redirect = true}}, LOGIN "304" API, "++++++??",
      "are not verified at https://r (blob"},
     {{.url = "http://r", .options.reads_catalog = true}, "200\n200" API, "++++++??", "Pulls work"},
+    {{.url = "http://r", .options.reads_catalog = true}, "200\n200", "++++++??", "Pulls work"},
+    {{.url = "http://r", .options.reads_catalog = true}, "200\n200" HTML "|<html>", "+++++!??", "unusable"},
     {{.url = "http://r", .options.reads_catalog = true}, "200\n500" API, "+++++!??", "Pulls fail"},
 
     {{PUSHER, .options.is_read_only = true}, PULL, "+++++++?", "read-only"},
@@ -106,7 +114,7 @@ static const struct row {
     {{PUSHER}, PULL AT("") "413\n204", "+++++++!", "DELETE"},
     {{PUSHER}, PULL AT("") AT("") "403", "++++++++", "pushes work"},
     {{PUSHER}, PULL AT("https://old") "dns\n204", "+++++++!", "GET https://old" UPLOAD " - -\nDELETE https://r/"},
-    {{PUSHER}, PULL AT("https://alias") "401" API "\n204", "+++++++?", "another origin"},
+    {{PUSHER}, PULL AT("https://alias") "401\n204", "+++++++?", "another origin"},
     {{THOROUGH}, UPLOADED "404\n400", "++++++++", "PUT https://r/v2/regha/any/manifests/sha256:000"},
     {{THOROUGH}, UPLOADED "200", "+++++++!", "unusable response with HTTP 200 for HEAD"},
     {{THOROUGH}, UPLOADED "404\n403", "+++++++!", "HTTP 403 for PUT"},
