@@ -40,6 +40,7 @@ enum probe_check_cause {
     PROBE_CHECK_CAUSE_UNTRUSTED,    /* This host cannot verify the server's certificate. */
     PROBE_CHECK_CAUSE_READ_ONLY,
     PROBE_CHECK_CAUSE_NO_IMAGE,
+    PROBE_CHECK_CAUSE_REFUSED, /* Only with `excuses_refusals`; replaces the causes below. */
     PROBE_CHECK_CAUSE_UNREACHABLE,
     PROBE_CHECK_CAUSE_TIMEOUT, /* After the name lookup. */
     PROBE_CHECK_CAUSE_CERTIFICATE,
@@ -63,7 +64,10 @@ struct probe_check_result {
 };
 
 struct probe_check_options {
-    bool requires_image;       /* A missing image is a failure. */
+    /* Once /v2/ has responded, a refusal may concern only the check's user, address or repository. */
+    bool excuses_refusals;
+    bool requires_login;       /* A refused login is a failure nevertheless. */
+    bool requires_image;       /* So is a refused or missing image. */
     bool reads_catalog;        /* Without an image: read a cache's storage, but not its upstream. */
     bool avoids_notifications; /* Read PROBE_CHECK_IMAGE conditionally, and no blob. */
     bool allows_plain_login;   /* Send credentials although the URL is plain HTTP. */

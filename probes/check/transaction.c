@@ -64,7 +64,8 @@ static void fail(struct probe_transaction *t, enum probe_check_step step,
 {
     struct probe_check_step_result *result = &t->result.steps[step];
 
-    if (cause == PROBE_CHECK_CAUSE_INCONCLUSIVE || cause == PROBE_CHECK_CAUSE_UNTRUSTED)
+    if (cause == PROBE_CHECK_CAUSE_INCONCLUSIVE || cause == PROBE_CHECK_CAUSE_UNTRUSTED ||
+        cause == PROBE_CHECK_CAUSE_REFUSED)
         skip(t, step, cause, text);
     else
         record(result, PROBE_CHECK_FAILS,
@@ -101,8 +102,8 @@ static bool is_web_page(const struct probe_reply *reply)
 static enum probe_check_cause classify_status(const struct probe_transaction *t,
                                               const struct probe_reply *reply)
 {
-    /* Clients follow these redirects, but the check's password must not. */
-    if (t->phase <= PROBE_PHASE_LOGIN && probe_redirect_is_status(reply->status))
+    /* Clients follow these redirects, but the check's secrets must not. */
+    if (!t->request.is_third_party && probe_redirect_is_status(reply->status))
         return PROBE_CHECK_CAUSE_INCONCLUSIVE;
     switch (reply->status) {
     case 400: /* nginx's response to a missing client certificate. */
@@ -110,11 +111,13 @@ static enum probe_check_cause classify_status(const struct probe_transaction *t,
     case 401:
         if (reply->is_html)
             return PROBE_CHECK_CAUSE_DENIED;
-        return t->request.secret != PROBE_SECRET_NONE ? PROBE_CHECK_CAUSE_REJECTED
-                                                      : PROBE_CHECK_CAUSE_BAD_RESPONSE;
+        if (t->request.secret != PROBE_SECRET_NONE)
+            return PROBE_CHECK_CAUSE_REJECTED;
+        return reply->has_registry_api_header ? PROBE_CHECK_CAUSE_BAD_RESPONSE
+                                              : PROBE_CHECK_CAUSE_DENIED;
     case 404: /* A proxy may hide the whole registry from some clients. */
-        return reply->is_html && t->phase == PROBE_PHASE_CONTACT ? PROBE_CHECK_CAUSE_DENIED
-                                                                 : PROBE_CHECK_CAUSE_BAD_RESPONSE;
+        return get_step(t) == PROBE_CHECK_CHALLENGE ? PROBE_CHECK_CAUSE_DENIED
+                                                    : PROBE_CHECK_CAUSE_BAD_RESPONSE;
     case 403:
     case 405:
     case 410:
@@ -146,6 +149,58 @@ static enum probe_check_cause classify_transfer(const struct probe_transaction *
                                                    : PROBE_CHECK_CAUSE_UNREACHABLE;
 }
 
+static bool may_excuse_refusal(const struct probe_transaction *t)
+{
+    const enum probe_check_step step = get_step(t);
+
+    if (!t->options.excuses_refusals || step == PROBE_CHECK_CHALLENGE)
+        return false;
+    if (step == PROBE_CHECK_UPLOAD)
+        return !t->request.is_third_party;
+    return step == PROBE_CHECK_LOGIN ? !t->options.requires_login : !t->options.requires_image;
+}
+
+/* Whether an access rule or a password policy can have caused the response. */
+static bool is_refusal(const struct probe_transaction *t,
+                       const struct probe_transaction_response *response)
+{
+    const struct probe_reply *reply = response->reply;
+    char code[PROBE_REPLY_HEADER_VALUE_BYTES];
+
+    if (response->transfer != PROBE_TRANSFER_DONE) /* nginx's `return 444`. */
+        return response->transfer == PROBE_TRANSFER_CONNECTION_RESET && reply->status < 200;
+    /* The registry has permitted the download, but the storage may select addresses. */
+    if (t->phase == PROBE_PHASE_BLOB && t->redirect_count > 0)
+        return reply->status == 403 &&
+               (!probe_reply_get_s3_error(reply, code) || strcmp(code, "AccessDenied") == 0);
+    switch (reply->status) {
+    case 401: /* A registry that cannot verify one token can verify none (RFC 6750 section 3.1). */
+        return t->phase == PROBE_PHASE_LOGIN || !strstr(reply->www_authenticate, "Bearer") ||
+               strstr(reply->www_authenticate, "insufficient_scope");
+    case 404: /* These codes show that the registry has lost content. */
+        return !probe_reply_get_registry_error(reply, code) ||
+               !(string_has_prefix(code, "BLOB_") || string_has_prefix(code, "MANIFEST_"));
+    case 403:
+    case 405:
+    case 406:
+    case 410:
+    case 415:
+    case 451:
+        return true;
+    default:
+        return false;
+    }
+}
+
+static enum probe_check_cause classify(const struct probe_transaction *t,
+                                       const struct probe_transaction_response *response)
+{
+    if (may_excuse_refusal(t) && is_refusal(t, response))
+        return PROBE_CHECK_CAUSE_REFUSED;
+    return response->transfer == PROBE_TRANSFER_DONE ? classify_status(t, response->reply)
+                                                     : classify_transfer(t, response);
+}
+
 static void fail_with_response(struct probe_transaction *t, enum probe_check_step step,
                                const struct probe_transaction_response *response)
 {
@@ -162,7 +217,7 @@ static void fail_with_response(struct probe_transaction *t, enum probe_check_ste
         if (response->detail[0] != '\0' && response->transfer != PROBE_TRANSFER_DNS_ERROR &&
             response->transfer != PROBE_TRANSFER_CONNECTION_REFUSED)
             strbuf_format(&text, ": %s", probe_outcome_sanitize_text(response->detail).text);
-        fail(t, step, classify_transfer(t, response), buffer);
+        fail(t, step, classify(t, response), buffer);
         return;
     }
     strbuf_format(&text, "%sHTTP %d", reply->status < 400 ? "unusable response with " : "",
@@ -173,7 +228,7 @@ static void fail_with_response(struct probe_transaction *t, enum probe_check_ste
         strbuf_format(&text, " from %s", probe_outcome_sanitize_text(reply->server_header).text);
     if (t->request.method)
         strbuf_format(&text, " for %s", t->request.method);
-    fail(t, step, classify_status(t, reply), buffer);
+    fail(t, step, classify(t, response), buffer);
 }
 
 /* Requests. */

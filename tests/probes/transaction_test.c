@@ -27,6 +27,9 @@
 #define PLAIN      .url = "http://r", .user = "u", .options.allows_plain_login = true
 #define PUSHER     USER, .upload_token = "t"
 #define THOROUGH   PUSHER, .options.tests_proxy_rules = true
+#define OWN        THOROUGH, .options.excuses_refusals = true
+#define CODE(code) "|{\"errors\":[{\"code\":\"" code "\"}]}"
+#define TO_S3      LOGIN "200|image\n307|Location: https://s3/b\n"
 #define UPLOADED   PULL AT("") AT("") "204\n"
 
 static const struct row {
@@ -118,6 +121,27 @@ static const struct row {
     {{THOROUGH}, UPLOADED "404\n400", "++++++++", "PUT https://r/v2/regha/any/manifests/sha256:000"},
     {{THOROUGH}, UPLOADED "200", "+++++++!", "unusable response with HTTP 200 for HEAD"},
     {{THOROUGH}, UPLOADED "404\n403", "+++++++!", "HTTP 403 for PUT"},
+
+    {{OWN}, "403|key", "+++!????", "HTTP 403"},
+    {{OWN}, "reset", "++?!????", "fail"},
+    {{OWN}, BEARER "|key\n502", "++++!???", "HTTP 502"},
+    {{OWN}, BEARER "|key\nrefused", "++++!???", "connection refused"},
+    {{OWN}, BASIC "|key\n401", "++++????", "login: clients are sent to https://r/v2/: HTTP 401"},
+    {{OWN, .options.requires_login = true}, BEARER "|key\n401", "++++!???", "HTTP 401"},
+    {{OWN, .options.requires_login = true}, LOGIN "403\n403", "+++++???", "HTTP 403"},
+    {{OWN, .options.requires_image = true}, LOGIN "403\n403", "+++++!??", "HTTP 403"},
+    {{OWN}, LOGIN BEARER ",error=\"insufficient_scope\"\n403", "+++++???", "HTTP 401"},
+    {{OWN}, LOGIN BEARER ",error=\"invalid_token\"\n" BEARER, "+++++!?!", "HTTP 401"},
+    {{OWN}, LOGIN "200|reset\n500", "+++++!?!", "Pulls and pushes fail"},
+    {{OWN}, LOGIN "403\ntimeout", "+++++?\?!", "pushes fail"},
+    {{OWN}, LOGIN "200|image\n404" CODE("BLOB_UNKNOWN") "\n404" CODE("NAME_UNKNOWN"), "++++++!?", "BLOB_UNKNOWN"},
+    {{OWN}, TO_S3 "403|<Error><Code>AccessDenied</Code>\n403", "++++++??", "AccessDenied"},
+    {{OWN}, TO_S3 "403|<Error><Code>SignatureDoesNotMatch</Code>\n403", "++++++!?", "Signature"},
+    {{OWN}, TO_S3 "404\n403", "++++++!?", "HTTP 404"},
+    {{OWN}, PULL "302|Location: https://portal/", "+++++++?", "HTTP 302"},
+    {{OWN}, PULL AT("") "404" CODE("BLOB_UPLOAD_UNKNOWN") "\n204", "+++++++!", "HTTP 404"},
+    {{OWN}, PULL AT("") "413\n204", "+++++++!", "HTTP 413"},
+    {{OWN}, PULL AT("https://old") "403\n204", "+++++++!", "sent to https://old"},
 };
 /* clang-format on */
 
@@ -151,6 +175,39 @@ static void responses_decide_requests_and_results(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         run_row(&(struct probe_transaction){.phase = PROBE_PHASE_CONTACT}, &rows[i]);
+}
+
+static void refusal_of_the_check_is_not_verified(void **state)
+{
+    static const char *const refusals[] = {"401",
+                                           "401" HTML,
+                                           "401" API CODE("UNAUTHORIZED"),
+                                           "403",
+                                           "403" API CODE("DENIED"),
+                                           "404" HTML "|<html>",
+                                           "404" API,
+                                           "405",
+                                           "410",
+                                           "reset"};
+    static const struct {
+        const char *before, *after, *states;
+    } places[] = {{BEARER "|key\n", "", "++++????"},
+                  {LOGIN, "\n" AT("") AT("") "204\n404\n400", "+++++??+"},
+                  {LOGIN "200|image\n", "\n403", "++++++??"},
+                  {PULL, "", "+++++++?"},
+                  {PULL AT(""), "\n204", "+++++++?"},
+                  {UPLOADED "404\n", "", "+++++++?"}};
+    char script[1024];
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+        for (size_t j = 0; j < ARRAY_SIZE(refusals); j++) {
+            const struct row row = {{OWN}, script, places[i].states, "not verified"};
+
+            snprintf(script, sizeof(script), "%s%s%s", places[i].before, refusals[j],
+                     places[i].after);
+            run_row(&(struct probe_transaction){.phase = PROBE_PHASE_CONTACT}, &row);
+        }
 }
 
 static void only_verified_challenge_is_reused_with_password(void **state)
@@ -189,6 +246,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(responses_decide_requests_and_results),
+        cmocka_unit_test(refusal_of_the_check_is_not_verified),
         cmocka_unit_test(only_verified_challenge_is_reused_with_password),
         cmocka_unit_test(malformed_images_are_refused),
     };

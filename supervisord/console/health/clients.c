@@ -93,6 +93,19 @@ static void check_public_name(struct health_report *report, const struct world_r
                             settings->public_name, is_other_host ? " to a VIP" : "");
 }
 
+/* Whether name-unresolved or probe-login-missing names the cause. */
+static bool has_other_notice(const struct world *world, const struct settings_registry *settings,
+                             const struct check_verdict_path *path)
+{
+    const struct probe_state *probe =
+        world->probes ? probe_set_find_state(world->probes, settings->readiness_probe) : NULL;
+
+    if (path->step == PROBE_CHECK_NAME)
+        return settings->public_name[0] != '\0';
+    return path->step == PROBE_CHECK_LOGIN && probe && probe->storage_test_skipped &&
+           !probe->has_token_server_failed;
+}
+
 /* Never HEALTH_DOWN, which would fail /healthz and block `wait redundant`. */
 static void check_client_path(struct health_report *report, const struct world_registry *registry,
                               const struct check_verdict_path *path)
@@ -115,9 +128,8 @@ static void check_client_path(struct health_report *report, const struct world_r
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PUBLIC_URL_FAILING,
                                 "%s fail at %s (%s: %s)", is_upload ? "pushes" : "pulls",
                                 settings->client_url, step, path->result.text);
-    /* check_public_name() reports a name that has never resolved. */
     else if (path->state == CHECK_VERDICT_OUT_OF_REACH &&
-             (path->step != PROBE_CHECK_NAME || settings->public_name[0] == '\0'))
+             !has_other_notice(report->world, settings, path))
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_PUBLIC_URL_UNCHECKED,
                                 "this node cannot verify %s at %s (%s: %s)",
                                 is_upload ? "pushes" : "pulls", settings->client_url, step,

@@ -19,7 +19,7 @@ static bool has_worsened(const struct probe_check_step_result *before,
 {
     /* To report a missing image, the registry has accepted the login and read its storage. */
     if (before->cause == PROBE_CHECK_CAUSE_NO_IMAGE)
-        return after->state == PROBE_CHECK_FAILS;
+        return after->state == PROBE_CHECK_FAILS || after->cause == PROBE_CHECK_CAUSE_REFUSED;
     return before->state == PROBE_CHECK_WORKS && after->cause != PROBE_CHECK_CAUSE_NONE &&
            after->cause != PROBE_CHECK_CAUSE_SIDE_EFFECT &&
            after->cause != PROBE_CHECK_CAUSE_OMITTED;

@@ -42,15 +42,17 @@ static bool is_explained_by_change(const struct check_verdict_path *path,
     return cause != PROBE_CHECK_CAUSE_BAD_RESPONSE && path->step >= PROBE_CHECK_TLS;
 }
 
-/* Someone may have deleted only the probes' image, or have limited only this node's requests. */
+/* Someone may have deleted only the probes' image, or have limited or refused only the check. */
 static bool is_ambiguous(enum probe_check_cause cause)
 {
-    return cause == PROBE_CHECK_CAUSE_NO_IMAGE || cause == PROBE_CHECK_CAUSE_INCONCLUSIVE;
+    return cause == PROBE_CHECK_CAUSE_NO_IMAGE || cause == PROBE_CHECK_CAUSE_INCONCLUSIVE ||
+           cause == PROBE_CHECK_CAUSE_REFUSED;
 }
 
 static bool is_failure(const struct probe_check_step_result *result, bool has_worked)
 {
     return result->state == PROBE_CHECK_FAILS || result->cause == PROBE_CHECK_CAUSE_UNTRUSTED ||
+           result->cause == PROBE_CHECK_CAUSE_REFUSED ||
            (is_ambiguous(result->cause) && has_worked);
 }
 
@@ -156,7 +158,7 @@ bool check_verdict_is_pull_due(const struct check_verdict *verdict, struct monot
     const struct check_verdict_path *path = &verdict->pull;
     /* Repeating a refused password quickly could lock the user or this address out. */
     const bool retries = path->failure_count > 0 && path->state != CHECK_VERDICT_OUT_OF_REACH &&
-                         path->result.cause != PROBE_CHECK_CAUSE_REJECTED;
+                         path->result.cause != PROBE_CHECK_CAUSE_REFUSED;
 
     return has_waited(path, retries ? RETRY_INTERVAL_NS : PULL_INTERVAL_NS, now);
 }

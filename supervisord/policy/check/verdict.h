@@ -3,8 +3,9 @@
  * check/verdict - decides what a node's client checks prove about the real clients.
  *
  * Pure: no I/O, clock or global state. Clients may have other name servers, routes and rights than
- * the node. So a failing step counts only if it has worked at this URL before, and if no change of
- * the access settings explains it. Only health and displays may read the verdict.
+ * the node. So a refusal of the check never counts, and a failing step only if it has worked at this
+ * URL before and no change of the access settings explains it. Only health and displays may read
+ * the verdict.
  */
 #ifndef SUPERVISORD_POLICY_CHECK_VERDICT_H
 #define SUPERVISORD_POLICY_CHECK_VERDICT_H

@@ -72,7 +72,8 @@ struct probe_check_params settings_client_check_derive(const struct settings *se
         .credential_name = registry->credential_name,
         .ca_file = access(OWN_CA_PATH, R_OK) == 0 ? OWN_CA_PATH : NULL,
         .cert_file = "",
-        .options = {.reads_catalog = settings_cache_is_managed(&registry->cache),
+        .options = {.excuses_refusals = true,
+                    .reads_catalog = settings_cache_is_managed(&registry->cache),
                     .avoids_notifications = info->has_notifications,
                     .allows_plain_login =
                         settings_client_check_is_vip_url(registry, registry->client_url),

@@ -72,6 +72,9 @@ static void only_unexplained_loss_of_a_step_fails_after_a_restart(void **state)
         {WORKS, FAILS(CHALLENGE, DENIED), SAME, CHECK_VERDICT_FAILS},
         {WORKS, FAILS(CHALLENGE, DENIED), NEW_RULES, CHECK_VERDICT_OUT_OF_REACH},
         {WORKS, FAILS(CHALLENGE, BAD_RESPONSE), NEW_RULES, CHECK_VERDICT_FAILS},
+        {WORKS, SKIPPED(LOGIN, REFUSED), SAME, CHECK_VERDICT_OUT_OF_REACH},
+        {WORKS, SKIPPED(UPLOAD, REFUSED), SAME, CHECK_VERDICT_OUT_OF_REACH},
+        {WORKS, SKIPPED(MANIFEST, REFUSED), NEW_URL, CHECK_VERDICT_OUT_OF_REACH},
         {WORKS, SKIPPED(TLS, UNTRUSTED), SAME, CHECK_VERDICT_FAILS},
         {SKIPPED(TLS, UNTRUSTED), SKIPPED(TLS, UNTRUSTED), SAME, CHECK_VERDICT_OUT_OF_REACH},
         {SKIPPED(TLS, UNTRUSTED), FAILS(TLS, CERTIFICATE), SAME, CHECK_VERDICT_FAILS},
@@ -125,6 +128,17 @@ static void idle_cluster_repeats_no_upload(void **state)
     assert_true(check_verdict_is_upload_due(&verdict, false, at(311)));
 }
 
+static void refused_password_is_not_repeated_early(void **state)
+{
+    struct check_verdict verdict = {.history.url_hash = 0};
+
+    (void)state;
+    (void)record(&verdict, same, (struct outcome)SKIPPED(LOGIN, REFUSED), 0);
+    assert_false(check_verdict_is_pull_due(&verdict, at(14)));
+    assert_false(check_verdict_is_upload_due(&verdict, true, at(14)));
+    assert_true(check_verdict_is_pull_due(&verdict, at(15)));
+}
+
 static void timeouts_are_confirmed_within_a_minute(void **state)
 {
     struct check_verdict verdict = {.history.url_hash = 0};
@@ -152,6 +166,9 @@ static void only_what_nobody_intends_is_broken(void **state)
         {FAILS(LOGIN, DENIED), FAILS(UPLOAD, BAD_RESPONSE), false, CHECK_REGRESSION_NONE},
         {SKIPPED(MANIFEST, NO_IMAGE), SKIPPED(MANIFEST, NO_IMAGE), false, CHECK_REGRESSION_NONE},
         {SKIPPED(MANIFEST, NO_IMAGE), FAILS(MANIFEST, REJECTED), false, CHECK_REGRESSION_BROKEN},
+        {SKIPPED(MANIFEST, NO_IMAGE), SKIPPED(MANIFEST, REFUSED), true,
+         CHECK_REGRESSION_MAY_BE_INTENDED},
+        {WORKS, SKIPPED(MANIFEST, REFUSED), true, CHECK_REGRESSION_MAY_BE_INTENDED},
         {WORKS, FAILS(BLOB, BAD_RESPONSE), false, CHECK_REGRESSION_BROKEN},
         {WORKS, FAILS(UPLOAD, OTHER_SERVER), true, CHECK_REGRESSION_BROKEN},
         {WORKS, FAILS(UPLOAD, OTHER_SERVER), false, CHECK_REGRESSION_MAY_BE_INTENDED},
@@ -192,6 +209,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_unexplained_loss_of_a_step_fails_after_a_restart),
         cmocka_unit_test(idle_cluster_repeats_no_upload),
+        cmocka_unit_test(refused_password_is_not_repeated_early),
         cmocka_unit_test(timeouts_are_confirmed_within_a_minute),
         cmocka_unit_test(only_what_nobody_intends_is_broken),
         cmocka_unit_test(repair_of_pulls_is_kept_although_it_breaks_pushes),

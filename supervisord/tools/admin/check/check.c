@@ -17,6 +17,7 @@ static int apply_request(const struct admin_check_request *request,
 {
     params->user = request->user;
     params->password = request->password;
+    params->options.requires_login = request->user != NULL;
     params->options.tests_proxy_rules = registry->is_behind_proxy;
     if (request->image) {
         params->image = request->image;

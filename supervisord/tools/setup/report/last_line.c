@@ -69,7 +69,7 @@ static int run_check(const struct setup_last_line *line, struct probe_check_resu
         mark_unproven_steps(line, ret_result);
         const struct probe_check_step_result *step =
             &ret_result->steps[probe_check_result_find_pull_step(ret_result)];
-        if (step->state != PROBE_CHECK_FAILS || step->cause == PROBE_CHECK_CAUSE_REJECTED ||
+        if (step->state != PROBE_CHECK_FAILS ||
             monotime_is_deadline_reached(deadline, monotime_now()))
             return 0;
         admin_daemon_pause();
