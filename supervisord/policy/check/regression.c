@@ -47,10 +47,11 @@ struct check_regression check_regression_find(const struct probe_check_result *b
     for (enum probe_check_step step = 0; step < PROBE_CHECK_STEP_COUNT; step++) {
         if (!has_worsened(&before->steps[step], &after->steps[step]))
             continue;
-        if (is_comparable && is_broken(after, step, changes_rules))
-            return (struct check_regression){CHECK_REGRESSION_BROKEN, step};
         if (found.kind == CHECK_REGRESSION_NONE)
-            found = (struct check_regression){CHECK_REGRESSION_MAY_BE_INTENDED, step};
+            found = (struct check_regression){CHECK_REGRESSION_BROKEN, step};
+        /* A rollback would also undo what is intended, such as a refusal of pushes. */
+        if (!is_comparable || !is_broken(after, step, changes_rules))
+            found.kind = CHECK_REGRESSION_MAY_BE_INTENDED;
     }
     return found;
 }

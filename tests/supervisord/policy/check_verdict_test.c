@@ -204,6 +204,26 @@ static void repair_of_pulls_is_kept_although_it_breaks_pushes(void **state)
                      CHECK_REGRESSION_MAY_BE_INTENDED);
 }
 
+static void change_that_also_refuses_a_step_is_kept(void **state)
+{
+    static const struct outcome pairs[][2] = {
+        {FAILS(BLOB, BAD_RESPONSE), SKIPPED(UPLOAD, REFUSED)},
+        {FAILS(BLOB, BAD_RESPONSE), SKIPPED(UPLOAD, READ_ONLY)},
+        {SKIPPED(MANIFEST, REFUSED), FAILS(UPLOAD, OTHER_SERVER)},
+        {SKIPPED(MANIFEST, NO_IMAGE), FAILS(UPLOAD, BAD_RESPONSE)},
+    };
+    const struct probe_check_result before = make_result(works);
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(pairs); i++) {
+        struct probe_check_result after = make_result(pairs[i][0]);
+
+        after.steps[PROBE_CHECK_UPLOAD] = make_result(pairs[i][1]).steps[PROBE_CHECK_UPLOAD];
+        assert_int_equal(check_regression_find(&before, &after, true).kind,
+                         CHECK_REGRESSION_MAY_BE_INTENDED);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +233,7 @@ int main(void)
         cmocka_unit_test(timeouts_are_confirmed_within_a_minute),
         cmocka_unit_test(only_what_nobody_intends_is_broken),
         cmocka_unit_test(repair_of_pulls_is_kept_although_it_breaks_pushes),
+        cmocka_unit_test(change_that_also_refuses_a_step_is_kept),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

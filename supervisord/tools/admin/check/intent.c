@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/check/intent.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/admin/revisions/flatten.h"
 #include "supervisord/tools/admin/revisions/rule.h"
 #include "supervisord/world/redact.h"
+
+#define BLANKS          " \t\r\n"
+#define DIRECTIVE_BYTES 4096
 
 static bool is_secret(const struct admin_values_difference *difference)
 {
@@ -37,33 +42,73 @@ bool admin_check_intent_must_keep(const struct admin_check_intent_side *before,
     return must_keep;
 }
 
-/* Advances `rules` to the next directive that selects clients, and returns its length or 0. */
-static size_t find_access_directive(const char **rules)
+/* A final '*' stands for any remainder. Whatever this list lacks may select clients or requests. */
+static bool is_neutral(const char *directive)
 {
-    static const char *const prefixes[] = {"allow",        "deny",     "satisfy",   "auth_",
-                                           "limit_except", "ssl_",     "if",        "include",
-                                           "internal",     "return 4", "return 503"};
+    static const char *const patterns[] = {"",
+                                           "access_log *",
+                                           "add_header *",
+                                           "charset *",
+                                           "chunked_transfer_encoding *",
+                                           "client_body_*",
+                                           "client_max_body_size 0",
+                                           "error_log *",
+                                           "expires *",
+                                           "gzip*",
+                                           "keepalive_*",
+                                           "location /v2/",
+                                           "log_not_found *",
+                                           "proxy_buffer*",
+                                           "proxy_hide_header *",
+                                           "proxy_http_version *",
+                                           "proxy_ignore_*",
+                                           "proxy_pass https://$regha_upstream",
+                                           "proxy_pass_header *",
+                                           "proxy_read_timeout *",
+                                           "proxy_redirect *",
+                                           "proxy_request_buffering *",
+                                           "proxy_send_timeout *",
+                                           "proxy_set_header *",
+                                           "send_timeout *",
+                                           "server_tokens *"};
 
-    for (size_t length; **rules != '\0'; *rules += length) {
-        *rules += strspn(*rules, " \t\r\n;{}");
-        length = strcspn(*rules, **rules == '#' ? "\n" : ";{");
-        for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
-            if (strncmp(*rules, prefixes[i], strlen(prefixes[i])) == 0)
-                return length;
-    }
-    return 0;
+    if (strcasestr(directive, "authorization") || strcasestr(directive, "access-control"))
+        return false;
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        if (fnmatch(patterns[i], directive, 0) == 0)
+            return true;
+    return false;
 }
 
-bool admin_check_intent_must_keep_rules(const char *before, const char *after)
+/* As in nginx, only the first character of a word begins a quotation. */
+static size_t measure_word(const char *word)
 {
-    for (;;) {
-        const size_t length = find_access_directive(&before);
+    const char quote[] = {word[0], '\0'};
+    const bool is_quoted = word[0] == '"' || word[0] == '\'';
+    size_t length = is_quoted;
 
-        if (find_access_directive(&after) != length || memcmp(before, after, length) != 0)
-            return true;
-        if (length == 0)
-            return false;
-        before += length;
-        after += length;
+    while (!strchr(is_quoted ? quote : BLANKS ";{", word[length]))
+        length += word[length] == '\\' && word[length + 1] != '\0' ? 2 : 1;
+    return length + (is_quoted && word[length] != '\0');
+}
+
+bool admin_check_intent_may_control_access(const char *rules)
+{
+    char buffer[DIRECTIVE_BYTES];
+    struct strbuf directive = strbuf_from_buffer(buffer, sizeof(buffer));
+
+    for (size_t length; *rules != '\0'; rules += length) {
+        length = 1;
+        if (*rules == '#') {
+            length = strcspn(rules, "\n");
+        } else if (strchr(";{}", *rules)) {
+            if (directive.is_truncated || !is_neutral(buffer))
+                return true;
+            directive = strbuf_from_buffer(buffer, sizeof(buffer));
+        } else if (!strchr(BLANKS, *rules)) {
+            length = measure_word(rules);
+            strbuf_add_item(&directive, " ", "%.*s", (int)length, rules);
+        }
     }
+    return buffer[0] != '\0';
 }

@@ -18,7 +18,7 @@ struct admin_check_intent_side {
 bool admin_check_intent_must_keep(const struct admin_check_intent_side *before,
                                   const struct admin_check_intent_side *after);
 
-/* Whether two versions of the nginx rules may admit different clients. */
-bool admin_check_intent_must_keep_rules(const char *before, const char *after);
+/* Whether the nginx rules have any directive that is not known to leave all access as it is. */
+bool admin_check_intent_may_control_access(const char *rules);
 
 #endif

@@ -217,15 +217,16 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
         return r;
     if (rules.is_forced)
         fputs("Warning: with --force, " FORCE_WARNING "\n", call->out);
+    /* The former rules count too, because the removal of an `allow` takes access away. */
+    const bool must_keep = !path || admin_check_intent_may_control_access(rules.to) ||
+                           admin_check_intent_may_control_access(config.rules);
     CLEANUP(admin_check_trial_fini)
-    struct admin_check_trial trial = {
-        .call = call,
-        .mode = path && !admin_check_intent_must_keep_rules(config.rules, rules.to)
-                    ? ADMIN_CHECK_TRIAL_ROLL_BACK
-                    : ADMIN_CHECK_TRIAL_WARN,
-        .former_files = config.files,
-        .files = config.files,
-        .changes_rules = true};
+    struct admin_check_trial trial = {.call = call,
+                                      .mode = must_keep ? ADMIN_CHECK_TRIAL_WARN
+                                                        : ADMIN_CHECK_TRIAL_ROLL_BACK,
+                                      .former_files = config.files,
+                                      .files = config.files,
+                                      .changes_rules = true};
     admin_check_trial_begin(&trial);
     r = run_change(call, &config, commit_rules, &rules, err);
     if (r < 0)

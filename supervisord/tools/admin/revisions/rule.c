@@ -175,9 +175,15 @@ enum admin_site_rule admin_rule_find_for_site(const char *key)
 bool admin_rule_affects_access(const char *key)
 {
     return is_listed(
-        key, "/* nodes virtual_routers.addresses registries.anonymous_* "
+        key, "/* nodes hook_user control.socket metrics.port cluster.name cluster.port "
+             "virtual_routers.addresses virtual_routers.interface registries.name "
+             "registries.follows registries.user registries.backend registries.anonymous_* "
              "registries.allowed_networks registries.require_login registries.credentials "
-             "registries.token_lifetime registries.trusted_proxies config.yml.auth "
-             "config.yml.policy config.yml.validation config.yml.http.addr config.yml.http.tls "
-             "config.yml.storage.delete config.yml.storage.maintenance.readonly");
+             "registries.token_lifetime registries.trusted_proxies registries.proxy_rules "
+             "config.yml.auth config.yml.policy config.yml.validation config.yml.catalog "
+             "config.yml.proxy config.yml.middleware.registry config.yml.middleware.repository "
+             "config.yml.http.addr config.yml.http.net config.yml.http.tls config.yml.http.debug "
+             "config.yml.http.headers.access-control-* config.yml.storage.delete "
+             "config.yml.storage.maintenance.readonly config.yml.storage.filesystem.rootdirectory "
+             "config.yml.storage.s3.bucket config.yml.storage.s3.rootdirectory");
 }
