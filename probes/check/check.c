@@ -111,7 +111,8 @@ static void end_request(void *owner, enum probe_transfer_result transfer, struct
         .transfer = transfer,
         .stage = probe_http_get_transfer_stage(check->http),
         .detail = probe_http_get_error_detail(check->http),
-        .reply = probe_http_get_reply(check->http)};
+        .reply = probe_http_get_reply(check->http),
+        .server = probe_http_get_server_address(check->http)};
 
     if (transfer == PROBE_TRANSFER_DONE)
         inspect_response(check, &response);
@@ -125,6 +126,27 @@ static void end_request(void *owner, enum probe_transfer_result transfer, struct
 static size_t get_chunk_bytes(const struct probe_check *check)
 {
     return check->transaction.options.tests_proxy_rules ? LARGE_CHUNK_BYTES : SMALL_CHUNK_BYTES;
+}
+
+/* `address` replaces the lookup of the URL's host, unless it is "". */
+static int set_route(struct probe_check *check, const char *address)
+{
+    const struct url_substring host = url_split(check->transaction.target.url).host;
+    char route[PROBE_REQUEST_URL_BYTES] = "";
+
+    if (address[0] != '\0')
+        snprintf(route, sizeof(route), "%.*s::%s:", (int)host.length, host.start, address);
+    return probe_http_set_connect_to(check->http, route);
+}
+
+static int route_to_vip(struct probe_check *check)
+{
+    const struct address *vip = &check->transaction.vip;
+    char text[ADDRESS_TEXT_BYTES];
+
+    if (vip->family == 0)
+        return 0;
+    return set_route(check, url_format_authority(address_format_host(vip, text), 0).text);
 }
 
 static void send_request(struct probe_check *check, struct monotime now)
@@ -154,7 +176,7 @@ static void send_request(struct probe_check *check, struct monotime now)
 
     check->is_request_running = true;
     (void)loop_timer_set(check->prober.loop, &check->timer, monotime_add(now, REQUEST_TIMEOUT_NS));
-    if (probe_http_start_request(check->http, &request, now) < 0)
+    if (route_to_vip(check) < 0 || probe_http_start_request(check->http, &request, now) < 0)
         end_request(check, PROBE_TRANSFER_LOCAL_ERROR, now);
 }
 
@@ -176,9 +198,6 @@ static void handle_timer(struct loop_timer *timer, struct monotime now)
 static int prepare_client(struct probe_check *check, const struct probe_check_params *params,
                           struct monotime now)
 {
-    const struct url_substring host = url_split(params->url).host;
-    char route[PROBE_REQUEST_URL_BYTES] = "";
-
     if (!probe_params_are_equal(&check->http_params, &check->transaction.target)) {
         probe_http_free(check->http, now);
         check->http = NULL;
@@ -189,9 +208,8 @@ static int prepare_client(struct probe_check *check, const struct probe_check_pa
             return -ENOMEM;
         }
     }
-    if (params->address[0] != '\0')
-        snprintf(route, sizeof(route), "%.*s::%s:", (int)host.length, host.start, params->address);
-    return probe_http_set_route(check->http, route, params->http_proxy);
+    const int r = set_route(check, params->address);
+    return r < 0 ? r : probe_http_set_proxy(check->http, params->http_proxy);
 }
 
 static int prepare_run(struct probe_check *check, const struct probe_check_params *params)

@@ -9,12 +9,14 @@
 #define PROBES_CHECK_MESSAGE_H
 
 #include "base/loop.h"
+#include "base/net/address.h"
 #include "probes/params.h"
 
 #define PROBE_CHECK_REPOSITORY "regha/any" /* Has setup's empty image, and gets the upload. */
 #define PROBE_CHECK_IMAGE      PROBE_CHECK_REPOSITORY ":latest"
 #define PROBE_CHECK_USER       "regha-check" /* The subject of the upload's token. */
 #define PROBE_CHECK_TEXT_BYTES 200
+#define PROBE_CHECK_VIPS_MAX   32
 
 enum probe_check_step {
     PROBE_CHECK_NAME,
@@ -46,7 +48,7 @@ enum probe_check_cause {
     PROBE_CHECK_CAUSE_CERTIFICATE,
     PROBE_CHECK_CAUSE_DENIED,       /* The response is typical of an access rule. */
     PROBE_CHECK_CAUSE_REJECTED,     /* Status 401 for the password or the token. */
-    PROBE_CHECK_CAUSE_OTHER_SERVER, /* A Location names another origin. */
+    PROBE_CHECK_CAUSE_OTHER_SERVER, /* A Location names another origin, or the name another host. */
     PROBE_CHECK_CAUSE_BAD_RESPONSE,
 };
 
@@ -80,6 +82,11 @@ struct probe_check_options {
     bool reuses_challenge;
 };
 
+struct probe_check_vips {
+    struct address items[PROBE_CHECK_VIPS_MAX];
+    size_t count;
+};
+
 /* Only `url` is required. The check copies all strings. */
 struct probe_check_params {
     char url[PROBE_URL_BYTES];      /* Without "/v2/". */
@@ -94,7 +101,10 @@ struct probe_check_params {
     const char *cert_file, *key_file; /* A client certificate. */
     const char *token_server; /* The only other origins for the password, separated by spaces. */
     const char *http_proxy;
-    const char *own_header; /* The name of a header that no other registry sends. */
+    /* Another registry can have the name and the certificate. One of these three identifies ours. */
+    struct probe_check_vips vips; /* If the name leads elsewhere, the check uses the first one. */
+    const char *own_header;       /* The name of a header that no other registry sends. */
+    const char *own_challenge;    /* A value in the registry's challenge. */
     struct probe_check_options options;
 };
 

@@ -632,12 +632,59 @@ static void handle_login(struct probe_transaction *t,
 
 /* The first contact. */
 
+static void request_challenge(struct probe_transaction *t)
+{
+    request_path(t, PROBE_PHASE_CONTACT, PROBE_SECRET_NONE,
+                 t->options.reuses_challenge ? "/v2" : "/v2/");
+}
+
+/*
+ * Directs all further requests to a VIP, because the next lookup may have another result. Returns
+ * true if another host has responded, and the check begins again. A server error is not repeated
+ * there: it affects all clients of the name.
+ */
+static bool restart_at_vip(struct probe_transaction *t,
+                           const struct probe_transaction_response *response)
+{
+    const struct address *vip = address_find(t->vips.items, t->vips.count, &response->server);
+    const int status = get_status(response);
+
+    if (t->vips.count == 0 || t->has_address || status == 0 || status >= 500)
+        return false;
+    t->vip = vip ? *vip : t->vips.items[0];
+    t->has_address = true;
+    if (vip)
+        return false;
+    skip(t, PROBE_CHECK_NAME, PROBE_CHECK_CAUSE_OTHER_SERVER,
+         "leads to another host, so the check has used the VIP");
+    for (enum probe_check_step step = PROBE_CHECK_CONNECTION; step <= PROBE_CHECK_TLS; step++)
+        skip(t, step, PROBE_CHECK_CAUSE_NONE, "not reached");
+    t->trust = PROBE_TRUST_NONE;
+    t->options.accepts_any_name =
+        true; /* The other host may be a proxy that ends the clients' TLS. */
+    request_challenge(t);
+    return true;
+}
+
+/* A proxy may not have been switched to this cluster yet, or may have a login for the nodes. */
+static bool skip_other_challenge(struct probe_transaction *t, const struct probe_reply *reply)
+{
+    if (t->own_challenge[0] == '\0' || strstr(reply->www_authenticate, t->own_challenge))
+        return false;
+    skip(t, PROBE_CHECK_CHALLENGE, PROBE_CHECK_CAUSE_INCONCLUSIVE,
+         "the proxy does not lead to this cluster's login");
+    t->phase = PROBE_PHASE_DONE;
+    return true;
+}
+
 static void evaluate_challenge(struct probe_transaction *t,
                                const struct probe_transaction_response *response)
 {
     const struct probe_reply *reply = response->reply;
     const int status = get_status(response);
 
+    if (restart_at_vip(t, response))
+        return;
     if (t->options.reuses_challenge && status == 301) {
         begin_login(t);
         return;
@@ -645,14 +692,18 @@ static void evaluate_challenge(struct probe_transaction *t,
     if (reject_other_registry(t, response))
         return;
     probe_challenge_parse_www_authenticate(reply->www_authenticate, &t->challenge);
+    const bool needs_login = status == 401 && t->challenge.scheme != PROBE_AUTH_SCHEME_NONE;
+    const bool is_open = status == 200 && !is_web_page(reply);
+    if ((needs_login || is_open) && skip_other_challenge(t, reply))
+        return;
     if (probe_request_is_own_issuer(&t->challenge) &&
         strncasecmp(reply->www_authenticate, "Basic", strlen("Basic")) == 0) {
         fail(t, PROBE_CHECK_CHALLENGE, PROBE_CHECK_CAUSE_BAD_RESPONSE,
              "an additional Basic challenge keeps podman and skopeo from requesting a token");
         t->phase = PROBE_PHASE_DONE;
-    } else if (status == 401 && t->challenge.scheme != PROBE_AUTH_SCHEME_NONE) {
+    } else if (needs_login) {
         begin_login(t);
-    } else if (status == 200 && !is_web_page(reply)) {
+    } else if (is_open) {
         pass(t, PROBE_CHECK_CHALLENGE, "the registry requires no login");
         pass(t, PROBE_CHECK_LOGIN, "not required");
         begin_pull(t);
@@ -702,10 +753,10 @@ static void handle_contact(struct probe_transaction *t,
 {
     const enum probe_check_step reached = find_reached_step(response);
 
-    if (t->has_address)
-        skip(t, PROBE_CHECK_NAME, PROBE_CHECK_CAUSE_OMITTED, "the check has bypassed DNS");
-    else
+    if (!t->has_address)
         pass(t, PROBE_CHECK_NAME, "");
+    else if (t->result.steps[PROBE_CHECK_NAME].cause == PROBE_CHECK_CAUSE_NONE)
+        skip(t, PROBE_CHECK_NAME, PROBE_CHECK_CAUSE_OMITTED, "the check has bypassed DNS");
     if (reached > PROBE_CHECK_CONNECTION)
         pass(t, PROBE_CHECK_CONNECTION, "");
     if (response->transfer != PROBE_TRANSFER_DONE) {
@@ -713,7 +764,7 @@ static void handle_contact(struct probe_transaction *t,
         t->phase = PROBE_PHASE_DONE;
     } else if (t->options.reuses_challenge && response->reply->status != 301) {
         t->options.reuses_challenge = false; /* A proxy need not forward /v2. */
-        request_path(t, PROBE_PHASE_CONTACT, PROBE_SECRET_NONE, "/v2/");
+        request_challenge(t);
     } else if (evaluate_certificate(t, response)) {
         evaluate_challenge(t, response);
     }
@@ -794,6 +845,9 @@ static const char *set_target(struct probe_transaction *t, const struct probe_ch
         return "a path or the token server's URL is too long";
     if (!COPY(target->expected.header, params->own_header))
         return "the header's name is too long";
+    if (params->own_challenge)
+        strbuf_format_message(t->own_challenge, sizeof(t->own_challenge), "\"%s\"",
+                              params->own_challenge);
     if (params->image && !probe_request_is_valid_image(params->image))
         return "the image must have the form REPOSITORY:TAG or REPOSITORY@DIGEST, without a host";
     return params->skip_reason ? NULL : probe_request_validate_url(target);
@@ -805,7 +859,7 @@ const char *probe_transaction_begin(struct probe_transaction *transaction,
     const struct probe_auth_challenge challenge = transaction->challenge;
     const struct probe_check_step_result tls = transaction->result.steps[PROBE_CHECK_TLS];
     const bool reuses =
-        params->options.reuses_challenge && !params->own_header &&
+        params->options.reuses_challenge && !params->own_header && !params->own_challenge &&
         challenge.scheme != PROBE_AUTH_SCHEME_NONE &&
         transaction->result.steps[PROBE_CHECK_CHALLENGE].state == PROBE_CHECK_WORKS &&
         strcmp(transaction->result.url, params->url) == 0;
@@ -816,6 +870,7 @@ const char *probe_transaction_begin(struct probe_transaction *transaction,
                                               .has_password = params->user != NULL,
                                               .has_upload_token = params->upload_token != NULL,
                                               .has_address = params->address[0] != '\0',
+                                              .vips = params->vips,
                                               .limits_token_server = params->token_server != NULL,
                                               .stays_anonymous = stays_anonymous};
     transaction->options.reuses_challenge = reuses;
@@ -830,7 +885,8 @@ const char *probe_transaction_begin(struct probe_transaction *transaction,
     if (reuses && tls.cause == PROBE_CHECK_CAUSE_UNTRUSTED)
         transaction->result.steps[PROBE_CHECK_TLS] = tls;
     const char *problem = set_target(transaction, params);
-    request_path(transaction, params->skip_reason ? PROBE_PHASE_DONE : PROBE_PHASE_CONTACT,
-                 PROBE_SECRET_NONE, reuses ? "/v2" : "/v2/");
+    request_challenge(transaction);
+    if (params->skip_reason)
+        transaction->phase = PROBE_PHASE_DONE;
     return problem;
 }

@@ -5,7 +5,8 @@
  * Pure: no I/O, clock or global state. It sees no secret, but decides which one a request carries.
  * The first request is anonymous and accepts any certificate, because a registry logs each aborted
  * handshake. Secrets follow only if the server has the registry's key or a trusted CA, and never go
- * to another origin that a Location names. Source: the OCI distribution specification.
+ * to another origin that a Location names. With VIPs, only that first request uses DNS. Source: the
+ * OCI distribution specification.
  */
 #ifndef PROBES_CHECK_TRANSACTION_H
 #define PROBES_CHECK_TRANSACTION_H
@@ -53,6 +54,7 @@ struct probe_transaction_response {
     enum probe_transfer_stage stage; /* Of a timeout. */
     const char *detail;              /* libcurl's error message, or "". */
     const struct probe_reply *reply; /* With `location`. */
+    struct address server;
     /* Of the handshake of the first request, and of a login with a pinned key. */
     struct certificate_report certificate;
     bool has_registry_key;
@@ -70,10 +72,13 @@ struct probe_transaction {
     struct probe_check_result result;
     struct probe_params target; /* The URL, image and TLS files, as the probes' code takes them. */
     struct probe_check_options options;
+    struct address vip; /* Once it is set, it replaces the lookup of the URL's host. */
 
     /* Private. */
     bool stays_anonymous;
     bool has_password, has_upload_token, has_address, limits_token_server;
+    struct probe_check_vips vips;
+    char own_challenge[PROBE_URL_BYTES]; /* In quotes, or "". */
     char token_server[4 * PROBE_URL_BYTES];
     enum probe_transaction_trust trust;
     struct probe_auth_challenge challenge;

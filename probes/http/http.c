@@ -335,7 +335,7 @@ static void set_fixed_curl_options(struct probe_http_client *http)
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, http);
 }
 
-static int replace_connect_to(struct probe_http_client *http, const char *entry)
+int probe_http_set_connect_to(struct probe_http_client *http, const char *entry)
 {
     curl_slist_free_all(http->connect_to_list);
     http->connect_to_list = NULL;
@@ -350,7 +350,7 @@ static int set_curl_connect_to(struct probe_http_client *http, const struct prob
 
     if (params->type != PROBE_TYPE_TCP)
         probe_request_build_curl_connect_to(params, text);
-    return text[0] != '\0' ? replace_connect_to(http, text) : 0;
+    return text[0] != '\0' ? probe_http_set_connect_to(http, text) : 0;
 }
 
 /*
@@ -422,7 +422,7 @@ int probe_http_act_as_client(struct probe_http_client *http)
     return add_header(&http->headers, "Content-Type: application/octet-stream");
 }
 
-int probe_http_set_route(struct probe_http_client *http, const char *connect_to, const char *proxy)
+int probe_http_set_proxy(struct probe_http_client *http, const char *proxy)
 {
     const char *const ca_file = http->prober->params->ca_file;
 
@@ -431,7 +431,7 @@ int probe_http_set_route(struct probe_http_client *http, const char *connect_to,
         (ca_file[0] != '\0' &&
          curl_easy_setopt(http->easy, CURLOPT_PROXY_CAINFO, ca_file) != CURLE_OK))
         return -ENOMEM;
-    return replace_connect_to(http, connect_to);
+    return 0;
 }
 
 void probe_http_free(struct probe_http_client *http, struct monotime now)
@@ -508,6 +508,15 @@ const char *probe_http_get_redirect_url(const struct probe_http_client *http)
 
     curl_easy_getinfo(http->easy, CURLINFO_REDIRECT_URL, &url);
     return url != NULL ? url : "";
+}
+
+struct address probe_http_get_server_address(const struct probe_http_client *http)
+{
+    struct address address;
+    char *text = NULL;
+
+    curl_easy_getinfo(http->easy, CURLINFO_PRIMARY_IP, &text);
+    return text != NULL && address_parse(text, &address) == 0 ? address : (struct address){0};
 }
 
 char *probe_http_copy_chain(const struct probe_http_client *http)

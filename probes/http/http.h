@@ -15,6 +15,7 @@
 #ifndef PROBES_HTTP_HTTP_H
 #define PROBES_HTTP_HTTP_H
 
+#include "base/net/address.h"
 #include "base/net/s3.h"
 #include "probes/prober/prober.h"
 
@@ -69,8 +70,9 @@ void probe_http_free(struct probe_http_client *http, struct monotime now); /* Ac
  */
 int probe_http_act_as_client(struct probe_http_client *http);
 
-/* `connect_to` is an entry for CURLOPT_CONNECT_TO, or "". `proxy` may be NULL. Returns 0 or -ENOMEM. */
-int probe_http_set_route(struct probe_http_client *http, const char *connect_to, const char *proxy);
+/* `entry` is one for CURLOPT_CONNECT_TO, or "". `proxy` may be NULL. Both return 0 or -ENOMEM. */
+int probe_http_set_connect_to(struct probe_http_client *http, const char *entry);
+int probe_http_set_proxy(struct probe_http_client *http, const char *proxy);
 
 /* Starts a request; no other request may be running. Returns 0 or a negative errno. */
 int probe_http_start_request(struct probe_http_client *http,
@@ -87,6 +89,9 @@ const struct probe_reply *probe_http_get_reply(const struct probe_http_client *h
 
 /* Returns the absolute URL that the response redirects to, or "". Valid until the next request. */
 const char *probe_http_get_redirect_url(const struct probe_http_client *http);
+
+/* Returns the address to which the last request has connected, if any. */
+struct address probe_http_get_server_address(const struct probe_http_client *http);
 
 /* Returns the server's certificates, or NULL; see probe_http_tls_copy_chain(). */
 char *probe_http_copy_chain(const struct probe_http_client *http);

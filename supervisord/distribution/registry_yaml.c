@@ -562,6 +562,9 @@ static void extract_auth(struct extractor *extractor)
         strbuf_format_message(path, sizeof(path), "auth.%s.%s", name, file_option_names[i]);
         add_referenced_file(extractor, yaml_tree_find(options, file_option_names[i]), path);
     }
+    copy_path(
+        extractor->info.login_name,
+        registry_option_get_string(options, strcmp(name, "token") == 0 ? "service" : "realm"));
     if (strcmp(name, "htpasswd") == 0)
         copy_path(extractor->info.htpasswd_path, registry_option_get_string(options, "path"));
     if (strcmp(name, "token") == 0 &&

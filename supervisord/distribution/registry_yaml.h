@@ -119,7 +119,8 @@ struct registry_config_info {
     char referenced_files[REGISTRY_STRING_LIST_BYTES];
     char certificate_path[REGISTRY_PATH_BYTES]; /* Path in http.tls.certificate. */
     char key_path[REGISTRY_PATH_BYTES];         /* Path in http.tls.key. */
-    char htpasswd_path[REGISTRY_PATH_BYTES];    /* auth.htpasswd.path or auth.token.htpasswd. */
+    char login_name[REGISTRY_PATH_BYTES];    /* auth.token.service, or another backend's realm. */
+    char htpasswd_path[REGISTRY_PATH_BYTES]; /* auth.htpasswd.path or auth.token.htpasswd. */
     bool has_roles; /* The token server is regha-issuer. Only then are the next six members set. */
     uint16_t issuer_port;
     bool is_behind_proxy; /* auth.token.port is set, so the realm names a reverse proxy. */

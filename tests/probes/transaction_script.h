@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "probes/check/transaction.h"
 
 static inline void script_apply_word(const char *word, struct probe_transaction_response *response)
@@ -23,6 +24,8 @@ static inline void script_apply_word(const char *word, struct probe_transaction_
             response->transfer = (enum probe_transfer_result)i;
     response->has_registry_key |= strcmp(word, "key") == 0;
     response->has_token |= strcmp(word, "token") == 0;
+    if (string_has_prefix(word, "vip"))
+        response->server = (struct address){AF_INET, 32, {10, 0, 0, word[3] == '2' ? 2 : 1}};
     if (strcmp(word, "connecting") == 0)
         response->stage = PROBE_STAGE_CONNECT;
     if (strcmp(word, "expired") == 0)

@@ -30,13 +30,16 @@
 #define OWN        THOROUGH, .options.excuses_refusals = true
 #define CODE(code) "|{\"errors\":[{\"code\":\"" code "\"}]}"
 #define TO_S3      LOGIN "200|image\n307|Location: https://s3/b\n"
+#define AT_VIPS    PUSHER, .vips = {{{AF_INET, 32, {10, 0, 0, 1}}, {AF_INET, 32, {10, 0, 0, 2}}}, 2}
+#define PROXIED    PUSHER, .own_challenge = "own"
+#define AFTER_401  "\n200|token\n200|image\n200\n" AT("") AT("") "204"
 #define UPLOADED   PULL AT("") AT("") "204\n"
 
 static const struct row {
     struct probe_check_params params;
     const char *responses;
     const char *states;  /* For each step: + works, ! fails, ? is not verified. */
-    const char *excerpt; /* Of the requests, as "METHOD URL TRUST SECRET", and the summary. */
+    const char *excerpt; /* Of the requests, as "[VIP: ]METHOD URL TRUST SECRET", and the summary. */
 } rows[] = {
     {{PUSHER}, PULL AT("") AT("https://r:443") "204", "++++++++",
      "GET https://r/v2/ - -\nGET https://r/token?scope=repository%3Aa%3Apull key password\n"
@@ -142,6 +145,20 @@ static const struct row {
     {{OWN}, PULL AT("") "404" CODE("BLOB_UPLOAD_UNKNOWN") "\n204", "+++++++!", "HTTP 404"},
     {{OWN}, PULL AT("") "413\n204", "+++++++!", "HTTP 413"},
     {{OWN}, PULL AT("https://old") "403\n204", "+++++++!", "sent to https://old"},
+
+    {{AT_VIPS}, BEARER "|key|vip2" AFTER_401, "++++++++", "/v2/ - -\n10.0.0.2: GET https://r/token"},
+    {{AT_VIPS}, BASIC "|key\n" BEARER "|key|vip" AFTER_401, "?+++++++", "/v2/ - -\n10.0.0.1: GET https://r/v2/ - -\n"},
+    {{AT_VIPS}, "200|key\n401|key|vip", "?++!????", "challenge: HTTP 401"},
+    {{AT_VIPS}, "403|key\n" BEARER "|key|vip" AFTER_401, "?+++++++", "(name: leads to another host"},
+    {{AT_VIPS}, BASIC "\ntls\n" BASIC "\n" BEARER "|key|vip" AFTER_401, "?+++++++", "key password"},
+    {{AT_VIPS}, BASIC "|vip\n" BASIC "\nrefused", "?!??????", "ca -\n10.0.0.1: GET https://r/v2/ - -\n"},
+    {{AT_VIPS}, "no-route", "+!??????", "fail"},
+    {{AT_VIPS}, "502|key", "+++!????", "HTTP 502"},
+    {{PROXIED}, BEARER ",service=\"own\"|key" AFTER_401, "++++++++", "Pulls and pushes work"},
+    {{PROXIED}, BEARER ",service=\"owner\"|key", "+++?????", "does not lead to this cluster"},
+    {{PROXIED}, BASIC "|key", "+++?????", "does not lead to this cluster"},
+    {{PROXIED}, "200|key", "+++?????", "does not lead to this cluster"},
+    {{PROXIED}, "401|key" API, "+++!????", "HTTP 401"},
 };
 /* clang-format on */
 
@@ -156,6 +173,8 @@ static void run_row(struct probe_transaction *transaction, const struct row *row
     snprintf(script, sizeof(script), "%s", row->responses);
     assert_null(probe_transaction_begin(transaction, &row->params));
     while (transaction->phase != PROBE_PHASE_DONE && rest && rest[0] != '\0') {
+        if (transaction->vip.family != 0)
+            strbuf_format(&log, "10.0.0.%u: ", transaction->vip.bytes[3]);
         strbuf_format(&log, "%s %s %s %s\n", request->method ? request->method : "GET",
                       request->url, trusts[request->trust], secrets[request->secret]);
         script_respond(transaction, strsep(&rest, "\n"));

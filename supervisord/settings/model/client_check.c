@@ -19,18 +19,30 @@ bool settings_client_check_is_vip_url(const struct settings_registry *registry, 
            address_is_same(&address, &registry->vip);
 }
 
+/* Otherwise clients connect to a reverse proxy. */
+static bool is_served_at_vip(const struct settings_registry *registry,
+                             const struct registry_config_info *info, const char *client_url)
+{
+    struct url url;
+
+    if (settings_client_check_is_vip_url(registry, client_url))
+        return true;
+    if (registry->vip.family == 0 || info->kept_proxy_url[0] != '\0' ||
+        url_parse(client_url, &url) != URL_OK)
+        return false;
+    return registry->has_node_proxy || (!registry->is_behind_proxy && url.port == info->port &&
+                                        info->uses_tls == (strcmp(url.scheme, "https") == 0));
+}
+
 bool settings_client_check_use_vip(const struct settings_registry *registry,
                                    const struct registry_config_info *info,
                                    struct probe_check_params *params)
 {
     char vip[ADDRESS_TEXT_BYTES];
-    struct url url;
 
     if (settings_client_check_is_vip_url(registry, params->url))
         return true;
-    if (registry->vip.family == 0 || info->kept_proxy_url[0] != '\0' ||
-        url_parse(params->url, &url) != URL_OK ||
-        (!registry->has_node_proxy && (registry->is_behind_proxy || url.port != info->port)))
+    if (!is_served_at_vip(registry, info, params->url))
         return false;
     params->options.allows_plain_login = true;
     return strbuf_format_exact(
@@ -53,6 +65,20 @@ static void copy_from_probe(const struct probe_params *probe, struct probe_check
     params->image = strchr(probe->image_reference, '@') || params->options.avoids_notifications
                         ? NULL
                         : probe->image_reference;
+}
+
+static struct probe_check_vips list_vips(const struct settings *settings,
+                                         const struct settings_registry *registry)
+{
+    struct probe_check_vips vips = {.items = {registry->vip}, .count = 1};
+
+    for (size_t i = 0; i < settings->router_count; i++) {
+        const struct vrrp_params *router = &settings->routers[i].params;
+
+        for (size_t j = 0; j < router->address_count && vips.count < PROBE_CHECK_VIPS_MAX; j++)
+            vips.items[vips.count++] = router->addresses[j];
+    }
+    return vips;
 }
 
 static bool may_name_other_registry(const struct settings_registry *registry)
@@ -85,6 +111,10 @@ struct probe_check_params settings_client_check_derive(const struct settings *se
         copy_from_probe(probe, &params);
     if (info->kept_proxy_url[0] != '\0')
         params.own_header = REGISTRY_YAML_PROXY_HEADER;
+    else if (is_served_at_vip(registry, info, registry->client_url))
+        params.vips = list_vips(settings, registry);
+    else if (info->login_name[0] != '\0')
+        params.own_challenge = info->login_name;
     if (info->is_pull_through_cache)
         params.image = NULL;
     if (registry->client_url[0] == '\0' ||

@@ -7,7 +7,7 @@
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/model/model.h"
 
-/* The result points into `settings`. The caller adds the certificate and the upload's token. */
+/* The result points into the arguments. The caller adds the certificate and the upload's token. */
 struct probe_check_params settings_client_check_derive(const struct settings *settings,
                                                        const struct settings_registry *registry,
                                                        const struct registry_config_info *info);

@@ -4,16 +4,15 @@
 #include <errno.h>
 
 #include "base/cleanup.h"
-#include "base/strbuf.h"
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/model/client_check.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/state.h"
 
-static int apply_request(const struct admin_check_request *request,
-                         const struct settings_registry *registry,
-                         struct probe_check_params *params, struct err *err)
+static void apply_request(const struct admin_check_request *request,
+                          const struct settings_registry *registry,
+                          struct probe_check_params *params)
 {
     params->user = request->user;
     params->password = request->password;
@@ -24,15 +23,6 @@ static int apply_request(const struct admin_check_request *request,
         params->options.requires_image = true;
         params->options.avoids_notifications = false;
     }
-    if (!request->url)
-        return 0;
-    params->skip_reason = NULL;
-    params->address[0] = '\0';
-    params->options.accepts_any_name = false;
-    params->options.allows_plain_login = settings_client_check_is_vip_url(registry, request->url);
-    if (strbuf_format_exact(params->url, sizeof(params->url), "%s", request->url) < 0)
-        return err_set(err, EINVAL, "the URL %s is too long", request->url);
-    return 0;
 }
 
 static const struct settings_registry *find_registry(const struct settings *settings,
@@ -61,8 +51,7 @@ int admin_check_run_with_files(const struct admin_check_request *request,
     struct probe_check_params params = settings_client_check_derive(settings, registry, &info);
     const struct admin_file *certificate = admin_snapshot_find(files, info.certificate_path);
     const struct admin_file *key = admin_snapshot_find(files, info.signing_key_path);
-    if (apply_request(request, registry, &params, err) < 0)
-        return -EINVAL;
+    apply_request(request, registry, &params);
     if (request->connects_to_vip)
         (void)settings_client_check_use_vip(registry, &info, &params);
     if (key && !request->skips_upload)

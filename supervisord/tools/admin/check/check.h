@@ -10,7 +10,6 @@
 /* All members are optional. */
 struct admin_check_request {
     const char *registry;        /* By default the first one. */
-    const char *url;             /* Replaces the clients' URL, in any state of the cluster. */
     const char *image;           /* Must exist. Its pull causes notifications, as any other does. */
     const char *user, *password; /* Replace the probes' login. */
     bool connects_to_vip;        /* Do not resolve the name, unless it is a reverse proxy's. */
