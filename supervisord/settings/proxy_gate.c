@@ -17,6 +17,7 @@
 #define WANTED_FORMAT     WANTED_DIR "/%08" PRIx32
 #define WANTED_PATH_BYTES sizeof(WANTED_DIR "/12345678")
 #define FORCED_PATH       "/run/regha/proxy/rules-forced"
+#define UPDATE_DUE_PATH   "/run/regha/proxy/update-due" /* See regha-proxy-update.path. */
 #define OVERDUE_PATH      "/run/regha/reghad/rules-overdue"
 #define UNIT_RUNTIME_DIR  "/run/regha-proxy"
 
@@ -58,6 +59,17 @@ int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err)
     if (chmod(WANTED_DIR, 0755) < 0)
         return err_set_from_errno(err, "cannot chmod " WANTED_DIR);
     return is_forced ? file_save_text(FORCED_PATH, "", 0644, 0, err) : 0;
+}
+
+/* After a failure, regha-proxy-update.timer makes up for the request. */
+void proxy_gate_request_update(void)
+{
+    (void)create_if_missing(UPDATE_DUE_PATH);
+}
+
+bool proxy_gate_take_update_request(void)
+{
+    return unlink(UPDATE_DUE_PATH) == 0;
 }
 
 bool proxy_gate_update(uint32_t loaded_hash)

@@ -21,6 +21,13 @@
 /* For root. `rules` is NULL if there are none. */
 int proxy_gate_set_wanted(const char *rules, bool is_forced, struct err *err);
 
+/*
+ * Root requests an update after it has saved a configuration, and the updater takes the request before
+ * it reads one. Each change is therefore either read or leaves a request, which starts the updater.
+ */
+void proxy_gate_request_update(void);
+bool proxy_gate_take_update_request(void); /* Returns whether there was a request. */
+
 /* For reghad. `loaded_hash` is 0 if it is unknown. Returns whether the wanted rules are overdue. */
 bool proxy_gate_update(uint32_t loaded_hash);
 

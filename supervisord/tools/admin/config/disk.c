@@ -460,6 +460,7 @@ int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, str
         return err_set(err, ENOMEM, "out of memory");
     copy.data = text;
     r = record_proxy_rules(files, settings, err);
+    proxy_gate_request_update();
     return r < 0 ? r : admin_disk_write_file(settings, &copy, err);
 }
 

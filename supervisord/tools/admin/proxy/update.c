@@ -6,7 +6,6 @@
 
 #include "base/cleanup.h"
 #include "base/monotime.h"
-#include "supervisord/settings/applied.h"
 #include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
 #include "supervisord/tools/admin/config/daemon.h"
@@ -26,13 +25,13 @@ static struct stat get_status(const char *path)
     return stat(path, &status) == 0 ? status : (struct stat){.st_size = 0};
 }
 
-static int write_files(const struct admin_proxy_config *config, struct err *err)
+static int install_files(struct admin_proxy_config *config, struct err *err)
 {
     const struct admin_call call = {.out = fopen(CHANGED_PATH, "ae")};
 
     if (!call.out)
         return err_set_from_errno(err, "cannot open " CHANGED_PATH);
-    const int r = admin_proxy_write_files(&call, config, err);
+    const int r = admin_proxy_install_files(&call, config, err);
     return fclose(call.out) != 0 ? err_set_from_errno(err, "cannot write " CHANGED_PATH) : r;
 }
 
@@ -53,13 +52,10 @@ static int wait_until_loaded(uint32_t hash, struct err *err)
 static int reload_if_needed(const struct admin_proxy_config *config, uint32_t hash, struct err *err)
 {
     const bool has_rules = config->rules[0] != '\0';
-    int r = write_files(config, err);
 
-    if (r < 0)
-        return r;
     if (get_status(CHANGED_PATH).st_size == 0 && (!has_rules || admin_proxy_query_rules() == hash))
         return 0;
-    r = admin_nginx_reload(err);
+    int r = admin_nginx_reload(err);
     if (r == 0)
         r = wait_until_loaded(hash, err);
     if (r == 0)
@@ -109,7 +105,7 @@ static int update(struct err *err)
 {
     CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
     struct proxy_report report = proxy_report_load();
-    const int r = admin_proxy_load_config(&config, err);
+    const int r = install_files(&config, err);
 
     if (r < 0) {
         struct err ignored_err;
@@ -133,16 +129,14 @@ static int update(struct err *err)
 
 int admin_proxy_update_run(struct admin_call *call, struct err *err)
 {
-    struct timespec before, after = get_status(SETTINGS_APPLIED_PATH).st_mtim;
     int r;
 
     if (call->is_dry_run)
         return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
-    /* The path unit misses a change while this service runs. */
-    do {
-        before = after;
+    (void)proxy_gate_take_update_request();
+    /* After a failure, systemd would delay the next request until it restarts this service. */
+    do
         r = update(err);
-        after = get_status(SETTINGS_APPLIED_PATH).st_mtim;
-    } while (before.tv_sec != after.tv_sec || before.tv_nsec != after.tv_nsec);
+    while (proxy_gate_take_update_request());
     return r;
 }

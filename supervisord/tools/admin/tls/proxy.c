@@ -166,22 +166,30 @@ void admin_proxy_free_config(struct admin_proxy_config *config)
     admin_state_free(&config->state);
 }
 
-int admin_proxy_write_files(const struct admin_call *call, const struct admin_proxy_config *config,
-                            struct err *err)
+static int write_files(const struct admin_call *call, const struct admin_proxy_config *config,
+                       struct err *err)
 {
-    /* The start of the proxy and an update can coincide. */
-    CLEANUP(cleanup_close)
-    const int lock_fd = open(ADMIN_PROXY_DIR "/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-    if (lock_fd < 0 || flock(lock_fd, LOCK_EX) < 0)
-        return err_set_from_errno(err, "cannot lock " ADMIN_PROXY_DIR);
     int r = update_certificate(call, config->files, &config->info, err);
+
     if (r == 0)
         r = update_upstreams(call, &config->info, err);
     /* The rules precede their hash, so that nginx never reports rules that it lacks. */
     if (r == 0)
         r = update_file(call, ADMIN_PROXY_INSTALLED_RULES, config->rules, err);
     return r < 0 ? r : update_server_block(call, config, err);
+}
+
+int admin_proxy_install_files(const struct admin_call *call, struct admin_proxy_config *config,
+                              struct err *err)
+{
+    /* The lock covers the load too, or an older configuration could overwrite a newer one. */
+    CLEANUP(cleanup_close)
+    const int lock_fd = open(ADMIN_PROXY_DIR "/lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+    if (lock_fd < 0 || flock(lock_fd, LOCK_EX) < 0)
+        return err_set_from_errno(err, "cannot lock " ADMIN_PROXY_DIR);
+    const int r = admin_proxy_load_config(config, err);
+    return r < 0 ? r : write_files(call, config, err);
 }
 
 /* After the timeout nginx starts, but refuses all requests, because setup may start reghad later. */
@@ -200,9 +208,7 @@ int admin_proxy_run(struct admin_call *call, struct err *err)
 
     if (call->is_dry_run)
         return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
-    int r = admin_proxy_load_config(&config, err);
-    if (r == 0)
-        r = admin_proxy_write_files(call, &config, err);
+    const int r = admin_proxy_install_files(call, &config, err);
     if (r == 0 && config.state->settings->registries[0].allowed_networks.is_set)
         wait_for_filter();
     return r;

@@ -22,9 +22,9 @@ void admin_proxy_free_config(struct admin_proxy_config *config);
 /* Returns the address at which this node reaches its own registry. */
 const char *admin_proxy_get_registry_host(const struct registry_config_info *info);
 
-/* Does the work of admin_proxy_run(). */
-int admin_proxy_write_files(const struct admin_call *call, const struct admin_proxy_config *config,
-                            struct err *err);
+/* Does the work of admin_proxy_run(), and loads `config` like admin_proxy_load_config(). */
+int admin_proxy_install_files(const struct admin_call *call, struct admin_proxy_config *config,
+                              struct err *err);
 
 /* Returns the hash of the rules that this node's nginx runs with, or 0 if it fails the probe. */
 uint32_t admin_proxy_query_rules(void);

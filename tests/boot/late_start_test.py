@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Certificate renewals on one booted node, while a program starts or exits late."""
+
+import contextlib
+import shutil
+
+import pytest
+
+import distribution
+from lab_kit import engines
+from nspawn_machine import Lan, make_root, wait_for
+from recommended import CLIENT_ADDRESS, VIP, BootedNode
+from run import BUILD, say
+
+PROXY, UPDATE = "regha-proxy.service", "regha-proxy-update.service"
+RENEW = "reghactl certificate renew --force"
+HOLD, LOCK, PROXY_FILE = "/run/hold", "/run/regha/proxy/lock", "/run/regha/proxy/tls.pem"
+WAIT = f"while [ -e {HOLD} ]; do sleep 0.1; done"
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(scope="module")
+def single():
+    engines.unpack("nginx", "nginx")
+    with contextlib.ExitStack() as stack:
+        node = BootedNode("n1", make_root(say), Lan(stack, CLIENT_ADDRESS))
+        stack.callback(node.close)
+        node.open()
+        node.boot()
+        distribution.install(node)
+        node.install_regha(BUILD)
+        shutil.copy(engines.UNPACKED / "usr/sbin/nginx", node.path("/usr/sbin"))
+        node.shell(f"reghactl setup --yes --recommended --nodes n1={node.address} --vip {VIP} --directory /srv/images")
+        node.shell("systemctl enable --now regha-proxy; reghactl user enable-roles --node-proxy")
+        node.shell("systemctl mask --now regha-proxy-update.timer")  # It would hide a missed change.
+        yield node
+
+
+@pytest.fixture
+def node(single):
+    """The registry and nginx serve the same certificate, and no update is due."""
+    single.shell(f"systemctl restart {PROXY}")
+    wait_for("the registry", lambda: served(single, 5000), 120, 0.5)
+    wait_for_nginx(single)
+    wait_for("the end of the update", lambda: single.show(UPDATE, "ActiveState") == "inactive", every=0.2)
+    return single
+
+
+def fingerprint(node, command):
+    status, output = node.try_shell(f"{command} 2>/dev/null | openssl x509 -noout -fingerprint")
+    return output if status == 0 else None
+
+
+def served(node, port):
+    return fingerprint(node, f"timeout 5 openssl s_client -connect 127.0.0.1:{port} </dev/null")
+
+
+def installed(node):
+    return fingerprint(node, f"cat {PROXY_FILE}")
+
+
+def wait_for_nginx(node):
+    def is_current():
+        current = served(node, 5000)
+        return current and served(node, 443) == current
+
+    wait_for("nginx to serve the registry's certificate", is_current, 30, 0.3)
+
+
+def renew(node):
+    former = served(node, 5000)
+    node.shell(RENEW)
+    wait_for("the registry's new certificate", lambda: served(node, 5000) not in (None, former), every=0.3)
+
+
+@contextlib.contextmanager
+def holding(node, unit, settings, script):
+    """Creates HOLD, and gives the unit these settings, in which {} is the command that runs the script."""
+    drop_in = f"/etc/systemd/system/{unit}.d/hold.conf"
+    node.write("/etc/hold.sh", script)
+    node.write(drop_in, f"[Service]\nTimeoutStartSec=10min\n{settings.format('/bin/bash /etc/hold.sh')}\n")
+    node.shell(f"touch {HOLD}; systemctl daemon-reload")
+    try:
+        yield
+    finally:
+        node.shell(f"rm -f {HOLD} {drop_in}; systemctl daemon-reload")
+
+
+def test_renewal_while_the_update_exits(node):
+    with holding(node, UPDATE, "ExecStartPost={}", WAIT):
+        node.shell(f"systemctl start --no-block {UPDATE}")
+        wait_for("the end of the program", lambda: node.show(UPDATE, "SubState") == "start-post", every=0.2)
+        renew(node)
+    wait_for_nginx(node)
+
+
+def test_renewal_while_nginx_starts(node):
+    """nginx has read its files, but systemd does not count it as started yet."""
+    with holding(node, PROXY, "ExecStartPost={}", WAIT):
+        node.shell(f"systemctl restart --no-block {PROXY}")
+        wait_for("nginx", lambda: node.show(PROXY, "SubState") == "start-post", every=0.2)
+        renew(node)
+        wait_for("the update to end or to wait", lambda: node.show(UPDATE, "ActiveState") == "inactive", every=0.2)
+    wait_for_nginx(node)
+
+
+def test_renewal_while_nginx_reloads(node):
+    with holding(node, PROXY, "ExecReload={}", WAIT):
+        node.shell(f"systemctl reload --no-block {PROXY}")
+        wait_for("the reload", lambda: node.status("pgrep", "-f", "/etc/hold.sh") == 0, every=0.2)
+        renew(node)
+    wait_for_nginx(node)
+
+
+def test_late_writer_keeps_the_newer_certificate(node):
+    """The command that precedes each start of nginx gets the lock only after an update."""
+    node.shell(f"systemd-run --unit=holder flock {LOCK} sleep infinity")
+    wait_for("the lock", lambda: node.status("flock", "--nonblock", LOCK, "true") != 0, every=0.2)
+    node.shell("systemd-run --unit=writer /usr/lib/regha/regha-admin proxy")
+    waiter = f"> +FLOCK.* {node.pid('writer')} "
+    wait_for("the writer to wait", lambda: node.status("grep", "-Eq", waiter, "/proc/locks") == 0, every=0.2)
+    node.shell("systemctl kill --signal=STOP writer; systemctl stop holder")
+    renew(node)
+    wait_for_nginx(node)
+    node.shell("systemctl kill --signal=CONT writer")
+    wait_for("the writer's exit", lambda: node.pid("writer") == 0, every=0.2)
+    assert installed(node) == served(node, 5000)
