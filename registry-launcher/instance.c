@@ -6,8 +6,13 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/macro.h"
+#include "base/os/process.h"
 #include "registry-launcher/report.h"
 #include "registry-launcher/spawn/allowlist.h"
+
+/* For this long after its start, the time that a process waits for a CPU is measured. */
+#define CPU_WAIT_WINDOW_NS (2 * NS_PER_MINUTE)
 
 static const struct registry_backend_exit_info unknown_exit_info = {REGISTRY_EXIT_CAUSE_UNKNOWN, 0,
                                                                     "", false};
@@ -631,10 +636,32 @@ static void measure_draining_processes(struct registry_instance *instance, struc
                                    &instance->desired_state.params, pids, now);
 }
 
+/* reghad needs this time for a trial, but cannot see the processes of other users. */
+static void measure_start_cpu_wait(struct registry_instance *instance, struct monotime now)
+{
+    const int64_t pid = instance->saved_state.pid;
+    const int64_t age_ns = monotime_since((struct monotime){instance->saved_state.started_ns}, now);
+
+    if (pid == 0 || age_ns > CPU_WAIT_WINDOW_NS)
+        return;
+    const int64_t counted_ns =
+        pid == instance->start_cpu_wait.pid ? instance->start_cpu_wait.process_ns : 0;
+    const int64_t threads_ns = process_read_cpu_wait_ns((pid_t)pid);
+    /* Several threads can wait at once, and one that exits takes its time with it. */
+    const int64_t capped_ns = MIN(threads_ns, age_ns);
+    const int64_t process_ns = MAX(capped_ns, counted_ns);
+
+    instance->start_cpu_wait.pid = pid;
+    instance->start_cpu_wait.process_ns = process_ns;
+    instance->start_cpu_wait.total_ns += process_ns - counted_ns;
+    registry_report_status(instance);
+}
+
 void registry_instance_run_periodic_checks(struct registry_instance *instance, struct monotime now)
 {
     registry_process_tracker_maintain_cgroups(&instance->processes);
     measure_draining_processes(instance, now);
+    measure_start_cpu_wait(instance, now);
     registry_report_check_start_preconditions(instance, now);
 }
 

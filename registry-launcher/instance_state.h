@@ -36,6 +36,11 @@ struct registry_instance {
     struct registry_port_checker port_checker;
     /* Time of the next check whether the stopped registry could start. */
     struct monotime next_start_check_at;
+    struct {
+        int64_t pid,
+            process_ns; /* The process that was measured last, and its part of the total. */
+        int64_t total_ns;
+    } start_cpu_wait;        /* See struct registry_drain_status. */
     struct loop_timer timer; /* Timer for the state machine's deadline. */
     struct registry_state_file saved_state;
     struct registry_status status;

@@ -115,6 +115,7 @@ static const struct wire_field drain_status_fields[] = {
     WIRE_BOOL_FIELD(registry_drain_status, is_restart_deferred),
     WIRE_ARRAY_FIELD(registry_drain_status, processes, process_count, draining_process_fields),
     WIRE_TEXT_FIELD(registry_drain_status, restart_digest),
+    WIRE_INT_FIELD(registry_drain_status, start_cpu_wait_s),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -130,6 +130,8 @@ struct registry_drain_status {
     } processes[REGISTRY_SLOT_COUNT];
     /* The desired bundle, if replacing the users was not enough to put it into effect; else "". */
     char restart_digest[REGISTRY_DIGEST_BYTES];
+    /* How long all processes of this registry have waited for a CPU shortly after their starts. */
+    uint32_t start_cpu_wait_s;
 };
 
 /*

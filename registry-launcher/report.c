@@ -154,6 +154,7 @@ static void send_drain_status(struct registry_instance *instance)
         !registry_port_checker_is_address_busy(&instance->port_checker.listen_addresses[1]);
     memcpy(status.restart_digest, instance->restart_digest, sizeof(status.restart_digest));
     status.is_restart_deferred = instance->fsm.is_restart_deferred;
+    status.start_cpu_wait_s = (uint32_t)(instance->start_cpu_wait.total_ns / NS_PER_S);
     for (uint8_t slot = 0; slot < REGISTRY_SLOT_COUNT; slot++) {
         const struct registry_drain *drain = &instance->fsm.drains[slot];
         struct registry_drain_status_process *process = &status.processes[status.process_count];

@@ -122,6 +122,7 @@ struct bundle_trial_inputs bundle_rollback_gather_registry_health(const struct a
         .is_probe_down = probe && is_registry_down(world, registry, probe, now),
         .registry_start_count = status->start_count,
         .start_timeout_ns = registry->settings.start_timeout_ns,
+        .cpu_wait_ns = registry->drain_status.start_cpu_wait_s * NS_PER_S,
     };
     struct err ignored_err;
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/macro.h"
+
 static bool is_same_digest(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
@@ -132,6 +134,15 @@ static void accept_bundle(struct bundle_consensus_node_report *own_report)
         own_report->config_trial.state = BUNDLE_CONFIG_TRIAL_ACCEPTED;
 }
 
+static int64_t get_timeout_ns(const struct bundle_trial_monitor *monitor,
+                              const struct bundle_trial_inputs *inputs)
+{
+    /* The total returns to zero if regha-launcher restarts. */
+    const int64_t cpu_wait_ns = MAX(inputs->cpu_wait_ns - monitor->initial_cpu_wait_ns, 0);
+
+    return inputs->start_timeout_ns + MIN(cpu_wait_ns, BUNDLE_TRIAL_MAX_CPU_WAIT_NS);
+}
+
 bool bundle_trial_monitor(struct bundle_trial_monitor *monitor,
                           struct bundle_consensus_node_report *own_report,
                           const struct bundle_trial_inputs *inputs, struct monotime now)
@@ -140,12 +151,14 @@ bool bundle_trial_monitor(struct bundle_trial_monitor *monitor,
         *monitor =
             (struct bundle_trial_monitor){.version = own_report->current_version,
                                           .started_at = now,
-                                          .initial_start_count = inputs->registry_start_count};
+                                          .initial_start_count = inputs->registry_start_count,
+                                          .initial_cpu_wait_ns = inputs->cpu_wait_ns};
     if (!inputs->has_probe_error)
         monitor->probe_errors_since = (struct monotime){0};
     else if (monitor->probe_errors_since.ns == 0)
         monitor->probe_errors_since = now;
-    const bool has_timed_out = monotime_since(monitor->started_at, now) >= inputs->start_timeout_ns;
+    const bool has_timed_out =
+        monotime_since(monitor->started_at, now) >= get_timeout_ns(monitor, inputs);
 
     if (inputs->has_registry_become_ready || (has_timed_out && inputs->is_probe_inconclusive)) {
         accept_bundle(own_report);

@@ -26,6 +26,12 @@
 /* A new bundle has failed if the registry's readiness probe returns only errors for this long. */
 #define BUNDLE_TRIAL_MAX_ERROR_DURATION_NS (5 * NS_PER_S)
 
+/*
+ * A start that waits for a CPU shows no fault of the bundle, so that time extends the start timeout by
+ * up to this much. By default, a trial then still ends before admin_trial_get_timeout_ns() expires.
+ */
+#define BUNDLE_TRIAL_MAX_CPU_WAIT_NS (40 * NS_PER_S)
+
 /* What caused a configuration bundle to be published. */
 enum bundle_publish_cause {
     BUNDLE_PUBLISH_CAUSE_AUTOMATIC,
@@ -92,6 +98,7 @@ struct bundle_trial_inputs {
     /* Total number of registry starts. Used to count the starts with the new bundle. */
     uint32_t registry_start_count;
     int64_t start_timeout_ns;
+    int64_t cpu_wait_ns; /* Total time that the registry has waited for a CPU during all starts. */
 };
 
 /* Tracks whether the local registry works with a new configuration bundle. Initially all zero. */
@@ -101,6 +108,7 @@ struct bundle_trial_monitor {
     struct monotime started_at;
     /* Number of registry starts before the new bundle's trial period began. */
     uint32_t initial_start_count;
+    int64_t initial_cpu_wait_ns; /* The input `cpu_wait_ns` when the trial period began. */
     /*
      * Since when the readiness probe has returned only errors; 0 if its last result was no error.
      */

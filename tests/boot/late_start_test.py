@@ -2,20 +2,24 @@
 """Certificate renewals on one booted node, while a program starts or exits late."""
 
 import contextlib
+import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 import distribution
+from faults import starved_cpu
 from lab_kit import engines
 from nspawn_machine import Lan, make_root, wait_for
 from recommended import CLIENT_ADDRESS, VIP, BootedNode
 from run import BUILD, say
 
-PROXY, UPDATE = "regha-proxy.service", "regha-proxy-update.service"
+PROXY, UPDATE, REGISTRY = "regha-proxy.service", "regha-proxy-update.service", "regha-registry@.service"
 RENEW = "reghactl certificate renew --force"
 HOLD, LOCK, PROXY_FILE = "/run/hold", "/run/regha/proxy/lock", "/run/regha/proxy/tls.pem"
 WAIT = f"while [ -e {HOLD} ]; do sleep 0.1; done"
+SPIN = f"while [ -e {HOLD} ]; do :; done"
 
 pytestmark = pytest.mark.long
 
@@ -126,3 +130,42 @@ def test_late_writer_keeps_the_newer_certificate(node):
     node.shell("systemctl kill --signal=CONT writer")
     wait_for("the writer's exit", lambda: node.pid("writer") == 0, every=0.2)
     assert installed(node) == served(node, 5000)
+
+
+def delayed_registry(node, script):
+    """Each process of the registry begins with this script."""
+    start = 'exec /usr/lib/regha/regha-launcher --exec "$1"'
+    return holding(node, REGISTRY, "ExecStart=\nExecStart={} %i", f"{script}\n{start}")
+
+
+def test_slow_start_on_starved_cpus_keeps_the_renewal(node):
+    with delayed_registry(node, "while ((SECONDS < 16)); do :; done"), starved_cpu(node, 0.15):
+        renew(node)
+    wait_for_nginx(node)
+
+
+@pytest.mark.parametrize(
+    ("script", "cpu_fraction", "min_s", "max_s"),
+    [
+        pytest.param(WAIT, None, 9, 15, id="hangs"),
+        pytest.param(WAIT.replace("0.1", "2"), 0.15, 9, 20, id="hangs-on-starved-cpus"),
+        pytest.param(f"[ ! -e {HOLD} ] || exit 1", 0.15, 0, 15, id="exits-on-starved-cpus"),
+        pytest.param(SPIN, 0.15, 30, 55, id="spins-on-starved-cpus"),
+    ],
+)
+def test_registry_that_never_listens_is_rolled_back(node, script, cpu_fraction, min_s, max_s):
+    def find_time_s(text):
+        lines = node.output("journalctl", "--output=json", f"--after-cursor={cursor}", "--grep", text)[1].splitlines()
+        return next((int(json.loads(line)["__MONOTONIC_TIMESTAMP"]) / 1e6 for line in lines if line[:1] == "{"), None)
+
+    former = served(node, 5000)
+    cursor = json.loads(node.run("journalctl", "--output=json", "--lines=1"))["__CURSOR"]
+    starvation = starved_cpu(node, cpu_fraction) if cpu_fraction else contextlib.nullcontext()
+    with ThreadPoolExecutor() as pool, delayed_registry(node, script), starvation:
+        renewal = pool.submit(node.try_shell, RENEW)
+        failed_s = wait_for("the rollback", lambda: find_time_s("the registry failed with generation"), 90, 2)
+    trial_s = failed_s - find_time_s("to=starting")
+    say(f"rolled back {trial_s:.1f} s after the start")
+    assert min_s <= trial_s <= max_s
+    assert renewal.result()[0] != 0
+    wait_for("the former certificate", lambda: served(node, 5000) == former, 120, 0.5)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
@@ -107,6 +108,26 @@ bool process_is_making_progress(pid_t pid, int64_t *cpu_time_ns)
         return false;
     *cpu_time_ns = read_clock_ns(clock);
     return state == 'R' || *cpu_time_ns > previous_ns;
+}
+
+/* The second number in schedstat is the time on a run queue; see the kernel's sched-stats.rst. */
+int64_t process_read_cpu_wait_ns(pid_t pid)
+{
+    char pattern[64], text[PROC_FILE_BYTES];
+    glob_t paths = {.gl_pathc = 0};
+    int64_t total_ns = 0;
+
+    snprintf(pattern, sizeof(pattern), "/proc/%d/task/*/schedstat", (int)pid);
+    (void)glob(pattern, GLOB_NOSORT, NULL, &paths);
+    for (size_t i = 0; i < paths.gl_pathc; i++) {
+        long long wait_ns;
+
+        if (file_read_start(paths.gl_pathv[i], text, sizeof(text)) > 0 &&
+            sscanf(text, "%*u %lld", &wait_ns) == 1)
+            total_ns += wait_ns;
+    }
+    globfree(&paths);
+    return total_ns;
 }
 
 /*

@@ -95,6 +95,12 @@ int64_t process_read_start_time_ticks(pid_t pid);
 bool process_is_making_progress(pid_t pid, int64_t *cpu_time_ns);
 
 /*
+ * Returns how long the threads of `pid` have waited for a CPU in total, because of other processes or
+ * a quota. Returns 0 if there is no such process, or if the kernel does not count that time.
+ */
+int64_t process_read_cpu_wait_ns(pid_t pid);
+
+/*
  * Sets the nice value to `nice_value` (-20 to -1), unless the priority is already that high. Call
  * it while still root. Failure is ignored, because a container may forbid the change, and under
  * systemd the unit has already set the nice value.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests a process's self-reported state against the kernel's values, and the process helpers. */
 #include <poll.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -138,6 +139,36 @@ static void reports_child_exit_status(void **state)
     assert_int_equal(process_reap_child(exit_poll.fd), 7);
 }
 
+/* The child shares one CPU with this process, which polls without a pause. */
+static void measures_the_wait_for_a_cpu(void **state)
+{
+    const struct monotime deadline = monotime_add(monotime_now(), 30 * NS_PER_S);
+    cpu_set_t all_cpus, one_cpu;
+    int64_t wait_ns = 0;
+
+    (void)state;
+    if (access("/proc/self/schedstat", R_OK) < 0)
+        skip();
+    CPU_ZERO(&one_cpu);
+    CPU_SET((size_t)sched_getcpu(), &one_cpu);
+    assert_int_equal(sched_getaffinity(0, sizeof(all_cpus), &all_cpus), 0);
+    assert_int_equal(sched_setaffinity(0, sizeof(one_cpu), &one_cpu), 0);
+    const pid_t parent = getpid(), child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        while (getppid() == parent)
+            continue;
+        _exit(0);
+    }
+    while (wait_ns < 50 * NS_PER_MS && !monotime_is_deadline_reached(deadline, monotime_now()))
+        wait_ns = process_read_cpu_wait_ns(child);
+    assert_int_equal(kill(child, SIGKILL), 0);
+    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(sched_setaffinity(0, sizeof(all_cpus), &all_cpus), 0);
+    assert_true(wait_ns >= 50 * NS_PER_MS);
+    assert_int_equal(process_read_cpu_wait_ns(child), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +179,7 @@ int main(void)
         cmocka_unit_test(raising_priority_never_lowers_it),
         cmocka_unit_test(stop_signal_exits_with_success),
         cmocka_unit_test(reports_child_exit_status),
+        cmocka_unit_test(measures_the_wait_for_a_cpu),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -166,6 +166,61 @@ static void test_trial_failure_deadline_per_symptom(void **state)
     }
 }
 
+/* Returns after how many seconds the trial fails, if the registry waits for a CPU at first. */
+static int64_t find_failure_time_s(struct bundle_trial_inputs inputs, int64_t starved_s)
+{
+    struct bundle_consensus_node_report own = make_report(NEW);
+    struct bundle_trial_monitor monitor = {.started_at = {0}};
+    int64_t elapsed_s = 0;
+
+    inputs.start_timeout_ns = 10 * S;
+    while (
+        !bundle_trial_monitor(&monitor, &own, &inputs, (struct monotime){(100 + elapsed_s) * S})) {
+        assert_true(elapsed_s < 1000);
+        inputs.cpu_wait_ns += elapsed_s < starved_s ? S : 0;
+        inputs.registry_start_count += inputs.has_registry_crashed ? 1 : 0;
+        elapsed_s++;
+    }
+    return elapsed_s;
+}
+
+static void test_cpu_wait_extends_only_the_start_timeout(void **state)
+{
+    static const struct {
+        const char *name;
+        struct bundle_trial_inputs inputs;
+        int64_t starved_s, fails_s;
+    } rows[] = {
+        {"idle", {.is_probe_down = true}, 0, 10},
+        {"starved at first", {.is_probe_down = true}, 25, 35},
+        {"always starved", {.is_probe_down = true}, 1000, 50},
+        {"starved at an earlier start", {.cpu_wait_ns = 30 * S}, 0, 10},
+        {"starved and returns errors", {.has_probe_error = true}, 1000, 5},
+        {"starved and crashes", {.has_registry_crashed = true}, 1000, 2},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        const int64_t fails_s = find_failure_time_s(rows[i].inputs, rows[i].starved_s);
+
+        if (fails_s != rows[i].fails_s)
+            fail_msg("%s: fails after %lld s", rows[i].name, (long long)fails_s);
+    }
+}
+
+static void test_restarted_launcher_does_not_shorten_the_trial(void **state)
+{
+    struct bundle_consensus_node_report own = make_report(NEW);
+    struct bundle_trial_inputs inputs = {.start_timeout_ns = 10 * S, .cpu_wait_ns = 30 * S};
+    struct bundle_trial_monitor monitor = {.started_at = {0}};
+
+    (void)state;
+    assert_false(bundle_trial_monitor(&monitor, &own, &inputs, (struct monotime){100 * S}));
+    inputs.cpu_wait_ns = 0;
+    assert_false(bundle_trial_monitor(&monitor, &own, &inputs, (struct monotime){109 * S}));
+    assert_true(bundle_trial_monitor(&monitor, &own, &inputs, (struct monotime){110 * S}));
+}
+
 /*
  * The error timer restarts when errors stop in between. A rollback is complete once the restored
  * bundle serves.
@@ -231,6 +286,8 @@ int main(void)
         cmocka_unit_test(test_infers_trial_only_for_new_bundle),
         cmocka_unit_test(test_no_trial_for_first_or_other_generation),
         cmocka_unit_test(test_trial_failure_deadline_per_symptom),
+        cmocka_unit_test(test_cpu_wait_extends_only_the_start_timeout),
+        cmocka_unit_test(test_restarted_launcher_does_not_shorten_the_trial),
         cmocka_unit_test(test_error_timer_resets_and_rollback_completes),
         cmocka_unit_test(test_adopts_trial_state_from_peers),
     };
