@@ -5,10 +5,11 @@ add_test(NAME kept/programs COMMAND Python3::Interpreter
 set_tests_properties(kept/programs PROPERTIES LABELS "unit;sanitized")
 
 # The full check has no time for these, which repeat parts of other releases. tests/lab/long runs them.
-set(long_parts 1039469/node 40a66469/node 5e29ecbc/setup.txt
+set(long_parts 1039469/n1 1039469/node 1039469/wire 40a66469/n1 40a66469/node 5e29ecbc/setup.txt
   6e95bff9/members 6e95bff9/node 6e95bff9/removal
   98571cfe/members 98571cfe/n1 98571cfe/node 98571cfe/recovery 98571cfe/wire
-  66119ef2/members 66119ef2/n1 66119ef2/recovery 66119ef2/setup.txt)
+  66119ef2/members 66119ef2/n1 66119ef2/node 66119ef2/recovery 66119ef2/setup.txt 66119ef2/wire
+  00b6d25a/members 00b6d25a/n1 00b6d25a/production 00b6d25a/recovery)
 
 # Adds one test for each release that has `part`, so that the releases can run side by side.
 # `build` is the label that selects the build in which the full check runs them.
@@ -40,3 +41,4 @@ add_kept_tests(lab/kept/formats formats 900 15 plain)
 add_kept_tests(lab/kept/setup setup.txt 900 10 plain)
 add_kept_tests(lab/kept/states states 900 10 plain)
 add_kept_tests(lab/kept/production production 900 20 plain)
+add_kept_tests(lab/kept/verification verification 900 20 plain)

@@ -37,6 +37,7 @@ import shared_stage
 import speaker
 import stage
 import states_stage
+import verification_record
 import minio
 from gc_clients import Client, digest_of
 from lab import VIP
@@ -413,7 +414,8 @@ PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wir
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
          "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
          "lines": lines_stage.record, "states": states_stage.record, "production": production_record.record,
-         "private-cache": production_record.record_private_cache, "draft": production_record.record_draft}
+         "private-cache": production_record.record_private_cache, "draft": production_record.record_draft,
+         "verification": verification_record.record}
 
 
 def main(tree, parts):

@@ -35,17 +35,14 @@ PAGE, RULES = "the kept page", "location /private { return 410; }"
 
 
 class Stage(recovery_stage.Stage):
-    directory = "production"
+    directory, registry_version = "production", 3
 
-    def __init__(self, kept: pathlib.Path, build: pathlib.Path) -> None:
-        super().__init__(kept, build, registry_version=3)
-
-    def start_project(self) -> None:
+    def start_project(self, config: str = OLD_CONFIG) -> None:
         """The old registry is a process, which a stand-in for Docker describes as a container."""
         self.shell(f"mkdir -p /media/bin /run/test {PROJECT}/running")
         shutil.copy(ROOT / "tests/supervisord/setup/fake_docker.sh", self.shared / "bin/docker")
         self.path(f"{PROJECT}/compose.yml").write_text(COMPOSE_FILE)
-        self.path(f"{PROJECT}/old.yml").write_text(OLD_CONFIG)
+        self.path(f"{PROJECT}/old.yml").write_text(config)
         pid = self.shell(f"docker-registry serve {PROJECT}/old.yml >/dev/null 2>&1 & echo $! | tee /run/test/old.pid")
         labels = {"project": "app", "service": "registry", "project.working_dir": PROJECT}
         labels["project.config_files"] = f"{PROJECT}/compose.yml"

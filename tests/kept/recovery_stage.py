@@ -40,10 +40,10 @@ class Client(TokenClient):
 
 
 class Stage(shared_stage.Stage):
-    directory = "recovery"
+    directory, registry_version = "recovery", 2
 
-    def __init__(self, kept: pathlib.Path, build: pathlib.Path, registry_version: int = 2) -> None:
-        super().__init__(kept, nodes=("n1",), build=build, registry_version=registry_version)
+    def __init__(self, kept: pathlib.Path, build: pathlib.Path) -> None:
+        super().__init__(kept, nodes=("n1",), build=build, registry_version=self.registry_version)
         self.samples = kept / self.directory
 
     def path(self, name: str) -> pathlib.Path:
