@@ -11,7 +11,7 @@ GARAGE = (("tests/lab/kit", "import garage; garage.prepare()"),)
 MAIN_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
 BUILDS = (*MAIN_BUILDS,
           ("tests/lab/kit", "import minio; minio.find()"),
-          ("tests/boot", "import package; package.released_package(package.LATEST_RELEASE)"))
+          ("tests/boot", "import lab_kit, package; package.released_package(lab_kit.LATEST_RELEASE)"))
 MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,

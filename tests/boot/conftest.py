@@ -10,8 +10,8 @@ import tempfile
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from lab_kit import garage
-from package import LATEST_RELEASE, SelfContained, make_package, make_self_contained, released_package
+from lab_kit import LATEST_RELEASE, garage
+from package import SelfContained, make_package, make_self_contained, released_package
 from recommended import RecommendedCluster
 
 

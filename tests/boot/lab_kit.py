@@ -18,9 +18,11 @@ import recipe
 import registry
 import upstream
 import web_interface
+from lab import LATEST_RELEASE
 from machine import LabError
 
 __all__ = [
+    "LATEST_RELEASE",
     "LabError",
     "certificates",
     "changing_tree",

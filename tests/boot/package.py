@@ -12,13 +12,12 @@ import time
 import typing
 
 from asker import Asker, newer
-from lab_kit import garage, registry
+from lab_kit import registry
 from nspawn_machine import Machine, MachineError, cached, codename, in_root, run, wait_for, without_services
 from recommended import garage_package
 from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
 
-LATEST_RELEASE = garage.FORMER_COMMIT
 STATE = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/regha/credentials/puller",
          "/var/lib/regha/kept")
 

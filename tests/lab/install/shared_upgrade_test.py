@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster with a shared configuration is upgraded node by node under load, and accepts changes throughout.
 
-REGHA_FORMER names the commit or the build directory of the former programs. The default is 66119ef2.
+REGHA_FORMER names the commit or the build directory of the former programs. The default is the latest release.
 """
 
 import os
@@ -9,6 +9,7 @@ import os
 import pytest
 
 import registry
+from lab import LATEST_RELEASE
 from load import Load
 from machine import wait_for
 from members import CLUSTER_KEY, erase, read
@@ -24,7 +25,7 @@ class FormerSharedCluster(FormerCluster, LoginCluster):
 
 
 def former_cluster(*names):
-    programs = build(os.environ.get("REGHA_FORMER", "66119ef2"), "regha-admin", "regha-setup")
+    programs = build(os.environ.get("REGHA_FORMER", LATEST_RELEASE), "regha-admin", "regha-setup")
     return FormerSharedCluster(nodes=names, build=programs)
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster that runs former programs is upgraded node by node, and back: nodes of two versions are one cluster.
 
-REGHA_FORMER names the commit, tag or build directory of the former programs. The default is 66119ef2.
+REGHA_FORMER names the commit, tag or build directory of the former programs. The default is the latest release.
 """
 import contextlib
 import os
@@ -10,15 +10,15 @@ import socket
 import pytest
 
 from bundles import SECONDS, bundle
-from lab import CLIENT, VIP
+from lab import CLIENT, LATEST_RELEASE, VIP
 from machine import wait_for
 from node import DAEMONS
 from scenario import require
 from sharing import wait_states
 from upgrade import COMING, FORMER, FormerCluster, build, is_one_cluster, replace
 
-pytestmark = [pytest.mark.long,
-              pytest.mark.cluster(make=lambda: FormerCluster(build=build(os.environ.get("REGHA_FORMER", "66119ef2"))))]
+RELEASE = os.environ.get("REGHA_FORMER", LATEST_RELEASE)
+pytestmark = [pytest.mark.long, pytest.mark.cluster(make=lambda: FormerCluster(build=build(RELEASE)))]
 
 
 def move(cluster, target):

@@ -40,7 +40,7 @@ sha2.opt-level = 3
 # Name: the source for etc/garage-package, and Cargo's configuration.
 BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "plain-crate": ("plain-crate", ""),
           "unoptimized": ("crate", UNOPTIMIZED_PROFILE), "former": ("crate", "")}
-FORMER_COMMIT = "66119ef2"  # the latest release, whose patches make the build "former"
+FORMER_COMMIT = "66119ef2"  # the last release with earlier patches (+regha3), which make the build "former"
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Connections to a shared port survive an upgrade from 66119ef2, or from REGHA_FORMER."""
+"""Connections to a shared port survive an upgrade from the latest release, or from REGHA_FORMER."""
 import os
 import threading
 
@@ -7,13 +7,14 @@ import pytest
 
 import scenario
 import upgrade
+from lab import LATEST_RELEASE
 from sharing import Sharing, Talk, connect, wait_states
 
 
 class Former(upgrade.FormerCluster, Sharing):
     def __init__(self):
         Sharing.__init__(self)
-        self.build = upgrade.build(os.environ.get("REGHA_FORMER", "66119ef2"))
+        self.build = upgrade.build(os.environ.get("REGHA_FORMER", LATEST_RELEASE))
 
 
 pytestmark = [pytest.mark.long, pytest.mark.cluster(make=Former)]
