@@ -64,14 +64,6 @@ static bool has_private_registry(const struct settings *settings, const char *ro
     return false;
 }
 
-static bool is_probe_required(const struct settings_router *router, const char *name)
-{
-    for (size_t i = 0; i < router->required_probe_count; i++)
-        if (strcmp(router->required_probes[i], name) == 0)
-            return true;
-    return false;
-}
-
 void settings_cache_mark_auxiliary(struct settings *settings)
 {
     for (size_t i = 0; i < settings->registry_count; i++) {
@@ -84,6 +76,6 @@ void settings_cache_mark_auxiliary(struct settings *settings)
         registry->cache.is_auxiliary = true;
         registry->cache.is_ignored_by_router =
             settings_cache_is_managed(&registry->cache) &&
-            !is_probe_required(router, registry->readiness_probe);
+            !defaults_is_probe_required(router, registry->readiness_probe);
     }
 }

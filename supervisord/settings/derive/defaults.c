@@ -44,6 +44,14 @@ bool defaults_has_configured_probe(const struct defaults_context *defaults, enum
     return false;
 }
 
+bool defaults_is_probe_required(const struct settings_router *router, const char *name)
+{
+    for (size_t i = 0; i < router->required_probe_count; i++)
+        if (strcmp(router->required_probes[i], name) == 0)
+            return true;
+    return false;
+}
+
 struct settings_router *defaults_find_router_by_vip(const struct defaults_context *defaults,
                                                     const struct address *address)
 {

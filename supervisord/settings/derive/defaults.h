@@ -112,6 +112,9 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
 void settings_probes_require(struct defaults_context *defaults, struct settings_router *router,
                              const char *name);
 
+/* Warns about each virtual router whose `requires` displaces all of its derived probes. */
+void settings_probes_warn_about_ignored(struct defaults_context *defaults);
+
 /* Sets `client_url`, and adds the probes of the node's proxy, the public name and the realm. */
 void settings_client_path_derive(struct defaults_context *defaults,
                                  struct settings_registry *registry,
@@ -211,6 +214,8 @@ bool defaults_is_field_set(const struct defaults_context *defaults, const void *
 
 /* Whether regha.conf has a probe of this type, so the operator has chosen how to monitor that. */
 bool defaults_has_configured_probe(const struct defaults_context *defaults, enum probe_type type);
+
+bool defaults_is_probe_required(const struct settings_router *router, const char *name);
 
 /* Returns the virtual router that has this address, or NULL. */
 struct settings_router *defaults_find_router_by_vip(const struct defaults_context *defaults,

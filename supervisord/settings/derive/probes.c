@@ -176,9 +176,8 @@ static enum server_location classify_server_location(const struct defaults_conte
 void settings_probes_require(struct defaults_context *defaults, struct settings_router *router,
                              const char *name)
 {
-    for (size_t i = 0; i < router->required_probe_count; i++)
-        if (strcmp(router->required_probes[i], name) == 0)
-            return;
+    if (defaults_is_probe_required(router, name))
+        return;
     if (router->required_probe_count >= SETTINGS_REQUIRED_PROBES_MAX) {
         report_config_warning(
             defaults, router->params.name,
@@ -193,15 +192,41 @@ void settings_probes_require(struct defaults_context *defaults, struct settings_
                                "the probes of the services on this virtual router's VIPs");
 }
 
-/*
- * Adds the probe to the virtual router's required probes, unless regha.conf sets `requires` for
- * that router.
- */
+/* Adds the probe to the virtual router's required probes, unless regha.conf excludes it. */
 static void add_required_probe(struct defaults_context *defaults, struct settings_router *router,
                                const char *name)
 {
-    if (!value_origin_is_set_in_file(defaults->settings->origins, router->required_probes))
+    const struct value_origin_table *origins = defaults->settings->origins;
+
+    if (value_origin_is_set_in_file(origins, &router->requires_derived_probes)) {
+        if (router->requires_derived_probes)
+            settings_probes_require(defaults, router, name);
+    } else if (!value_origin_is_set_in_file(origins, router->required_probes)) {
         settings_probes_require(defaults, router, name);
+    } else if (defaults_is_probe_required(router, name)) {
+        router->lists_derived_probe = true;
+    } else {
+        char *names = router->ignored_probe_names;
+
+        strbuf_format_message(names, sizeof(router->ignored_probe_names), "%s%s%s", names,
+                              names[0] != '\0' ? ", " : "", name);
+    }
+}
+
+void settings_probes_warn_about_ignored(struct defaults_context *defaults)
+{
+    for (size_t i = 0; i < defaults->settings->router_count; i++) {
+        struct settings_router *router = &defaults->settings->routers[i];
+
+        if (router->lists_derived_probe)
+            router->ignored_probe_names[0] = '\0';
+        if (router->ignored_probe_names[0] != '\0')
+            report_config_warning(
+                defaults, router->required_probes,
+                "lists none of the derived probes (%s), so their failure does not move the VIP: "
+                "set requires_derived = true, or false if you intend that",
+                router->ignored_probe_names);
+    }
 }
 
 static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const char *host,

@@ -4,7 +4,7 @@ From keepalived to regha and back, node by node as regha-migrate(7) says, under 
 
 Three nodes with Debian's keepalived; regha.conf is what reghad --import prints of their three files. At most
 one takeover a step. No storage: a small web server stands for what is behind the address.
-test_pair does the same with two nodes.
+test_pair does the same with two nodes. Only the test of a hung MinIO has a registry and a storage.
 """
 import contextlib
 import signal
@@ -14,13 +14,14 @@ import pytest
 
 import kernel
 import meter
+import registry
 from cluster import Cluster
 from lab import ADDRESSES, CLIENT, VIP
 from machine import PYTHON, LabError, wait_for
 from scenario import require
 
 NAMES = ("n1", "n2", "n3")
-PRIORITIES = dict(zip(NAMES, (150, 140, 130)))
+PRIORITIES = {"n1": 150, "n2": 140, "n3": 130, "n4": 120}
 PATH = "/etc/keepalived/keepalived.conf"
 GAP_LIMIT_MS = 4000  # of a takeover; far more than it takes, for machines that are busy
 TWICE_LIMIT_MS = 1000  # of two holders; none is wanted, and a second is spared for the same machines
@@ -341,3 +342,35 @@ def test_three_nodes(cluster, kind):
 @pytest.mark.parametrize("kind", KINDS)
 def test_pair(cluster, kind):
     return migrate(cluster, kind)
+
+
+def import_process_check(cluster):
+    """The regha.conf of a keepalived that tracks MinIO's process, with a registry added."""
+    script = SCRIPT.replace("/etc/keepalived/here", "/usr/bin/killall -0 minio")
+    words = []
+    for node in cluster.nodes:
+        (cluster.shared / f"{node.name}.conf").write_text(CONFIGURATION.format(
+            name=node.name, priority=PRIORITIES[node.name], vip=VIP, version=3, interval="0.5", globals="",
+            before=script, more="    track_script {\n        here\n    }\n"))
+        words += ["--import", f"{node.name}@{ADDRESSES[node.name]}=/media/{node.name}.conf"]
+    imported = cluster.nodes[0].run("/usr/local/sbin/reghad", *words).stdout
+    return imported + f'registries = ( {{ config = "{registry.PATH}"; {cluster.registry.keys}}} );\n'
+
+
+@pytest.mark.long
+@pytest.mark.cluster(make=lambda: Cluster(registry_version=2), start=False)
+def test_hung_minio_moves_the_vip_although_the_imported_script_succeeds(cluster):
+    cluster.configure(endpoint=f"http://{VIP}:9000")
+    cluster.write("/etc/regha/regha.conf", import_process_check(cluster), 0o640, group="regha")
+    cluster.start_and_wait()
+    image, = cluster.make_images({"small": [1024]})
+    cluster.push(image)
+    active = cluster.primary()
+    cluster.minio.server(active).send(signal.SIGSTOP)
+    try:
+        cluster.wait_primary(60, other_than=active)
+        cluster.pull(image)
+        script = active.ctl_json("show", "probes", "here")
+        require(script["health"] == "up", f"the script has noticed the hang: {script}")
+    finally:
+        cluster.minio.server(active).send(signal.SIGCONT)

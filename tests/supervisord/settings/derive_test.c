@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 #include "tests/supervisord/host_fixture.h"
 
 #define GOLDEN_DIR "../../golden/settings"
@@ -562,6 +563,49 @@ static void test_shared_config_with_another_environment(void **state)
     assert_non_null(strstr(text, "give each registry its own file"));
 }
 
+static void test_derived_probes_beside_configured_requirements(void **state)
+{
+    static const struct {
+        const char *keys, *required, *ignored;
+    } rows[] = {
+        {"", "minio registry-read", ""},
+        {"requires = ( \"own\" );", "own", "minio, registry-read"},
+        {"requires = ();", "", "minio, registry-read"},
+        {"requires = ( \"own\", \"minio\" );", "own minio", ""},
+        {"requires = ( \"registry-read\" );", "registry-read", ""},
+        {"requires = ( \"own\" ); requires_derived = true;", "own minio registry-read", ""},
+        {"requires = ( \"minio\" ); requires_derived = true;", "minio registry-read", ""},
+        {"requires = ( \"own\" ); requires_derived = false;", "own", ""},
+        {"requires_derived = false;", "", ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        struct host_fixture fixture = {.dir = "."};
+        char text[1024], printed[4096] = "", required[128] = "";
+        struct strbuf names = strbuf_from_buffer(required, sizeof(required));
+
+        snprintf(text, sizeof(text),
+                 NODES
+                 "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.101\" ); %s } );\n"
+                 "probes = ( { name = \"own\"; type = \"tcp\"; url = \"tcp://127.0.0.1:1\"; } );\n"
+                 "registries = ( { config = \"/etc/docker/registry/storage.yml\"; } );\n",
+                 rows[i].keys);
+        warnings = fmemopen(printed, sizeof(printed) - 1, "w");
+        struct settings *settings = parse_settings(text, &fixture);
+        assert_int_equal(fclose(warnings), 0);
+        warnings = NULL;
+        assert_non_null(settings);
+        const struct settings_router *router = &settings->routers[0];
+        for (size_t j = 0; j < router->required_probe_count; j++)
+            strbuf_add_item(&names, " ", "%s", router->required_probes[j]);
+        assert_string_equal(required, rows[i].required);
+        assert_string_equal(router->ignored_probe_names, rows[i].ignored);
+        assert_int_equal(strstr(printed, "requires_derived") != NULL, rows[i].ignored[0] != '\0');
+        settings_free(settings);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -585,6 +629,7 @@ int main(void)
         cmocka_unit_test(test_router_requires_local_token_server),
         cmocka_unit_test(test_local_minio_is_probed_at_node_address),
         cmocka_unit_test(test_local_minio_is_probed_at_ipv6_address),
+        cmocka_unit_test(test_derived_probes_beside_configured_requirements),
         cmocka_unit_test(test_derives_peers_that_breaker_watches),
     };
 

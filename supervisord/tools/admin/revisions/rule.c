@@ -33,7 +33,7 @@ static const struct row {
      "name vrid addresses interface version priorities foreign legacy_password_file"},
     {"virtual_routers.", ADMIN_RULE_RESTORE,
      "advert_interval preempt preempt_delay link_delay group transport checksum virtual_mac "
-     "announce.repeat announce.refresh share requires on_transition"},
+     "announce.repeat announce.refresh share requires requires_derived on_transition"},
 
     {"probes.", ADMIN_RULE_SECRET, "arguments"},
     {"probes.", ADMIN_RULE_KEEP,
