@@ -74,7 +74,8 @@
          "systemctl status reghad on {name}; start that node, or repair the network and allow "    \
          "UDP port {detail} in the firewalls")                                                     \
     CODE(PEER_HEARTBEATS_BLOCKED, "peer-heartbeats-blocked",                                       \
-         "reghactl show health on {name}; allow UDP port {detail} in the firewalls of both nodes") \
+         "reghactl show health on {name}; allow UDP port {detail} in the firewalls of both "       \
+         "nodes, or finish the migration from keepalived")                                         \
     CODE(PEERS_NEVER_SEEN, "peers-never-seen",                                                     \
          "reghactl show nodes, then start the other nodes or open the heartbeat port")             \
     CODE(PEER_SHUT_DOWN, "peer-shut-down", "systemctl start reghad on {name}")                     \

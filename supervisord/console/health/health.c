@@ -475,7 +475,7 @@ static void report_unreachable_peer(struct health_report *report, const struct w
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_PEER_HEARTBEATS_BLOCKED,
             "node %s (%s) sends VRRP advertisements, but no heartbeats arrive: UDP port %d is "
-            "blocked, or that node has no cluster key",
+            "blocked, or that node has no cluster key or still runs keepalived",
             node->settings.name, address, port);
         return;
     }

@@ -687,8 +687,9 @@ static void test_reports_blocked_heartbeats(void **state)
     /* n1 is Active, this node is Backup. */
     assert_true(world_node_has_source_address(&fixture.peers[0], &status->active_address));
     fixture.peers[0].is_reachable = false;
-    expect_issue(1, "node n1 (10.0.0.11) sends VRRP advertisements, but no heartbeats arrive: UDP "
-                    "port 9652 is blocked, or that node has no cluster key");
+    expect_issue(1,
+                 "node n1 (10.0.0.11) sends VRRP advertisements, but no heartbeats arrive: UDP "
+                 "port 9652 is blocked, or that node has no cluster key or still runs keepalived");
     status->active_address.family = 0;
     status->state = VRRP_ACTIVE;
     fixture.peers[0].last_seen_at.ns = 0;

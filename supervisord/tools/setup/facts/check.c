@@ -103,7 +103,9 @@ static int check_address_unused(const struct setup_machine *machine,
                                 bool *ret_must_join, struct err *err)
 {
     if (setup_check_is_local_address(machine, answers->virtual_address))
-        return err_set(err, EADDRINUSE, "%s is already an address of this machine; " MUST_BE_FREE,
+        return err_set(err, EADDRINUSE,
+                       "%s is already an address of this machine; " MUST_BE_FREE
+                       ". If keepalived has added it, see regha-migrate(7)",
                        answers->virtual_address);
     if (tcp_probe_connect(address, (uint16_t)strtoul(answers->port, NULL, 10)) ==
         TCP_PROBE_NO_RESPONSE)
