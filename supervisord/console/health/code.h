@@ -248,7 +248,8 @@
     CODE(REGISTRY_CONFIG_INVALID, "registry-config-invalid",                                       \
          "{detail}; correct that file before the registry next starts")                            \
     CODE(REGISTRY_CONFIG_DIFFERS, "registry-config-differs",                                       \
-         "{detail}, then run reghactl apply on the node with the right files")                     \
+         "{detail}, then run reghactl apply on the node with the right files; without a shared "   \
+         "configuration, also copy them to the other nodes")                                       \
     CODE(REGISTRY_CONFIG_ROLLED_BACK, "registry-config-rolled-back",                               \
          "reghactl bundle diff; to try again, run reghactl bundle retry, or reghactl bundle "      \
          "publish to apply it without rollback")                                                   \

@@ -15,11 +15,12 @@ struct json_object;
 struct admin_call {
     const struct cli_line *line; /* For the handler. NULL in a call that other code has set up. */
     bool is_dry_run;
-    bool is_forced;    /* --force was given. */
-    bool is_read_only; /* The command only prints, so it waits for no other change. */
-    bool is_changed;   /* Something changed, or would have without --dry-run. */
-    bool is_brief;     /* A commit prints only its warnings. */
-    bool is_partial;   /* The change is committed, but a node does not have it yet. */
+    bool is_forced;     /* --force was given. */
+    bool is_read_only;  /* The command only prints, so it waits for no other change. */
+    bool is_changed;    /* Something changed, or would have without --dry-run. */
+    bool is_brief;      /* A commit prints only its warnings. */
+    bool invites_nodes; /* The other nodes get the changed files by joining again. */
+    bool is_partial;    /* The change is committed, but a node does not have it yet. */
     /* The redacted command line for the audit log; "" if the command is not logged. */
     char command[200];
     bool is_audited; /* A generation carries the record, so every node logs it. */

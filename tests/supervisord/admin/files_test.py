@@ -76,6 +76,15 @@ def waits_for_a_quorum_before_it_publishes(stage):
     stage.sh(f"{admin} user add bob")
 
 
+def names_the_nodes_that_need_the_edited_files(stage):
+    reset(stage, TWO_NODES)
+    admin = with_mock_daemon(stage, "*outcome) echo serving;;")
+    output = stage.sh(f"{admin} apply").stdout
+    expect("published to all nodes" in output and "Copy the edited files to n2, and run" in output, output)
+    output = stage.sh(f"{admin} user add bob").stdout
+    expect("Copy these files" in output, output)
+
+
 def prints_no_control_characters_of_reghad(stage):
     reset(stage)
     admin = with_mock_daemon(stage, r"*outcome) printf 'failed: a\033[2Jb\n';;")
@@ -315,7 +324,7 @@ def main():
             stage.start()
             for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
                          refuses_outdated_files, waits_for_a_quorum_before_it_publishes,
-                         prints_no_control_characters_of_reghad,
+                         names_the_nodes_that_need_the_edited_files, prints_no_control_characters_of_reghad,
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          stale_files_do_not_turn_the_login_off,
                          guards_clients_without_a_shared_configuration, ignores_byte_order_marks,

@@ -170,6 +170,7 @@ def changes_keep_the_rest(first, second):
         certificate, key = make_server_certificate(first.folder, name, ADDRESS)
         done = expect(first, 0, "https://", "--certificate", certificate, "--certificate-key", key)
         assert "registry is open" not in done.stderr
+        assert "setup --join join" in done.stdout and "Copy these files" not in done.stdout, done.stdout
         write(second, "join", first.machine.run("cat", "/run/regha/join").stdout)
         expect(second, 0, "", "--join", second.folder / "join")
     assert push_status(first, f"https://{ADDRESS}") == "401"

@@ -122,7 +122,7 @@ static void print_files_to_copy(const struct admin_local_change *change)
     const struct admin_snapshot *files = change->files;
     FILE *out = change->call->out;
 
-    if (change->settings->node_count < 2)
+    if (change->settings->node_count < 2 || change->call->invites_nodes)
         return;
     fputs("This cluster has no shared configuration. Copy these files to the other nodes, with\n"
           "their owners and modes, and run `systemctl restart reghad` there:\n",
@@ -184,6 +184,27 @@ static void print_bundle_differences(const struct admin_local_change *change)
     }
 }
 
+/* A publication replicates the bundles, but changes no file of another node. */
+static void print_nodes_to_update(const struct admin_local_change *change)
+{
+    const struct settings *settings = change->settings;
+    FILE *out = change->call->out;
+    const char *separator = "";
+
+    if (settings->registry_count > 0)
+        fputs("The registry's configuration is published to all nodes.\n", out);
+    fputs("The cluster has no shared configuration, so the other nodes keep their old files.\n"
+          "Copy the edited files to ",
+          out);
+    for (size_t i = 0; i < settings->node_count; i++) {
+        if ((int)i == settings->self_index)
+            continue;
+        fprintf(out, "%s%s", separator, settings->nodes[i].name);
+        separator = ", ";
+    }
+    fputs(", and run `systemctl reload reghad` there.\n", out);
+}
+
 int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)
 {
     print_bundle_differences(change);
@@ -197,8 +218,6 @@ int admin_local_apply_edits(const struct admin_local_change *change, struct err 
     if (r == 0)
         r = publish_bundles(change, err);
     if (r == 0 && change->settings->node_count > 1)
-        fputs("This node uses its files. The cluster has no shared configuration, so copy the\n"
-              "edited files to the other nodes and reload reghad there.\n",
-              change->call->out);
+        print_nodes_to_update(change);
     return r;
 }

@@ -212,7 +212,7 @@ static int write_join_file(const struct settings *settings, struct admin_call *c
         json_object_object_add(call->json, "join_file", json_object_new_string(JOIN_PATH));
     address_format_host(&settings->nodes[settings->self_index].address, address);
     fprintf(call->out,
-            "\nOn each of the other nodes, install regha and run:\n\n"
+            "\nOn each of the other nodes, with regha installed, run:\n\n"
             "  scp %s%s%s:" JOIN_PATH " . && %sreghactl setup --join join\n\n"
             "That file holds secrets, and is removed when this machine reboots.\n",
             strchr(address, ':') ? "'[" : "", address, strchr(address, ':') ? "]'" : "",

@@ -88,6 +88,7 @@ static int execute_and_report(struct setup_task *task, const struct setup_plan *
     struct setup_execution run = {.facts = facts, .call = task->call};
 
     task->has_executed = true;
+    task->call->invites_nodes = setup_plan_has(plan, SETUP_ACTION_INVITE_NODES);
     setup_password_recover(facts->registry.htpasswd_path, &run.secrets.password);
     int r = setup_actions_execute(plan, &run, err);
     if (r == 0) {
