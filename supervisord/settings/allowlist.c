@@ -31,8 +31,8 @@ static bool check_required_lines(char *required_lines, const char *allowlist, FI
         if (has_line(allowlist, line))
             continue;
         fprintf(out,
-                "only root can authorize the program entry \"%s\": run systemctl reload "
-                "reghad, or send SIGHUP to regha-init\n",
+                "reghactl reload cannot authorize the program entry \"%s\": as root, run "
+                "systemctl reload reghad, or send SIGHUP to regha-init\n",
                 line);
         is_allowed = false;
     }
