@@ -68,8 +68,31 @@ static size_t measure_distance(const char *line, const char *name)
     return edit_distance_compute(words, name);
 }
 
+/* Whether `line` has a word after the name of `command` that is neither an option nor its argument. */
+static bool has_surplus_word(const char *line, const struct cli_command *command)
+{
+    const char *rest = strchr(line, ' ');
+
+    if (rest && strchr(command->name, ' '))
+        rest = strchr(rest + 1, ' ');
+    return rest && rest[1] != '-' && cli_table_count_arguments(command) == 0;
+}
+
+/* Other programs put the verb last, as in "set server n2 state maint". */
+static const struct cli_command *find_last_word(const char *line)
+{
+    const char *space = strrchr(line, ' ');
+
+    CLI_TABLE_FOR_EACH (command, CLI_PROGRAMS_OF_REGHACTL) {
+        if (space && strcmp(space + 1, command->name) == 0)
+            return command;
+    }
+    return NULL;
+}
+
 const struct cli_command *cli_suggest_command(const char *line)
 {
+    const struct cli_command *last_word = find_last_word(line);
     const struct cli_command *best_match = NULL;
     size_t best_distance = SIZE_MAX;
 
@@ -81,5 +104,6 @@ const struct cli_command *cli_suggest_command(const char *line)
             best_match = command;
         }
     }
-    return best_match;
+    return last_word && (!best_match || has_surplus_word(line, best_match)) ? last_word
+                                                                            : best_match;
 }

@@ -298,6 +298,12 @@ static void test_suggests_commands_of_all_programs(void **state)
            "unknown command \"drian n2\"; the closest match is: drain\n");
     expect("health", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"health\"; the closest match is: show health\n");
+    expect("set server registry/n2 state maint", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"set server registry/n2 state maint\"; the closest match is: maint\n");
+    expect("shwo gc", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"shwo gc\"; the closest match is: show gc\n");
+    expect("relaod now", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"relaod now\"; the closest match is: reload\n");
     expect("aply", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"aply\"; the closest match is: apply\n");
     expect("user list", WORLD_COMMAND_USAGE_ERROR,
