@@ -10,6 +10,7 @@
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
 #include "supervisord/core/filter/link.h"
+#include "supervisord/core/inputs/probe_image.h"
 #include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/state/freeze.h"
@@ -155,6 +156,18 @@ static bool expects_login(const struct world *world, const char *name)
     const struct world_registry *registry = world_find_registry(world, name);
 
     return registry && !registry->settings.may_be_open;
+}
+
+/*
+ * Whether the first registry has evidently never had the probes' image. A lost image may be the only
+ * sign of a wrong storage, so setup must not replace it.
+ */
+static bool needs_probe_image(const struct world *world, struct monotime now)
+{
+    const struct world_registry *registry = world->registry_count > 0 ? world->registries[0] : NULL;
+
+    return registry && probe_image_is_missing_everywhere(world, registry, now) &&
+           registry->check.history.worked_with[PROBE_CHECK_BLOB] == 0;
 }
 
 static int write_protections(struct command_call *call, const char *name)
@@ -336,6 +349,8 @@ int command_shared_run(struct command_call *call)
         return answer(call, filter_link_has_failed(replication->world));
     if (strcmp(action, "waiting") == 0)
         return answer(call, bundle_publish_is_waiting_for_nodes(replication->world));
+    if (strcmp(action, "needs-image") == 0)
+        return answer(call, needs_probe_image(replication->world, call->now));
     if (strcmp(action, "new") == 0)
         return answer(call, is_new_address(replication->world->settings, argument));
     if (strcmp(action, "no-issuer") == 0)

@@ -30,6 +30,15 @@ static bool is_found_by_peer(const struct world *world, const struct world_regis
     return false;
 }
 
+bool probe_image_is_missing_everywhere(const struct world *world,
+                                       const struct world_registry *registry, struct monotime now)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    return probe && probe->image_presence == PROBE_IMAGE_NOT_FOUND &&
+           !is_found_by_peer(world, registry, now);
+}
+
 /* Returns whether the image has been missing only on this node for long enough. */
 static bool compare_with_peers(const struct world *world, struct world_registry *registry,
                                struct monotime now)

@@ -14,6 +14,10 @@
 /* Whether the last attempt of the registry's readiness probe found its image. */
 bool probe_image_is_found(const struct world *world, const struct world_registry *registry);
 
+/* Whether the last attempt did not find the image, and no reachable peer has it. */
+bool probe_image_is_missing_everywhere(const struct world *world,
+                                       const struct world_registry *registry, struct monotime now);
+
 /* Updates `image_comparison` of all registries after an attempt of a local probe. */
 void probe_image_handle_probe_result(struct core *core, struct monotime now);
 

@@ -4,6 +4,7 @@
 Usage: files_test.py BIN (as root).
 """
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -140,6 +141,24 @@ def guards_clients_without_a_shared_configuration(stage):
         stage.sh("reghactl apply")
         expect("login-lost" not in stage.sh("reghactl show health").stdout, "the alert cannot be ended")
     expect('changed user="carol" origin="n1" command="apply"' in stage.path("regha.log").read_text(), "no audit record")
+
+
+def setup_pushes_the_image_that_a_cluster_never_had(stage):
+    def needs_image():
+        return stage.sh("reghactl bundle admin needs-image").stdout == "yes\n"
+
+    def pull_check():
+        return json.loads(stage.sh("reghactl -j show registries").stdout)[0]["pull_check"]
+
+    reset(stage)
+    with running(stage):
+        wait_for("the probe's 404", needs_image, 60)
+        stage.sh("reghactl setup --yes")
+        wait_for("a verified pull", lambda: pull_check() == "works", 60)
+        stage.sh("reghactl registry restart")  # The storage is in memory.
+        wait_for("the loss", lambda: "has no image" in pull_check(), 60)
+        stage.sh("reghactl setup --yes")
+        expect("has no image" in stage.sh("reghactl check").stdout, "setup has hidden the loss of the image")
 
 
 def ignores_byte_order_marks(stage):
@@ -328,6 +347,7 @@ def main():
                          keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
                          stale_files_do_not_turn_the_login_off,
                          guards_clients_without_a_shared_configuration, ignores_byte_order_marks,
+                         setup_pushes_the_image_that_a_cluster_never_had,
                          refuses_the_files_of_certbot,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,

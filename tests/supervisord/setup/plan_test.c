@@ -90,6 +90,9 @@ static void test_repetition_changes_nothing_but_finishes(void **state)
     (void)state;
     facts.garage.settings = &settings;
     assert_plan("unchanged: await-registry check-node");
+    facts.lacks_probe_image = true;
+    assert_plan("unchanged: await-registry push-probe-image check-node");
+    facts.lacks_probe_image = false;
     options.opens_firewall = machine.was_interrupted = true;
     assert_plan("unchanged: follow-firewall await-registry push-probe-image check-node");
     settings.registry_count = 0;

@@ -48,6 +48,7 @@ struct setup_facts {
     bool lacks_bucket;
     struct setup_directory directory; /* `path` is NULL unless setup manages a directory. */
     bool lacks_images; /* This node joins before a move, and does not have the old directory. */
+    bool lacks_probe_image; /* According to the running reghad. */
     bool has_stale_drop_ins;
     struct setup_garage_server garage; /* `settings` is NULL unless regha runs a Garage here. */
     bool lacks_layout;

@@ -174,8 +174,8 @@ static bool may_lack_probe_image(const struct setup_facts *facts)
 {
     if (facts->lacks_images)
         return false;
-    if (facts->lacks_layout || facts->lacks_bucket || facts->has_other_storage ||
-        setup_step_is_takeover(facts->step))
+    if (facts->lacks_layout || facts->lacks_bucket || facts->lacks_probe_image ||
+        facts->has_other_storage || setup_step_is_takeover(facts->step))
         return true;
     return facts->machine->was_interrupted || (facts->is_reghad_stopped && !facts->machine->join);
 }

@@ -7,6 +7,7 @@
 
 #include "base/os/mount.h"
 #include "supervisord/settings/model/cluster_state.h"
+#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
@@ -256,6 +257,9 @@ int setup_survey_run(struct setup_facts *facts, struct err *err)
     facts->is_new_node = access(ADMIN_REGHA_CONF, F_OK) < 0;
     facts->is_configured = setup_machine_is_configured(machine);
     facts->is_shared = admin_shared_is_enabled();
+    facts->lacks_probe_image = facts->step == SETUP_STEP_CHANGE && machine->is_reghad_running &&
+                               !machine->join &&
+                               admin_daemon_is_true(machine->settings, "bundle admin needs-image");
     facts->has_registry_config = access(machine->registry_path, F_OK) == 0;
     facts->has_other_storage = setup_machine_has_other_storage(machine, &choices->answers);
     facts->has_other_directory = facts->has_other_storage && choices->answers.directory[0] != '\0';
