@@ -153,8 +153,11 @@ def setup_pushes_the_image_that_a_cluster_never_had(stage):
     reset(stage)
     with running(stage):
         wait_for("the probe's 404", needs_image, 60)
+        output = stage.sh("reghactl check").stdout
+        expect("not verified" in output and "run `reghactl setup --yes`" in output, output)
         stage.sh("reghactl setup --yes")
         wait_for("a verified pull", lambda: pull_check() == "works", 60)
+        expect("reghactl setup" not in stage.sh("reghactl check").stdout, "the advice outlives its cause")
         stage.sh("reghactl registry restart")  # The storage is in memory.
         wait_for("the loss", lambda: "has no image" in pull_check(), 60)
         stage.sh("reghactl setup --yes")
