@@ -181,6 +181,17 @@ def ignores_byte_order_marks(stage):
         expect("attention" not in stage.sh("reghactl", stdin="\ufeffshow probes\r\n").stdout, "the probe's login")
 
 
+def setup_knows_whether_all_nodes_have_joined(stage):
+    reset(stage, TWO_NODES)
+    with_mock_daemon(stage, '*"admin shared n2") cat mock/reply;; *) exit 3;;')
+    stage.sh("cp /usr/local/sbin/regha-setup mock")
+    # The first run shares the configuration, and the others repeat that command.
+    for reply, has_joined in (("no", False), ("no", False), ("unknown", False), ("yes", True)):
+        stage.path("mock/reply").write_text(f"{reply}\n")
+        output = stage.sh("mock/regha-setup setup --yes --shared-config").stdout
+        expect("setup --join -" in output and ("All nodes have joined" in output) == has_joined, output)
+
+
 def refuses_the_files_of_certbot(stage):
     live, archive = "/etc/letsencrypt/live/a", "/etc/letsencrypt/archive/a"
     reset(stage)
@@ -351,7 +362,7 @@ def main():
                          stale_files_do_not_turn_the_login_off,
                          guards_clients_without_a_shared_configuration, ignores_byte_order_marks,
                          setup_pushes_the_image_that_a_cluster_never_had,
-                         refuses_the_files_of_certbot,
+                         setup_knows_whether_all_nodes_have_joined, refuses_the_files_of_certbot,
                          publishes_only_edits_of_root, refuses_files_too_large_to_change,
                          ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
                          keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster,

@@ -20,7 +20,8 @@ struct setup_execution {
     /* The results, for later actions and for the report. */
     bool awaits_nodes; /* Garage gets its layout when they have joined. */
     bool should_serve, is_responding;
-    char *invitation; /* How the other nodes join, or NULL. */
+    char *invitation;       /* How the other nodes join, or NULL. */
+    bool have_nodes_joined; /* No node needs the invitation. */
     struct setup_secrets secrets;
 };
 

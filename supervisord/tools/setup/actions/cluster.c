@@ -220,6 +220,20 @@ static int write_join_file(const struct settings *settings, struct admin_call *c
     return 0;
 }
 
+/* Nodes that run regha must still join if this command has only just shared the configuration. */
+static bool have_all_nodes_joined(const struct setup_execution *run)
+{
+    const struct settings *settings = run->facts->settings;
+
+    if (!run->facts->is_shared || run->awaits_nodes)
+        return false;
+    for (size_t i = 0; i < settings->node_count; i++)
+        if ((int)i != settings->self_index &&
+            !admin_daemon_is_true(settings, "bundle admin shared %s", settings->nodes[i].name))
+            return false;
+    return true;
+}
+
 static int invite_nodes(struct setup_execution *run, struct err *err)
 {
     struct admin_call call = *run->call;
@@ -230,6 +244,13 @@ static int invite_nodes(struct setup_execution *run, struct err *err)
         return err_set(err, ENOMEM, "out of memory");
     if (call.json && access(PROCESS_DRAFT_PATH, F_OK) == 0)
         json_object_object_add(call.json, "draft", json_object_new_boolean(true));
+    /* Scripts expect a token from every run, so a finished cluster only omits the ssh offer. */
+    run->have_nodes_joined = have_all_nodes_joined(run);
+    if (run->have_nodes_joined) {
+        fputs("\nAll nodes have joined. Only a node that you reset needs the join line.\n",
+              call.out);
+        call.invite = NULL;
+    }
     const int r = admin_shared_is_enabled() ? admin_invite_nodes(&call, NULL, err)
                                             : write_join_file(run->facts->settings, &call, err);
     return fclose(call.out) == 0 ? r : err_set(err, ENOMEM, "out of memory");

@@ -38,12 +38,13 @@ void setup_closing_prepare(struct setup_closing *closing, const struct setup_exe
     /* An adoption has its own pulls. */
     if (run->call->json || facts->options->request == SETUP_REQUEST_ADOPT)
         return;
-    *closing = (struct setup_closing){.last_line = setup_last_line_derive(run, should_serve),
-                                      .has_screen = has_screen,
-                                      .has_invited_nodes = run->invitation != NULL,
-                                      .is_rebuild = facts->step == SETUP_STEP_RESTORE,
-                                      .is_takeover = facts->choices->keeps_client_access,
-                                      .client_url = facts->client_url};
+    *closing =
+        (struct setup_closing){.last_line = setup_last_line_derive(run, should_serve),
+                               .has_screen = has_screen,
+                               .has_invited_nodes = run->invitation && !run->have_nodes_joined,
+                               .is_rebuild = facts->step == SETUP_STEP_RESTORE,
+                               .is_takeover = facts->choices->keeps_client_access,
+                               .client_url = facts->client_url};
     if (setup_closing_has_secrets(facts->options))
         closing->secrets = run->secrets;
 }
