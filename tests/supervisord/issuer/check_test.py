@@ -145,7 +145,7 @@ class Proxy(Case):
             ("location /v2/ { limit_except GET { deny all; } }", "+++!????", "HTTP 404"),
             ("proxy_hide_header WWW-Authenticate;", "+++!????", "HTTP 401"),
             ("location = /auth/token { return 502; }", "++++!???", "/auth/token: HTTP 502"),
-            (f"location ~ /blobs/sha256 {{ return 307 http://{VIP}:8000/; }}", "++++++!!", "does not match"),
+            (f"location ~ /blobs/sha256 {{ return 307 http://{VIP}:8000/; }}", "++++++!?", "does not match"),
             ("add_header Content-Encoding gzip always;", "++?!????", "unencoding"),
             ("location ~ /manifests/sha256 { deny all; }", "+++++++?", "for PUT"),
             ("location ~ ^/v2/(?!$|team/) { return 404; }", "+++++???", "HTTP 404"),
