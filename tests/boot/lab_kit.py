@@ -16,6 +16,7 @@ import kubelet
 import real_clients
 import recipe
 import registry
+import token_signer
 import upstream
 import web_interface
 from lab import LATEST_RELEASE
@@ -35,6 +36,7 @@ __all__ = [
     "real_clients",
     "recipe",
     "registry",
+    "token_signer",
     "upstream",
     "web_interface",
 ]

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from client_machine import FreshMachine
-from mistakes import independent, known
+from mistakes import independent, independent_harmless, known, one_node
 from mistakes.kinds import ALL_MACHINES, ONE_NODE, SKOPEO_ADDRESS, UPSTREAM
 from nspawn_machine import wait_for
 from production import ProductionCluster
@@ -22,13 +22,15 @@ from system import cache
 pytestmark = pytest.mark.long
 
 MISTAKES = known.MISTAKES | independent.MISTAKES
+HARMLESS = known.HARMLESS | independent_harmless.HARMLESS
 # These affect only the client. "The client check" in regha(7) lists their kinds.
 INVISIBLE = ("clients' DNS view still has the old server", "client banned by fail2ban")
-# To a node, these look like a rule that excludes only the nodes, and like a queue of uploads.
-AMBIGUOUS = ("client certificates required too early", "large packets vanish")
+# To a node, these look like rules that exclude only the nodes, and the last one like a queue of uploads.
+AMBIGUOUS = ("client certificates required too early", "local rule hides the token server", "large packets vanish")
+# These only break the protocol, so a warning is not enough.
+ROLLED_BACK = ("extra proxy header drops Host", "hidden challenge", "redirect to the web interface")
 PULL_LIMIT_S, LONG_LIMIT_S = 60, 300
 POLL_S = 2
-OBSERVATION_S = 35  # Two intervals of the check, which include the confirmation of a failure.
 WARNING = re.compile(r"Warning: (with the change|clients must trust).*")
 GOOD_VERDICTS = "Pulls work. Pushes work.*Pulls work"
 SUBJECTS = {"pull": rf"{NAME}: Pulls", "cache": r"\(cache hub\): Pulls", "push": "Pushes"}
@@ -125,12 +127,17 @@ def made(mistake, cluster, client):
         yield results[0]
 
 
+def test_harmless_changes_are_a_third_of_the_mistakes():
+    assert 3 * len(HARMLESS | one_node.HARMLESS) >= len(MISTAKES)
+
+
 @pytest.mark.parametrize("name", [name for name in MISTAKES if name not in INVISIBLE])
 def test_failing_client_is_no_surprise(cluster, client, name):
     with made(MISTAKES[name], cluster, client) as (status, output):
         if status != 0:
             wait_for("a working client after the refusal", lambda: client.find_failure() is None, 60, 1)
             return output.splitlines()[-1]
+        assert name not in ROLLED_BACK, output
         started = time.monotonic()
         operation = wait_for("the mistake to affect the client", client.find_failure, 60, 1)
         if warning := WARNING.search(output):
@@ -146,13 +153,25 @@ def test_exempt_fault_spares_the_nodes(cluster, client, name):
             assert "Pulls and pushes work" in node.shell("reghactl check")
 
 
-@pytest.mark.parametrize("name", known.HARMLESS)
+@pytest.mark.parametrize("name", HARMLESS)
 def test_working_cluster_raises_no_alarm(cluster, client, name):
-    with made(known.HARMLESS[name], cluster, client) as (status, output):
+    with made(HARMLESS[name], cluster, client) as (status, output):
         assert status == 0, output
         cluster.wait_healthy()
-        ends_at = time.monotonic() + OBSERVATION_S
+        ends_at = time.monotonic() + one_node.OBSERVATION_S
         while time.monotonic() < ends_at:
             assert client.find_failure() is None
             for node in cluster.members:
                 assert 0 not in node.metric_values("regha_client_check_success"), read_screen(node)
+
+
+@pytest.fixture(scope="module")
+def small_cluster(open_cluster, package):
+    with open_cluster(one_node.OneNodeCluster, package=package) as cluster:
+        yield cluster.create()
+
+
+@pytest.mark.parametrize("name", one_node.HARMLESS)
+def test_refusal_at_another_server_raises_no_alarm(small_cluster, name):
+    with one_node.HARMLESS[name](small_cluster):
+        small_cluster.expect_no_alarm()

@@ -49,6 +49,8 @@ HARMLESS = {
         f"if ($remote_addr !~ ^(127.0.0.1|{SKOPEO_ADDRESS})$) {{ return 404; }}"
     ),
     "DELETE forbidden": rules("if ($request_method = DELETE) { return 403; }"),
+    "unlisted repositories hidden": rules("location ~ ^/v2/(?!$|app/|copy) { return 404; }"),
+    "local rule hangs up on service accounts": local_rules("if ($remote_user ~ ^regha-) { return 444; }"),
     "right name in http.host": config(rf"/^http:/a\  host: https://{NAME}"),
     "split DNS from the start": Mistake(
         f"""{hosts(f"/{NAME}/d").script}

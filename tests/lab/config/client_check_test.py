@@ -5,6 +5,7 @@ tests/boot/mistakes_test.py has the production cluster.
 """
 
 import re
+import shutil
 import socket
 
 import pytest
@@ -110,6 +111,42 @@ def test_rules_that_exclude_the_node_raise_no_alarm(cluster, node):
     wait_for("the note", lambda: "public-url-unchecked" in node.health_codes(), 90, 1)
     assert is_well(node) and cluster.admin.push("app") == 201
     run(node, "proxy", "rules", "--off")
+
+
+@pytest.mark.long
+def test_rules_that_hide_images_stay_although_they_break_pushes(cluster, node):
+    drops_host = "proxy_set_header X-Real-IP $remote_addr;"
+    cluster.set_rules("location ~ ^/v2/other/ { return 404; }")
+    assert cluster.admin.push("app") == 201
+    assert "Try a client" in cluster.set_rules("location ~ ^/v2/app/ { return 404; }" + drops_host)
+    assert cluster.admin.send("GET", f"{cluster.admin.url}/v2/app/tags/list").status == 404
+    run(node, "proxy", "rules", "--off")
+
+
+class OldRegistry(Upstream):
+    """Records the Authorization header instead of the path."""
+
+    def answer(self, method, path, authorization):
+        self.requests.append((method, authorization))
+        return (401, {"WWW-Authenticate": 'Basic realm="old"'}, b"") if self.login else (200, {}, b"{}")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("login", ["user:password", None], ids=("with a login", "open"))
+def test_old_registry_with_the_name_gets_no_secret(cluster, node, login):
+    for suffix in ("crt", "key"):
+        shutil.copy(path_of(node, f"/etc/docker/registry/tls.{suffix}"), cluster.shared / f"upstream.{suffix}")
+    with OldRegistry(cluster.listen, (CLIENT, 443)) as old:
+        old.login = login
+        old.load_certificate(cluster.shared)
+        old.start()
+        node.write("/etc/hosts", HOSTS.replace(VIP, CLIENT))
+        wait_for_verdict(node, "not verified (name", "not verified (name")
+        assert "begun, continued and cancelled" in run(node, "check")
+        assert "challenge: HTTP 401" in cluster.set_rules("proxy_hide_header WWW-Authenticate;", status=1)
+        wait_for("a healthy node", lambda: is_well(node), 90, 1)
+        node.write("/etc/hosts", HOSTS)
+        assert set(old.requests) == {("GET", None)}
 
 
 @pytest.mark.long

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Signs tokens as a token server for Distribution 2.8 does: with the key's ID, and without its certificate."""
+"""Signs tokens as a token server for Distribution 2.8 does: with the key's ID, and by default no certificate."""
 
 import base64
 import hashlib
@@ -38,10 +38,12 @@ class TokenSigner:
         digest = hashlib.sha256(_openssl(f"pkey -pubout -outform der -in {self.key}")).digest()
         self.key_id = ":".join(textwrap.wrap(base64.b32encode(digest[:30]).decode(), 4))
 
-    def sign(self, repository: str) -> str:
+    def sign(self, repository: str, has_certificate: bool = False) -> str:
         access = [{"type": "repository", "name": repository, "actions": ["pull", "push"]}]
         claims = {"iss": "i", "aud": "s", "sub": "alice", "exp": int(time.time()) + 3600, "access": access}
         header = {"alg": self.algorithm, "kid": self.key_id}
+        if has_certificate:  # Distribution 3 needs it, because it derives other key IDs.
+            header["x5c"] = ["".join(self.certificate.splitlines()[1:-1])]
         message = f"{_encode(json.dumps(header).encode())}.{_encode(json.dumps(claims).encode())}"
         signature = _openssl(f"dgst -sha{self.algorithm[2:]} -sign {self.key}", message.encode())
         if size := ALGORITHMS[self.algorithm][1]:
