@@ -25,8 +25,13 @@ MISTAKES = known.MISTAKES | independent.MISTAKES
 HARMLESS = known.HARMLESS | independent_harmless.HARMLESS
 # These affect only the client. "The client check" in regha(7) lists their kinds.
 INVISIBLE = ("clients' DNS view still has the old server", "client banned by fail2ban")
-# To a node, these look like rules that exclude only the nodes, and the last one like a queue of uploads.
-AMBIGUOUS = ("client certificates required too early", "local rule hides the token server", "large packets vanish")
+# To a node, these look like harmless situations, so health only reports the step as not verified.
+AMBIGUOUS = (
+    "client certificates required too early",  # A rule that excludes only the nodes.
+    "local rule hides the token server",  # The same.
+    "name registered with a loopback address",  # Another host that still has the name.
+    "large packets vanish",  # A queue of uploads.
+)
 # These only break the protocol, so a warning is not enough.
 ROLLED_BACK = ("extra proxy header drops Host", "hidden challenge", "redirect to the web interface")
 PULL_LIMIT_S, LONG_LIMIT_S = 60, 300
