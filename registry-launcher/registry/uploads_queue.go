@@ -6,10 +6,7 @@ import (
 	"context"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
-
-	"github.com/sirupsen/logrus"
 )
 
 // Each lane has its own places, so that its uploads do not wait for those of another lane.
@@ -18,71 +15,63 @@ type lane int
 const (
 	smallLane lane = iota
 	largeLane
+	laneCount
 )
 
-// The share of the total memory that the running uploads of each lane may take.
-var lanePercent = [...]int64{smallLane: 11, largeLane: 22}
+// The share of the total memory that the running uploads of each lane may take, not counting those of slow clients.
+var lanePercent = [laneCount]int64{smallLane: 11, largeLane: 22}
 
 const (
-	placesMin    = 2         // For each lane, however short the memory is.
-	marginBytes  = 128 << 20 // Further uploads leave this much available.
-	pollInterval = 500 * time.Millisecond
-	// After this wait behind slow clients, an upload may exceed the share of its lane.
-	longWait = 2 * stallTimeout
-	// An upload is stalled if its client needs more than stallTimeout for progressBytes.
-	stallTimeout  = 10 * time.Second
-	progressBytes = 160 << 10
+	// A client can write such a body into socket buffers, which starts containerd's timeout for the response.
+	smallBodyBytesMax = 8 << 20
+	// What Garage needs for one large upload, including the copies that the other nodes' uploads send to it.
+	storeBytesMax = 8 << 20
+	placesMin     = 2         // For each lane, however short the memory is.
+	marginBytes   = 128 << 20 // Further uploads leave this much available.
+	pollInterval  = 500 * time.Millisecond
+	// Even a busy store gets another upload after this time, so that huge layers cannot block all others.
+	busyStoreInterval = 20 * time.Second
 )
 
-// progress measures only the time spent waiting for the client, so a slow store makes no upload stalled.
-type progress struct {
-	bytes     int
-	waited    time.Duration
-	stalledAt atomic.Pointer[time.Time] // nil between two reads.
-}
-
-func (p *progress) beginRead() {
-	deadline := time.Now().Add(stallTimeout - p.waited)
-	p.stalledAt.Store(&deadline)
-}
-
-func (p *progress) endRead(count int) {
-	p.waited = stallTimeout - time.Until(*p.stalledAt.Swap(nil))
-	if p.bytes += count; p.bytes >= progressBytes {
-		p.bytes, p.waited = 0, 0
-	}
-}
-
-func (p *progress) isStalled() bool {
-	deadline := p.stalledAt.Load()
-	return deadline != nil && time.Now().After(*deadline)
-}
-
 type place struct {
-	lane          lane
-	client        string // The address and port.
-	isMultiplexed bool
-	interrupt     func() // Makes the read from the client fail.
-	progress      progress
-	enteredAt     time.Time
-	startedAt     time.Time
-	isEvicted     atomic.Bool
-	granted       chan struct{} // nil outside the queue.
+	lane             lane
+	bytes            int64  // The reservation.
+	sharedConnection string // The client's address and port with HTTP/2, and otherwise empty.
+	suspend          func() // Makes a stalled upload release its memory and leave the queue.
+	progress         progress
+	startedAt        time.Time
+	granted          chan struct{}
+}
+
+func (p *place) describe(length, bufferBytes int64) {
+	if length == unknownLength || length > smallBodyBytesMax {
+		p.lane = largeLane
+	}
+	p.bytes = 2*bufferBytes + min(bufferBytes, storeBytesMax) // Go's heap grows to twice the live data.
+}
+
+func sumBytes(places []*place) (sum int64) {
+	for _, p := range places {
+		sum += p.bytes
+	}
+	return sum
 }
 
 type uploadQueue struct {
-	bytesPerUpload int64
-	storingMax     int // Large uploads that wait for the store, not for their clients.
-	readMemory     func() memory
+	partBytes  int64
+	storingMax int // Large uploads that wait for the store, not for their clients.
+	readMemory func() memory
 
 	lock             sync.Mutex
-	running, waiting [len(lanePercent)][]*place
+	running, waiting [laneCount][]*place
+	isTurnOfNewest   [laneCount]bool
 	poll             *time.Timer
 }
 
-// enter returns when the upload may open its writer. Call leave even after an error.
+// enter returns when the upload may fill its buffer. Call leave even after an error.
 func (queue *uploadQueue) enter(ctx context.Context, p *place) error {
-	p.granted, p.enteredAt = make(chan struct{}), time.Now()
+	queue.leave(p) // After a failed attempt.
+	p.granted = make(chan struct{})
 	queue.update(func() { queue.waiting[p.lane] = append(queue.waiting[p.lane], p) })
 	select {
 	case <-p.granted:
@@ -97,17 +86,12 @@ func without(places []*place, p *place) []*place {
 }
 
 func (queue *uploadQueue) leave(p *place) {
-	if p.granted == nil {
+	if p.granted == nil { // Most requests never enter.
 		return
 	}
 	queue.update(func() {
-		p.granted = nil
 		queue.running[p.lane] = without(queue.running[p.lane], p)
 		queue.waiting[p.lane] = without(queue.waiting[p.lane], p)
-		// Uploads often stall together, and each would take its turn to time out. The newest one goes first.
-		if waiting := queue.waiting[p.lane]; p.isEvicted.Load() && len(waiting) > 0 && queue.hasRoom(p.lane, 100) {
-			queue.start(waiting[len(waiting)-1])
-		}
 	})
 }
 
@@ -116,9 +100,10 @@ func (queue *uploadQueue) update(change func()) {
 	queue.lock.Lock()
 	defer queue.lock.Unlock()
 	change()
-	for l := range lane(len(lanePercent)) {
-		for len(queue.waiting[l]) > 0 && queue.hasRoom(l, lanePercent[l]) {
-			queue.start(queue.waiting[l][0])
+	for l := range laneCount {
+		for p := queue.next(l); p != nil && queue.mayStart(p); p = queue.next(l) {
+			queue.isTurnOfNewest[l] = !queue.isTurnOfNewest[l]
+			queue.start(p)
 		}
 	}
 	for _, p := range slices.Concat(queue.waiting[:]...) {
@@ -130,6 +115,20 @@ func (queue *uploadQueue) update(change func()) {
 	}
 }
 
+// next alternates between the oldest and the newest upload. None starves, and a push that arrives after a burst does not
+// wait for all of it. The queue cannot see that a layer without a length is small, or that a waiting client has vanished.
+func (queue *uploadQueue) next(l lane) *place {
+	waiting := queue.waiting[l]
+	switch {
+	case len(waiting) == 0:
+		return nil
+	case queue.isTurnOfNewest[l]:
+		return waiting[len(waiting)-1]
+	default:
+		return waiting[0]
+	}
+}
+
 func (queue *uploadQueue) start(p *place) {
 	queue.waiting[p.lane] = without(queue.waiting[p.lane], p)
 	queue.running[p.lane] = append(queue.running[p.lane], p)
@@ -137,66 +136,58 @@ func (queue *uploadQueue) start(p *place) {
 	close(p.granted)
 }
 
-// The available memory accounts for downloads and other registries. The running uploads may not show in it yet.
-func (queue *uploadQueue) hasRoom(l lane, percent int64) bool {
-	if len(queue.running[l]) < placesMin {
+func (queue *uploadQueue) mayStart(p *place) bool {
+	if len(queue.running[p.lane]) < placesMin {
 		return true
 	}
-	if l == largeLane && queue.isStoreBusy() {
+	if p.lane == largeLane && queue.isStoreBusy() {
 		return false
 	}
-	laneBytes := int64(len(queue.running[l])+1) * queue.bytesPerUpload
-	allBytes := int64(len(slices.Concat(queue.running[:]...))+1) * queue.bytesPerUpload
 	amount := queue.readMemory()
-	return laneBytes <= amount.total/100*percent && allBytes <= amount.available-marginBytes
+	return queue.fitsShare(p, amount) && queue.fitsMemory(p, amount)
 }
 
-func countReading(places []*place) (count int) {
-	for _, p := range places {
-		if p.progress.stalledAt.Load() != nil {
-			count++
+// More uploads would not make a busy store faster, but delay every request.
+func (queue *uploadQueue) isStoreBusy() bool {
+	running, storingCount := queue.running[largeLane], 0
+	for _, p := range running {
+		if !p.progress.isWaiting() {
+			storingCount++
 		}
 	}
-	return count
+	return storingCount >= queue.storingMax && time.Since(running[len(running)-1].startedAt) < busyStoreInterval
 }
 
-// More uploads would not make a busy store faster, but delay every request. Huge layers must not block all others.
-func (queue *uploadQueue) isStoreBusy() bool {
-	running := queue.running[largeLane]
-	return len(running)-countReading(running) >= queue.storingMax && time.Since(running[len(running)-1].startedAt) < longWait
+// The first upload of a fast client fits even if its reservation exceeds the share.
+func (queue *uploadQueue) fitsShare(p *place, amount memory) bool {
+	fast := slices.DeleteFunc(slices.Clone(queue.running[p.lane]), func(other *place) bool { return other.progress.isSlow() })
+	return len(fast) == 0 || sumBytes(fast)+p.bytes <= amount.total/100*lanePercent[p.lane]
+}
+
+// The available memory accounts for downloads and other registries. The running uploads may not show in it yet.
+func (queue *uploadQueue) fitsMemory(p *place, amount memory) bool {
+	return sumBytes(slices.Concat(queue.running[:]...))+p.bytes <= amount.available-marginBytes
 }
 
 // An unread stream of HTTP/2 uses up the window of its whole connection (RFC 9113 section 6.9.1).
 func (queue *uploadQueue) blocksRunningUpload(p *place) bool {
-	sharesConnection := func(other *place) bool { return other.client == p.client }
-	return p.isMultiplexed && slices.ContainsFunc(slices.Concat(queue.running[:]...), sharesConnection)
+	sharesConnection := func(other *place) bool { return other.sharedConnection == p.sharedConnection }
+	return p.sharedConnection != "" && slices.ContainsFunc(slices.Concat(queue.running[:]...), sharesConnection)
 }
 
+// handlePoll suspends at most one stalled upload for each one that waits for memory.
 func (queue *uploadQueue) handlePoll() {
 	queue.poll = nil
-	for l := range lane(len(lanePercent)) {
-		queue.evictStalled(l)
-		if queue.isHeldUpByClients(l) && queue.hasRoom(l, 100) {
-			queue.start(queue.waiting[l][0])
+	amount, wantedCount := queue.readMemory(), 0
+	for l := range laneCount {
+		if p := queue.next(l); p != nil && !queue.fitsMemory(p, amount) {
+			wantedCount += len(queue.waiting[l])
 		}
 	}
-}
-
-func (queue *uploadQueue) isHeldUpByClients(l lane) bool {
-	running, waiting := queue.running[l], queue.waiting[l]
-	return len(waiting) > 0 && time.Since(waiting[0].enteredAt) > longWait && 4*countReading(running) > 3*len(running)
-}
-
-// evictStalled ends at most one stalled upload for each waiting one.
-func (queue *uploadQueue) evictStalled(l lane) {
-	wantedCount := len(queue.waiting[l])
-	for _, p := range queue.running[l] {
-		if wantedCount > 0 && p.progress.isStalled() && !p.isEvicted.Swap(true) {
-			logrus.WithField("http.request.remoteaddr", p.client).Warn("ending a stalled upload, because others wait")
-			p.interrupt()
-		}
-		if p.isEvicted.Load() {
+	for _, p := range slices.Concat(queue.running[:]...) {
+		if wantedCount > 0 && p.progress.isStalled() {
 			wantedCount--
+			go p.suspend()
 		}
 	}
 }

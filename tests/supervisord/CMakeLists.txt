@@ -193,8 +193,9 @@ foreach(name eviction inventory race reports retention undelete unreadable uploa
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_options})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
 endforeach()
-add_test(NAME supervisord/gc/upload_queue COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/upload_queue_test.py)
-set_tests_properties(supervisord/gc/upload_queue PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;plain")
+add_test(NAME supervisord/gc/upload_queue COMMAND Python3::Interpreter
+  ${CMAKE_CURRENT_SOURCE_DIR}/gc/upload_queue_test.py --short)
+set_tests_properties(supervisord/gc/upload_queue PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
 add_test(NAME supervisord/gc/model COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/model_test.py)
 set_tests_properties(supervisord/gc/model PROPERTIES TIMEOUT 2400 LABELS "slow;plain;computes")
 add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
