@@ -18,8 +18,9 @@ func extend(config *configuration.Configuration) {
 	if config.Middleware == nil {
 		config.Middleware = map[string][]configuration.Middleware{}
 	}
-	innermost := registerStorage("created-store", tuneForCreatedStore)
-	config.Middleware["storage"] = slices.Insert(config.Middleware["storage"], 0, innermost)
+	// These two return the bare driver, after they have changed its S3 client.
+	config.Middleware["storage"] = slices.Insert(config.Middleware["storage"], 0,
+		registerStorage("created-store", tuneForCreatedStore), registerStorage("aborted-uploads", deleteAbortedUploads))
 	mergeLookups(config)
 	wrapStorage(config, "lists", newLister)
 	limitUploads(config)

@@ -70,6 +70,7 @@ static const struct store_kind_info kinds[STORE_KIND_COUNT] = {
                            .conditional_writes = STORE_CONDITIONAL_WRITES_IGNORED,
                            .failed_writes_may_persist = true,
                            .reuses_damaged_blocks = true,
+                           .keeps_aborted_uploads = true,
                            .reads_whole_pages = true,
                            .process_name = "garage",
                            .units = {"garage.service"}},

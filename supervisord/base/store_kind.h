@@ -87,6 +87,8 @@ struct store_kind_info {
     bool failed_writes_may_persist;
     /* A write does not replace a stored block with the same hash, even if that block is damaged. */
     bool reuses_damaged_blocks;
+    /* An aborted multipart upload leaves an unlisted row, until its key is deleted. */
+    bool keeps_aborted_uploads;
     bool may_hide_directories; /* Delete markers can hide a directory from a plain listing. */
     bool reads_whole_pages;    /* A listing costs as much as a full page, however few keys match. */
     const char *process_name;  /* As in /proc/PID/comm; NULL if unknown. */

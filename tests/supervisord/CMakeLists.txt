@@ -188,7 +188,7 @@ target_link_libraries(random_delays PRIVATE ${CMAKE_DL_LIBS})
 foreach(name undelete unreadable uploads verify lock)
   set(${name}_options --short)
 endforeach()
-foreach(name eviction inventory race reports retention undelete unreadable uploads verify lock replicas)
+foreach(name aborted_rows eviction inventory race reports retention undelete unreadable uploads verify lock replicas)
   add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
     ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_options})
   set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)

@@ -11,6 +11,8 @@
 /* One failure may concern a single upload. After this many, the rest waits for the next run. */
 #define MULTIPART_FAILURES_MAX 8
 
+#define DATA_KEY_BYTES (STORE_KEY_BYTES + sizeof("data"))
+
 struct multipart_scan {
     struct gc_run *gc_run;
     struct store_multipart_client client;
@@ -125,16 +127,22 @@ static int tolerate_failure(struct multipart_scan *scan, int result)
                                    scan->gc_run->err->text);
 }
 
+static bool is_abandoned_without_multipart_upload(const struct gc_run *gc_run,
+                                                  const struct gc_upload *directory)
+{
+    return !directory->has_multipart_upload &&
+           gc_uploads_is_abandoned(gc_run, directory->written_ns);
+}
+
 static int list_multipart_uploads(struct multipart_scan *scan)
 {
     const struct gc_run *gc_run = scan->gc_run;
-    char key[STORE_KEY_BYTES + sizeof("data")];
+    char key[DATA_KEY_BYTES];
     int r = store_multipart_list(&scan->client, "", record_multipart_upload, scan);
 
     for (const struct gc_upload *directory = gc_run->mark.graph.uploads;
          directory && r == 0 && gc_run->store->is_minio; directory = directory->next) {
-        if (directory->has_multipart_upload ||
-            !gc_uploads_is_abandoned(gc_run, directory->written_ns))
+        if (!is_abandoned_without_multipart_upload(gc_run, directory))
             continue;
         snprintf(key, sizeof(key), "%sdata", directory->prefix);
         r = store_multipart_list(&scan->client, key, record_multipart_upload, scan);
@@ -164,6 +172,16 @@ static int relist_directory(struct store *store, struct store_multipart_upload *
     return r < 0 ? r : store_run_requests(store, &handlers);
 }
 
+/* Only in an upload's directory, because the key of an aborted copy can also name a blob. */
+static int delete_aborted_row(struct gc_run *gc_run, const char *key)
+{
+    if (gc_run->job->dry_run || !gc_run->store->kind->keeps_aborted_uploads ||
+        get_directory_length(key) == 0)
+        return 0;
+    gc_run->report->may_have_deleted_objects = true;
+    return store_run_request(gc_run->store, STORE_DELETE, key, NULL);
+}
+
 static int abort_if_abandoned(struct multipart_scan *scan, struct store_multipart_upload *upload)
 {
     struct gc_run *gc_run = scan->gc_run;
@@ -187,7 +205,23 @@ static int abort_if_abandoned(struct multipart_scan *scan, struct store_multipar
         return tolerate_failure(scan, r);
     gc_run->report->abandoned_upload_count += !directory;
     gc_run->report->abandoned_upload_bytes += upload->size_bytes;
-    return 0;
+    return delete_aborted_row(gc_run, upload->key);
+}
+
+/* If a client cancels an upload, Distribution 2.8 aborts it, but leaves its directory. */
+static int delete_rows_of_cancelled_uploads(struct gc_run *gc_run)
+{
+    char key[DATA_KEY_BYTES];
+    int r = 0;
+
+    for (const struct gc_upload *directory = gc_run->mark.graph.uploads; directory && r == 0;
+         directory = directory->next) {
+        if (!is_abandoned_without_multipart_upload(gc_run, directory))
+            continue;
+        snprintf(key, sizeof(key), "%sdata", directory->prefix);
+        r = delete_aborted_row(gc_run, key);
+    }
+    return r;
 }
 
 static int remove_multipart_uploads(struct gc_run *gc_run)
@@ -200,7 +234,7 @@ static int remove_multipart_uploads(struct gc_run *gc_run)
          upload && r == 0 && scan.failure_count < MULTIPART_FAILURES_MAX; upload = upload->next)
         r = abort_if_abandoned(&scan, upload);
     store_http_fini(&scan.client.http);
-    return r;
+    return r < 0 || scan.failure_count > 0 ? r : delete_rows_of_cancelled_uploads(gc_run);
 }
 
 int gc_uploads_remove_abandoned(struct gc_run *gc_run)

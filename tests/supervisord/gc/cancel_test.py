@@ -201,6 +201,7 @@ class OnGarage(Scenario):
         self.check_content("before cleanup")
         self.wait_for_none("unequal rows", lambda: garage_rows.find_unequal_rows(self.servers))
         self.collect()
+        self.wait_for_none("rows of uploads", lambda: self.find_on_all(garage_rows.find_upload_rows))
         self.abort_incomplete_uploads()
         self.apply_lifecycle_rule()
         self.free_blocks()

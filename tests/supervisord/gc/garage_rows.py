@@ -43,6 +43,17 @@ def find_versions(tables, state):
     return {each["uuid"]: row["key"] for row in objects for each in row["versions"] if state in each["state"]}
 
 
+def is_tombstone(row):
+    """Garage removes such a row of the table `object` after a day."""
+    return [version["state"] for version in row["versions"]] == [{"Complete": "DeleteMarker"}]
+
+
+def find_upload_rows(node):
+    """The keys in the directories of uploads that have more than a tombstone. No listing shows an aborted one."""
+    rows = decode("object", read_tables(node)["object"])
+    return [row["key"] for row in rows if "/_uploads/" in row["key"] and not is_tombstone(row)]
+
+
 def find_references(tables):
     return [row for row in decode("block_ref", tables["block_ref"]) if not row["deleted"]]
 
