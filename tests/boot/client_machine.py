@@ -80,7 +80,7 @@ class FreshMachine(contextlib.ExitStack):
         self.timeout_s = 300
 
     def start(self, lan, address):
-        name = f"rgclient{os.getpid()}-{next(NUMBERS)}"
+        self.name = name = f"rgclient{os.getpid()}-{next(NUMBERS)}"
         self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="regha-client-")))
         run("cp", "-a", "/etc", self.directory)
         mounts = [["tmpfs", path, "mode=755"] for path in PRIVATE_DIRECTORIES]

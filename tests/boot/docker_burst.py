@@ -40,6 +40,14 @@ class DockerCommand(Command):
     def begin_upload(self):
         return location(self.request("POST", "blobs/uploads/", 202))
 
+    def stall_upload(self, data, declared_bytes):
+        """Sends only the beginning of a layer. `declared_bytes` is None for a body without a length."""
+        path = self.begin_upload()
+        self._reconnect_if_closed()
+        framing = {"Content-Length": declared_bytes} if declared_bytes else {"Transfer-Encoding": "chunked"}
+        body = data if declared_bytes else b"%x\r\n%s\r\n" % (len(data), data)
+        self._connection.request("PATCH", path, body, self._headers | framing)
+
     def finish_upload(self, path, chunks, digest):
         path = location(self.request("PATCH", path, 202, body=chunks))
         self.request("PUT", f"{path}&digest={digest}", 201)

@@ -209,6 +209,7 @@ class Machine:
         self.options = []  # more of systemd-nspawn's
         self.nspawn_environment = {}
         self.memory_mib = None
+        self.tcp_memory_mib = None  # Needs `memory_mib`, which includes the sockets with cgroup v2.
         self.undo = contextlib.ExitStack()
         self.notes = []  # figures of the case that runs
         self.leader = self.nspawn = None
@@ -253,6 +254,8 @@ class Machine:
             self._remove_cgroup(folder)  # of the previous boot
             folder.mkdir()
             self.undo.callback(self._remove_cgroup, folder)
+        if self.tcp_memory_mib and memory_v1:  # Only later sockets count.
+            (cgroups[-1] / "memory.kmem.tcp.limit_in_bytes").write_text(f"{self.tcp_memory_mib}M")
         enter = " && ".join(f"echo $$ >{folder}/cgroup.procs" for folder in cgroups) or "true"
         self.log = open(self.folder / "console", "wb")
         self.nspawn = subprocess.Popen(

@@ -233,7 +233,7 @@ class RecommendedCluster(BootedCluster):
 
     def __init__(self, regha=BUILD, disk_mib=16384, root=None, nspawn_options=(), memory_mib=None):
         super().__init__()
-        self.memory_mib = memory_mib
+        self.memory_mib, self.tcp_memory_mib = memory_mib, None
         self.can_delay_flushes = False  # Set it before boot(); see Disk.delay_flushes().
         self.regha, self.disk_mib, self.root = regha, disk_mib, root or make_root(say)
         self.lan, self.nspawn_options = Lan(self, CLIENT_ADDRESS), nspawn_options
@@ -243,7 +243,7 @@ class RecommendedCluster(BootedCluster):
         for node in machines:
             self.nodes[node.node_name] = node
             node.options += self.nspawn_options
-            node.memory_mib = self.memory_mib
+            node.memory_mib, node.tcp_memory_mib = self.memory_mib, self.tcp_memory_mib
             self.callback(node.close)
         self.on_all(lambda node: node.prepare(self.regha, self.disk_mib, self.can_delay_flushes), machines)
 
@@ -267,6 +267,17 @@ class RecommendedCluster(BootedCluster):
     def log_in(self, password):
         tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
         self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
+
+    @contextlib.contextmanager
+    def one_serving_node(self):
+        """The Active node gets all clients. The others still store their copies."""
+        active = self.active()
+        others = [node for node in self.members if node is not active]
+        self.on_all(lambda node: node.shell("reghactl drain"), others)
+        try:
+            yield active
+        finally:
+            self.on_all(lambda node: node.shell("reghactl ready"), others)
 
     def push(self, repository, tag):
         """Pushes a new image. Each request has its own connection, because a stopping registry closes idle ones."""

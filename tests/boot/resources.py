@@ -31,6 +31,12 @@ def socket_mib(node):
     return sum(int(row[1]) + int(row[2]) for row in rows) >> 20
 
 
+def count_tcp_refusals(node):
+    """How often a machine has reached its `tcp_memory_mib`."""
+    file = node.memory_events.with_name("memory.kmem.tcp.failcnt")
+    return int(file.read_text()) if file.exists() else 0
+
+
 def count_memory_kills(node):
     """For a machine with `memory_mib`. With cgroup v1, a kill counts only in the victim's own group."""
     files = node.memory_events.parent.rglob(node.memory_events.name)

@@ -7,10 +7,12 @@ These are benchmarks: a client's deadlines hold only on an idle host.
 import concurrent.futures
 import contextlib
 import dataclasses
+import functools
 import hashlib
 import json
 import re
 import resource
+import socket
 import time
 
 import pytest
@@ -19,10 +21,13 @@ import distribution
 from client_machine import ClientMachine, find_basic_programs
 from containerd import Containerd
 from docker_burst import DockerBurst
+from lab_kit import upstream
 from nspawn_machine import run, wait_for
 from operate import use_node_proxy
+from recommended import CLIENT_ADDRESS, VIP
 from registry_client import Command
-from resources import count_memory_kills, server_mib, socket_mib
+from resources import count_memory_kills, count_tcp_refusals, server_mib, socket_mib
+from traffic import in_namespace
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
@@ -44,6 +49,9 @@ OUTAGE_CODES = {
     "storage-unwritable",
     "vip-not-served",
 }
+TCP_MEMORY_SHARE = 0.092  # The default of net.ipv4.tcp_mem is 188 MiB on a machine with 2 GiB.
+SMALL_LAYER_BYTES = 1 << 20
+CACHE_PORT, UPSTREAM_PORT, CACHED_LAYER_BYTES = 5003, 8080, 16 << 20
 ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
 
 
@@ -52,6 +60,8 @@ def cluster(open_cluster, request):
     _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
     with open_cluster(memory_mib=request.cls.MEMORY_MIB) as cluster:
+        if getattr(request.cls, "LIMITS_TCP_MEMORY", False):
+            cluster.tcp_memory_mib = round(cluster.memory_mib * TCP_MEMORY_SHARE)
         cluster.create()
         # All machines share the host's TCP memory. After drops for lack of it, a host's default of BBR can pace a
         # download at a few kbit/s. Debian's default is loss-based, and Reno is the one that every namespace may use.
@@ -71,6 +81,7 @@ class Rollout:
     errors: dict = dataclasses.field(default_factory=dict)
     node_peak_mib: int = 0
     socket_peak_mib: int = 0
+    tcp_refusals: int = 0
     download_mib: float = 0
     failed_probes: int = 0
     health_codes: set = dataclasses.field(default_factory=set)
@@ -88,6 +99,7 @@ def watch(cluster, client_count, download):
     """`download` runs the clients, and returns the errors of their attempts."""
     before, started, result = cluster.on_all(server_mib), time.monotonic(), Rollout()
     failed_before, codes_before = count_failed_probes(cluster), set().union(*cluster.on_all(read_health_codes))
+    refusals_before = sum(cluster.on_all(count_tcp_refusals))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         clients = pool.submit(download)
         while concurrent.futures.wait([clients], timeout=2).not_done:
@@ -98,6 +110,7 @@ def watch(cluster, client_count, download):
             result.download_mib = round(max(result.download_mib, growth / client_count / LAYER_COUNT), 1)
             result.health_codes.update(*cluster.on_all(read_health_codes))
     result.seconds, result.errors = round(time.monotonic() - started), clients.result()
+    result.tcp_refusals = sum(cluster.on_all(count_tcp_refusals)) - refusals_before
     result.failed_probes = count_failed_probes(cluster) - failed_before
     assert list(map(set, cluster.on_all(server_mib))) == list(map(set, before)), f"a server has restarted: {result}"
     assert not any(cluster.on_all(count_memory_kills)), f"a process was killed: {result}"
@@ -209,12 +222,23 @@ def push_as_containerd(cluster, repository, client_count):
     options = {"layers": LAYER_COUNT, "bytes": PUSHED_LAYER_BYTES, "attempts": 1}
     result = Containerd(cluster).push_at_once(repository, client_count, **options)
     assert 0 < result["finished"] <= len(cluster.client.tags(repository)), result
+    assert not any("502 Bad Gateway" in error for error in result["errors"]), result
     return result["errors"]
+
+
+def time_small_pushes(cluster):
+    """containerd declares the length of a layer, and docker does not. Neither may need a second attempt."""
+    repository, started = f"small/{time.time_ns()}", time.monotonic()
+    result = Containerd(cluster).push_at_once(repository, 1, layers=LAYER_COUNT, bytes=SMALL_LAYER_BYTES)
+    assert result["finished"] == 1, result
+    between = time.monotonic()
+    assert not DockerBurst(cluster.client, repository, 1, LAYER_COUNT, SMALL_LAYER_BYTES).run()
+    return round(between - started), round(time.monotonic() - between)
 
 
 def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
     """Rollouts follow each other until the pushes have finished. A pull has only one attempt."""
-    repository, rollouts = f"ci/{time.time_ns()}", []
+    repository, rollouts, small_push_seconds = f"ci/{time.time_ns()}", [], []
     Containerd(cluster).push(PULLED_IMAGE, layers=LAYER_COUNT, bytes=PULLED_LAYER_BYTES)
 
     def transfer():
@@ -222,11 +246,43 @@ def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
             pushes = pool.submit(push, cluster, repository, client_count)
             while not pushes.done():
                 rollouts.append(Containerd(cluster).pull(PULLED_IMAGE, PULLER_COUNT, stall=f"{STALL_S}s"))
+                small_push_seconds.append(time_small_pushes(cluster))
         return pushes.result()
 
     result = watch(cluster, client_count, transfer)
     cluster.client.pull(repository, min(cluster.client.tags(repository)))
-    return f"{len(rollouts) * PULLER_COUNT} pulls beside {result}"
+    return f"{len(rollouts) * PULLER_COUNT} pulls, and small pushes of {small_push_seconds} s, beside {result}"
+
+
+class OnePlatformUpstream(upstream.Upstream):
+    def _publish(self, tag):
+        index = {"schemaVersion": 2, "mediaType": upstream.INDEX, "manifests": [self._add_image(tag, "amd64")]}
+        return self._add(upstream.INDEX, index)["digest"]
+
+
+def pull_uncached_layers(cluster, client_count):
+    """The clients are patient, because a cache answers only after it has stored a layer."""
+    client, tags = cluster.client.using(timeout_s=3 * PROGRESS_TIMEOUT_S), [f"v{n}" for n in range(client_count)]
+    listen = functools.partial(in_namespace, cluster.lan.name, socket.create_server)
+
+    def get(path, headers):
+        with contextlib.closing(client.connect(f"{VIP}:{CACHE_PORT}")) as connection:
+            connection.request("GET", path, headers=headers)
+            return connection.getresponse().read()
+
+    def download():
+        with concurrent.futures.ThreadPoolExecutor(client_count) as pool:
+            list(pool.map(functools.partial(origin.pull, get), tags))
+        return {}
+
+    with OnePlatformUpstream(listen, (CLIENT_ADDRESS, UPSTREAM_PORT), CACHED_LAYER_BYTES).start() as origin:
+        for tag in tags:
+            origin.publish(tag)
+        url = f"http://{CLIENT_ADDRESS}:{UPSTREAM_PORT}"
+        cluster.members[0].shell(f"reghactl cache add hub {url} --port {CACHE_PORT} --size 4G")
+        cluster.wait_healthy()
+        with cluster.one_serving_node():
+            return watch(cluster, client_count, download)
 
 
 class TestOneGib:
@@ -275,9 +331,16 @@ class TestTwoGib:
         return str(result)
 
 
+class TestCache:
+    MEMORY_MIB = 2048
+
+    def test_hundred_clients_pull_different_uncached_layers_from_one_node(self, cluster):
+        return str(pull_uncached_layers(cluster, 100))
+
+
 @pytest.mark.parametrize("push", [push_as_docker, push_as_containerd], ids=["docker", "containerd"])
 class TestPushes:
-    MEMORY_MIB = 2048
+    MEMORY_MIB, LIMITS_TCP_MEMORY = 2048, True
 
     def test_three_nodes(self, cluster, push):
         return push_beside_pulls(cluster, push)

@@ -7,11 +7,13 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash"
 	"io"
 	"sync"
 
+	"github.com/containerd/containerd/v2/core/content"
 	"github.com/containerd/containerd/v2/core/remotes"
 	"github.com/containerd/errdefs"
 	"github.com/opencontainers/go-digest"
@@ -34,6 +36,15 @@ func pushBlob(ctx context.Context, pusher remotes.Pusher, blob oci.Descriptor, p
 		return err
 	}
 	defer writer.Close()
+	for {
+		// containerd's client has begun the request again, such as after status 503. content.Copy then starts over too.
+		if err := writeBlob(ctx, writer, blob, parts); !errors.Is(err, content.ErrReset) {
+			return err
+		}
+	}
+}
+
+func writeBlob(ctx context.Context, writer content.Writer, blob oci.Descriptor, parts [][]byte) error {
 	for _, part := range parts {
 		if _, err := writer.Write(part); err != nil {
 			return err
