@@ -131,6 +131,9 @@ int probe_check_run(const struct probe_check_params *params, struct probe_check_
 enum probe_check_step probe_check_result_find_pull_step(const struct probe_check_result *result);
 enum probe_check_step probe_check_result_find_push_step(const struct probe_check_result *result);
 
+/* Whether the name leads to another host, so that the check has continued at a VIP. */
+bool probe_check_result_has_other_host(const struct probe_check_result *result);
+
 struct probe_check_summary {
     enum probe_check_state pulls, pushes;
     /* Such as "Pulls work at URL; pushes fail (upload: CAUSE)". */

@@ -44,6 +44,11 @@ enum probe_check_step probe_check_result_find_push_step(const struct probe_check
     return pull;
 }
 
+bool probe_check_result_has_other_host(const struct probe_check_result *result)
+{
+    return result->steps[PROBE_CHECK_NAME].cause == PROBE_CHECK_CAUSE_OTHER_SERVER;
+}
+
 static void append_cause(struct strbuf *text, const struct probe_check_result *result,
                          enum probe_check_step step)
 {

@@ -180,6 +180,8 @@ static bool is_refusal(const struct probe_transaction *t,
     case 404: /* These codes show that the registry has lost content. */
         return !probe_reply_get_registry_error(reply, code) ||
                !(string_has_prefix(code, "BLOB_") || string_has_prefix(code, "MANIFEST_"));
+    case 400: /* A token server's invalid_grant (RFC 6749 section 5.2). */
+        return t->phase == PROBE_PHASE_LOGIN && !probe_request_is_own_issuer(&t->challenge);
     case 403:
     case 405:
     case 406:
@@ -192,10 +194,20 @@ static bool is_refusal(const struct probe_transaction *t,
     }
 }
 
+/* The name's host may be a load balancer, and the only machine that the VIP admits. */
+static bool is_refused_at_vip(const struct probe_transaction *t,
+                              const struct probe_transaction_response *response)
+{
+    const int status = get_status(response);
+
+    return t->options.excuses_refusals && get_step(t) == PROBE_CHECK_CHALLENGE &&
+           probe_check_result_has_other_host(&t->result) && status < 500 && status != 200;
+}
+
 static enum probe_check_cause classify(const struct probe_transaction *t,
                                        const struct probe_transaction_response *response)
 {
-    if (may_excuse_refusal(t) && is_refusal(t, response))
+    if ((may_excuse_refusal(t) && is_refusal(t, response)) || is_refused_at_vip(t, response))
         return PROBE_CHECK_CAUSE_REFUSED;
     return response->transfer == PROBE_TRANSFER_DONE ? classify_status(t, response->reply)
                                                      : classify_transfer(t, response);
@@ -640,16 +652,18 @@ static void request_challenge(struct probe_transaction *t)
 
 /*
  * Directs all further requests to a VIP, because the next lookup may have another result. Returns
- * true if another host has responded, and the check begins again. A server error is not repeated
- * there: it affects all clients of the name.
+ * true if another host has responded as a registry does, and the check begins again. Any other
+ * response ends the check, because it affects all clients of the name.
  */
 static bool restart_at_vip(struct probe_transaction *t,
                            const struct probe_transaction_response *response)
 {
     const struct address *vip = address_find(t->vips.items, t->vips.count, &response->server);
     const int status = get_status(response);
+    const bool may_be_registry = status == 401 || (status == 301 && t->options.reuses_challenge) ||
+                                 (status == 200 && !is_web_page(response->reply));
 
-    if (t->vips.count == 0 || t->has_address || status == 0 || status >= 500)
+    if (t->vips.count == 0 || t->has_address || !may_be_registry)
         return false;
     t->vip = vip ? *vip : t->vips.items[0];
     t->has_address = true;
@@ -660,8 +674,8 @@ static bool restart_at_vip(struct probe_transaction *t,
     for (enum probe_check_step step = PROBE_CHECK_CONNECTION; step <= PROBE_CHECK_TLS; step++)
         skip(t, step, PROBE_CHECK_CAUSE_NONE, "not reached");
     t->trust = PROBE_TRUST_NONE;
-    t->options.accepts_any_name =
-        true; /* The other host may be a proxy that ends the clients' TLS. */
+    /* The other host may be a proxy that ends the clients' TLS. */
+    t->options.accepts_any_name = true;
     request_challenge(t);
     return true;
 }

@@ -5,8 +5,8 @@
  * Pure: no I/O, clock or global state. It sees no secret, but decides which one a request carries.
  * The first request is anonymous and accepts any certificate, because a registry logs each aborted
  * handshake. Secrets follow only if the server has the registry's key or a trusted CA, and never go
- * to another origin that a Location names. With VIPs, only that first request uses DNS. Source: the
- * OCI distribution specification.
+ * to another origin that a Location names. With VIPs, only the anonymous requests for the challenge
+ * use DNS. Source: the OCI distribution specification.
  */
 #ifndef PROBES_CHECK_TRANSACTION_H
 #define PROBES_CHECK_TRANSACTION_H

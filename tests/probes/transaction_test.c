@@ -31,6 +31,7 @@
 #define CODE(code) "|{\"errors\":[{\"code\":\"" code "\"}]}"
 #define TO_S3      LOGIN "200|image\n307|Location: https://s3/b\n"
 #define AT_VIPS    PUSHER, .vips = {{{AF_INET, 32, {10, 0, 0, 1}}, {AF_INET, 32, {10, 0, 0, 2}}}, 2}
+#define OWN_AT_VIPS AT_VIPS, .options.excuses_refusals = true
 #define PROXIED    PUSHER, .own_challenge = "own"
 #define AFTER_401  "\n200|token\n200|image\n200\n" AT("") AT("") "204"
 #define UPLOADED   PULL AT("") AT("") "204\n"
@@ -149,7 +150,14 @@ static const struct row {
     {{AT_VIPS}, BEARER "|key|vip2" AFTER_401, "++++++++", "/v2/ - -\n10.0.0.2: GET https://r/token"},
     {{AT_VIPS}, BASIC "|key\n" BEARER "|key|vip" AFTER_401, "?+++++++", "/v2/ - -\n10.0.0.1: GET https://r/v2/ - -\n"},
     {{AT_VIPS}, "200|key\n401|key|vip", "?++!????", "challenge: HTTP 401"},
-    {{AT_VIPS}, "403|key\n" BEARER "|key|vip" AFTER_401, "?+++++++", "(name: leads to another host"},
+    {{AT_VIPS}, "401|key\n" BEARER "|key|vip" AFTER_401, "?+++++++", "(name: leads to another host"},
+    {{AT_VIPS}, "404|key", "+++!????", "challenge: HTTP 404"},
+    {{AT_VIPS}, "200|key" HTML "|<html>", "+++!????", "unusable response"},
+    {{OWN_AT_VIPS}, BEARER "|key\n403|key|vip", "?++?????", "are not verified"},
+    {{OWN_AT_VIPS}, BEARER "|key\ntimeout|connecting", "????????", "are not verified"},
+    {{OWN_AT_VIPS}, BEARER "|key\n502|key|vip", "?++!????", "challenge: HTTP 502"},
+    {{OWN_AT_VIPS}, "403|key|vip", "+++!????", "challenge: HTTP 403"},
+    {{OWN}, BEARER "|key\n400|{\"error\":\"invalid_grant\"}", "++++????", "are not verified"},
     {{AT_VIPS}, BASIC "\ntls\n" BASIC "\n" BEARER "|key|vip" AFTER_401, "?+++++++", "key password"},
     {{AT_VIPS}, BASIC "|vip\n" BASIC "\nrefused", "?!??????", "ca -\n10.0.0.1: GET https://r/v2/ - -\n"},
     {{AT_VIPS}, "no-route", "+!??????", "fail"},

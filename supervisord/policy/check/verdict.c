@@ -117,6 +117,8 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
     record_successes(&verdict->history, run->access_hash, result);
     verdict->pull.step = probe_check_result_find_pull_step(result);
     verdict->pull.result = result->steps[verdict->pull.step];
+    verdict->has_logged_in_at_vip = probe_check_result_has_other_host(result) &&
+                                    result->steps[PROBE_CHECK_LOGIN].state == PROBE_CHECK_WORKS;
     evaluate(&verdict->pull, &verdict->history, run, now);
     if (!run->has_upload ||
         (upload->state == PROBE_CHECK_NOT_VERIFIED && upload->cause == PROBE_CHECK_CAUSE_NONE))
@@ -128,12 +130,15 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
 
 const struct check_verdict_path *check_verdict_get_push(const struct check_verdict *verdict)
 {
+    /* At a VIP that the name does not lead to, an upload can fail, but proves nothing. */
+    if (verdict->has_logged_in_at_vip && verdict->upload.state >= CHECK_VERDICT_SUSPECT)
+        return &verdict->upload;
     return verdict->pull.step <= PROBE_CHECK_LOGIN ? &verdict->pull : &verdict->upload;
 }
 
 bool check_verdict_can_upload(const struct check_verdict *verdict)
 {
-    return verdict->pull.step > PROBE_CHECK_LOGIN &&
+    return (verdict->pull.step > PROBE_CHECK_LOGIN || verdict->has_logged_in_at_vip) &&
            verdict->pull.result.state != PROBE_CHECK_FAILS;
 }
 

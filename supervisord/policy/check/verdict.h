@@ -39,6 +39,7 @@ struct check_verdict_path {
 struct check_verdict {
     struct check_verdict_history history;
     struct check_verdict_path pull, upload;
+    bool has_logged_in_at_vip; /* Although the name leads to another host. */
 };
 
 /* The circumstances of one run. */

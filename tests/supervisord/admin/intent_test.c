@@ -66,6 +66,8 @@ static void settings_that_hide_images_or_close_ports_affect_access(void **state)
     assert_true(admin_rule_affects_access("config.yml.http.debug.addr"));
     assert_true(admin_rule_affects_access("config.yml.catalog.maxentries"));
     assert_true(admin_rule_affects_access("config.yml.storage.s3.rootdirectory"));
+    assert_true(admin_rule_affects_access("config.yml.storage.s3.objectacl"));
+    assert_true(admin_rule_affects_access("config.yml.storage.azure.container"));
     assert_true(admin_rule_affects_access("registries[hub].name"));
     assert_true(admin_rule_affects_access("metrics.port"));
     assert_false(admin_rule_affects_access("config.yml.http.headers.Content-Encoding"));

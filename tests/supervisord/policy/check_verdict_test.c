@@ -128,6 +128,23 @@ static void idle_cluster_repeats_no_upload(void **state)
     assert_true(check_verdict_is_upload_due(&verdict, false, at(311)));
 }
 
+static void upload_at_the_vip_can_fail_but_not_verify(void **state)
+{
+    const struct probe_check_step_result other_host = {.cause = PROBE_CHECK_CAUSE_OTHER_SERVER};
+    struct probe_check_result good = make_result(works);
+    struct probe_check_result bad = make_result((struct outcome)FAILS(UPLOAD, BAD_RESPONSE));
+    struct check_verdict verdict = {.history.url_hash = 0};
+
+    (void)state;
+    good.steps[PROBE_CHECK_NAME] = bad.steps[PROBE_CHECK_NAME] = other_host;
+    check_verdict_record(&verdict, &same, &good, at(0));
+    assert_int_equal(check_verdict_get_push(&verdict)->state, CHECK_VERDICT_NOT_VERIFIED);
+    assert_true(check_verdict_is_upload_due(&verdict, true, at(300)));
+    for (int second = 300; second < 320; second += 3)
+        check_verdict_record(&verdict, &same, &bad, at(second));
+    assert_int_equal(check_verdict_get_push(&verdict)->state, CHECK_VERDICT_FAILS);
+}
+
 static void refused_password_is_not_repeated_early(void **state)
 {
     struct check_verdict verdict = {.history.url_hash = 0};
@@ -229,6 +246,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_unexplained_loss_of_a_step_fails_after_a_restart),
         cmocka_unit_test(idle_cluster_repeats_no_upload),
+        cmocka_unit_test(upload_at_the_vip_can_fail_but_not_verify),
         cmocka_unit_test(refused_password_is_not_repeated_early),
         cmocka_unit_test(timeouts_are_confirmed_within_a_minute),
         cmocka_unit_test(only_what_nobody_intends_is_broken),

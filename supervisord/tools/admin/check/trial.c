@@ -55,7 +55,8 @@ void admin_check_trial_begin(struct admin_check_trial *trial)
         take_baseline(trial, baseline);
         /* A node whose DNS does not lead to the registry can still try the later steps. */
         baseline->request.connects_to_vip =
-            baseline->result.steps[PROBE_CHECK_CHALLENGE].state != PROBE_CHECK_WORKS;
+            baseline->result.steps[PROBE_CHECK_CHALLENGE].state != PROBE_CHECK_WORKS ||
+            probe_check_result_has_other_host(&baseline->result);
         if (baseline->request.connects_to_vip)
             take_baseline(trial, baseline);
         /* The change may be the repair of an outage, and must not wait for each cache's timeouts. */

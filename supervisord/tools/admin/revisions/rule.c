@@ -185,5 +185,8 @@ bool admin_rule_affects_access(const char *key)
              "config.yml.http.addr config.yml.http.net config.yml.http.tls config.yml.http.debug "
              "config.yml.http.headers.access-control-* config.yml.storage.delete "
              "config.yml.storage.maintenance.readonly config.yml.storage.filesystem.rootdirectory "
-             "config.yml.storage.s3.bucket config.yml.storage.s3.rootdirectory");
+             "config.yml.storage.s3.bucket config.yml.storage.s3.rootdirectory "
+             "config.yml.storage.s3.objectacl config.yml.storage.s3.encrypt "
+             "config.yml.storage.s3.keyid config.yml.storage.s3.regionendpoint "
+             "config.yml.storage.azure config.yml.storage.gcs");
 }
