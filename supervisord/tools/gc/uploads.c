@@ -188,7 +188,8 @@ static int abort_if_abandoned(struct multipart_scan *scan, struct store_multipar
     struct gc_upload *directory = find_directory(gc_run, upload->key);
     int r = store_multipart_list_parts(&scan->client, upload);
 
-    if (r < 0 || upload->is_gone)
+    /* If its creation was cancelled, Garage lists an upload that no other request finds. */
+    if (r < 0 || (upload->is_gone && !gc_run->store->kind->keeps_aborted_uploads))
         return tolerate_failure(scan, r);
     r = relist_directory(gc_run->store, upload);
     /* During one long request the registry writes only parts, and its files grow old. */
@@ -197,6 +198,8 @@ static int abort_if_abandoned(struct multipart_scan *scan, struct store_multipar
     if (r < 0 ||
         !gc_uploads_is_abandoned(gc_run, directory ? directory->written_ns : upload->written_ns))
         return r;
+    if (upload->is_gone)
+        return delete_aborted_row(gc_run, upload->key);
     if (!gc_run->job->dry_run) {
         gc_run->report->may_have_deleted_objects = true;
         r = store_multipart_abort(&scan->client, upload);
