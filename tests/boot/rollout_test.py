@@ -50,6 +50,7 @@ OUTAGE_CODES = {
     "vip-not-served",
 }
 TCP_MEMORY_SHARE = 0.092  # The default of net.ipv4.tcp_mem is 188 MiB on a machine with 2 GiB.
+DEBIAN_TCP_RMEM = "4096 131072 6291456"  # Newer kernels allow 32 MiB.
 SMALL_LAYER_BYTES = 1 << 20
 CACHE_PORT, UPSTREAM_PORT, CACHED_LAYER_BYTES = 5003, 8080, 16 << 20
 ARRIVALS_PER_S, IDLE_S = 30, 30  # containerd keeps an idle connection that long
@@ -67,6 +68,7 @@ def cluster(open_cluster, request):
         # download at a few kbit/s. Debian's default is loss-based, and Reno is the one that every namespace may use.
         for sender in (cluster.lan, *cluster.members):
             run("ip", "netns", "exec", sender.name, "sysctl", "net.ipv4.tcp_congestion_control=reno")
+            run("ip", "netns", "exec", sender.name, "sysctl", f"net.ipv4.tcp_rmem={DEBIAN_TCP_RMEM}")
         push_layers(cluster)
         yield cluster
 
@@ -226,19 +228,18 @@ def push_as_containerd(cluster, repository, client_count):
     return result["errors"]
 
 
-def time_small_pushes(cluster):
-    """containerd declares the length of a layer, and docker does not. Neither may need a second attempt."""
+def time_small_pushes(cluster, errors):
+    """containerd declares the length of a layer, and docker does not. Their failed attempts are added to `errors`."""
     repository, started = f"small/{time.time_ns()}", time.monotonic()
-    result = Containerd(cluster).push_at_once(repository, 1, layers=LAYER_COUNT, bytes=SMALL_LAYER_BYTES)
-    assert result["finished"] == 1, result
+    errors += Containerd(cluster).push_at_once(repository, 1, layers=LAYER_COUNT, bytes=SMALL_LAYER_BYTES)["errors"]
     between = time.monotonic()
-    assert not DockerBurst(cluster.client, repository, 1, LAYER_COUNT, SMALL_LAYER_BYTES).run()
+    errors += DockerBurst(cluster.client, repository, 1, LAYER_COUNT, SMALL_LAYER_BYTES).run()
     return round(between - started), round(time.monotonic() - between)
 
 
 def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
     """Rollouts follow each other until the pushes have finished. A pull has only one attempt."""
-    repository, rollouts, small_push_seconds = f"ci/{time.time_ns()}", [], []
+    repository, rollouts, small_push_seconds, small_push_errors = f"ci/{time.time_ns()}", [], [], []
     Containerd(cluster).push(PULLED_IMAGE, layers=LAYER_COUNT, bytes=PULLED_LAYER_BYTES)
 
     def transfer():
@@ -246,12 +247,14 @@ def push_beside_pulls(cluster, push, client_count=PUSHER_COUNT):
             pushes = pool.submit(push, cluster, repository, client_count)
             while not pushes.done():
                 rollouts.append(Containerd(cluster).pull(PULLED_IMAGE, PULLER_COUNT, stall=f"{STALL_S}s"))
-                small_push_seconds.append(time_small_pushes(cluster))
+                small_push_seconds.append(time_small_pushes(cluster, small_push_errors))
         return pushes.result()
 
     result = watch(cluster, client_count, transfer)
     cluster.client.pull(repository, min(cluster.client.tags(repository)))
-    return f"{len(rollouts) * PULLER_COUNT} pulls, and small pushes of {small_push_seconds} s, beside {result}"
+    figure = f"{len(rollouts) * PULLER_COUNT} pulls, and small pushes of {small_push_seconds} s, beside {result}"
+    assert not small_push_errors, f"{small_push_errors}; {figure}"
+    return figure
 
 
 class OnePlatformUpstream(upstream.Upstream):
