@@ -33,7 +33,7 @@ FLOORS = (("base",), ("policy", "distribution", "issuer"), ("settings",), ("clus
 SETUP = "supervisord/tools/setup"
 STAGES = ("model", "system", "facts", "choices", "adopt", "plan", "actions", "report", "jobs", "adopt/job", "")
 BANNED = re.compile(r"\b(sprintf|strcpy|strncpy|strcat|strtok|gets|atoi|localtime|system|popen|sleep|usleep|signal|alloca)\s*\(")
-FIXED_NAMES = ("main", "socket")  # functions whose names the C library fixes
+FIXED_NAMES = ("main", "socket", "accept4")  # functions whose names the C library fixes
 LIBRARY_TYPE = r"\bMHD_\w+"  # types of the libraries whose callbacks exceed MAX_PARAMETERS
 # Words that have a standard replacement; CONTRIBUTING.md lists those.
 RETIRED = re.compile(r"""(?<![a-z])(
