@@ -147,21 +147,28 @@ func (queue *uploadQueue) mayStart(p *place) bool {
 	return queue.fitsShare(p, amount) && queue.fitsMemory(p, amount)
 }
 
-// More uploads would not make a busy store faster, but delay every request.
-func (queue *uploadQueue) isStoreBusy() bool {
-	running, storingCount := queue.running[largeLane], 0
-	for _, p := range running {
+func countStoring(places []*place) (count int) {
+	for _, p := range places {
 		if !p.progress.isWaiting() {
-			storingCount++
+			count++
 		}
 	}
-	return storingCount >= queue.storingMax && time.Since(running[len(running)-1].startedAt) < busyStoreInterval
+	return count
 }
 
-// The first upload of a fast client fits even if its reservation exceeds the share.
+// More uploads would not make a busy store faster, but delay every request.
+func (queue *uploadQueue) isStoreBusy() bool {
+	running := queue.running[largeLane]
+	return countStoring(running) >= queue.storingMax && time.Since(running[len(running)-1].startedAt) < busyStoreInterval
+}
+
+// Slow clients do not count while they leave the store idle. On saturated CPUs, every client can seem slow.
 func (queue *uploadQueue) fitsShare(p *place, amount memory) bool {
-	fast := slices.DeleteFunc(slices.Clone(queue.running[p.lane]), func(other *place) bool { return other.progress.isSlow() })
-	return len(fast) == 0 || sumBytes(fast)+p.bytes <= amount.total/100*lanePercent[p.lane]
+	counted := queue.running[p.lane]
+	if 4*countStoring(counted) < len(counted) {
+		counted = slices.DeleteFunc(slices.Clone(counted), func(other *place) bool { return other.progress.isSlow() })
+	}
+	return len(counted) == 0 || sumBytes(counted)+p.bytes <= amount.total/100*lanePercent[p.lane]
 }
 
 // The available memory accounts for downloads and other registries. The running uploads may not show in it yet.

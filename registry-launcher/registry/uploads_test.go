@@ -311,7 +311,7 @@ func TestStalledUploadsStayWhileThereIsMemory(t *testing.T) {
 		bed.queue.storingMax = 6
 		stalled, busy := bed.begin(8, "/", unknownLength), bed.begin(10, "/slow-store", unknownLength)
 		time.Sleep(time.Minute)
-		bed.expectStarted(9, busy...)
+		bed.expectStarted(8, busy...) // While the store has work, slow clients count towards the share.
 		bed.expectSuspended(0, stalled...)
 	})
 }
