@@ -112,8 +112,10 @@ static void handle_router_status(struct core *core, const struct vrrp_status *st
      * whether it resumes as Active.
      */
     router->is_initial_state_known |= status->state != VRRP_INITIALIZE;
-    if (!address_is_same(&router->status.active_address, &status->active_address))
+    if (!address_is_same(&router->status.active_address, &status->active_address)) {
+        router->active_changed_at = now;
         run_vip_probes_now(core, router, now);
+    }
     router->status = *status;
     router->has_vrrp_status = true;
     core->needs_reconcile = true;

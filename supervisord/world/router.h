@@ -116,6 +116,7 @@ struct world_router {
     bool is_initial_state_known;
     /* When the router left the Active state; 0 if it is Active or never was. */
     struct monotime left_active_at;
+    struct monotime active_changed_at; /* When the Active node last changed; 0 means never. */
     /* Time of the newest state transition that is included in `transition_counts`. */
     int64_t last_transition_ns;
     /*

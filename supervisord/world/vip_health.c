@@ -10,6 +10,8 @@
 #define NODE_NAMES_BYTES 128
 /* Spans two probes of the VIP, which need that long to notice the end of the load. */
 #define TRANSFER_EVIDENCE_NS (10 * NS_PER_S)
+/* By then, each node has probed the VIP of a new Active node twice, and has sent the result. */
+#define FAILOVER_GRACE_NS (7 * NS_PER_S)
 
 static bool is_transferring_layers(const struct world *world, const struct world_registry *registry,
                                    struct monotime now)
@@ -53,6 +55,16 @@ static bool is_failure_caused_by_load(const struct world *world,
             world_vip_health_is_registry_busy(world, registry, now));
 }
 
+/* The probe may have reached the former Active node, or a registry that was still starting. */
+static bool is_failure_caused_by_failover(const struct world_router *router,
+                                          const struct peer_status_probe *result,
+                                          struct monotime now)
+{
+    return router && router->active_changed_at.ns != 0 &&
+           monotime_since(router->active_changed_at, now) < FAILOVER_GRACE_NS &&
+           result->failure_streak_age_ns < 2 * FAILOVER_GRACE_NS;
+}
+
 enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 const struct world_registry *registry,
                                                 struct monotime now,
@@ -70,7 +82,8 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                 : NULL;
 
         if (result && result->health == PROBE_HEALTH_DOWN &&
-            is_failure_caused_by_load(world, registry, result, now))
+            (is_failure_caused_by_load(world, registry, result, now) ||
+             is_failure_caused_by_failover(registry->tracked_router, result, now)))
             continue;
         reachable_count += result && result->health == PROBE_HEALTH_UP;
         pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;

@@ -477,6 +477,24 @@ static void test_transfers_show_that_a_registry_is_only_busy(void **state)
     expect_issue(2, "[vip-not-served]");
 }
 
+static void test_probe_during_a_failover_shows_no_outage(void **state)
+{
+    struct peer_status_probe *probe = &fixture.peers[0].status.probes[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
+    struct world_router *router = fixture.registries[0].tracked_router;
+    router->active_changed_at = fixture.now;
+    probe->failure_streak_age_ns = 3 * NS_PER_S;
+    expect_issue(0, NULL);
+    probe->failure_streak_age_ns = NS_PER_MINUTE;
+    expect_issue(2, "[vip-not-served]");
+    probe->failure_streak_age_ns = 8 * NS_PER_S;
+    router->active_changed_at.ns -= 8 * NS_PER_S;
+    expect_issue(2, "[vip-not-served]");
+}
+
 /* Only Backup nodes can check whether the virtual address answers. */
 static void test_reports_vip_that_peers_cannot_reach(void **state)
 {
@@ -986,6 +1004,7 @@ int main(void)
         cmocka_unit_test(test_slow_token_server_is_no_missing_login),
         cmocka_unit_test(test_slow_registry_is_not_down),
         cmocka_unit_test(test_second_timeout_of_a_slow_registry_is_no_read_failure),
+        cmocka_unit_test(test_probe_during_a_failover_shows_no_outage),
         cmocka_unit_test(test_transfers_show_that_a_registry_is_only_busy),
         cmocka_unit_test(test_down_if_storage_reads_fail),
         cmocka_unit_test(test_degraded_if_storage_is_full),
