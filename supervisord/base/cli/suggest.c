@@ -68,6 +68,15 @@ static size_t measure_distance(const char *line, const char *name)
     return edit_distance_compute(words, name);
 }
 
+/* A correct first word, such as "show", must not excuse an unrelated second one. */
+static bool is_close_command(size_t distance, const char *line, const char *name)
+{
+    const char *space = strchr(name, ' ');
+    const bool has_first_word = space && strncmp(line, name, (size_t)(space - name) + 1) == 0;
+
+    return is_close(distance, name) && (!has_first_word || distance * 2 <= strlen(space));
+}
+
 /* Whether `line` has a word after the name of `command` that is neither an option nor its argument. */
 static bool has_surplus_word(const char *line, const struct cli_command *command)
 {
@@ -99,7 +108,7 @@ const struct cli_command *cli_suggest_command(const char *line)
     CLI_TABLE_FOR_EACH (command, CLI_PROGRAMS_OF_REGHACTL) {
         const size_t distance = measure_distance(line, command->name);
 
-        if (distance < best_distance && is_close(distance, command->name)) {
+        if (distance < best_distance && is_close_command(distance, line, command->name)) {
             best_distance = distance;
             best_match = command;
         }

@@ -300,6 +300,10 @@ static void test_suggests_commands_of_all_programs(void **state)
            "unknown command \"health\"; the closest match is: show health\n");
     expect("set server registry/n2 state maint", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"set server registry/n2 state maint\"; the closest match is: maint\n");
+    expect("show stat", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"show stat\"; see reghactl help\n");
+    expect("show rotuer", WORLD_COMMAND_USAGE_ERROR,
+           "unknown command \"show rotuer\"; the closest match is: show routers\n");
     expect("shwo gc", WORLD_COMMAND_USAGE_ERROR,
            "unknown command \"shwo gc\"; the closest match is: show gc\n");
     expect("relaod now", WORLD_COMMAND_USAGE_ERROR,
