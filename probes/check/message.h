@@ -10,6 +10,7 @@
 
 #include "base/loop.h"
 #include "base/net/address.h"
+#include "base/net/issuer_names.h"
 #include "probes/params.h"
 
 #define PROBE_CHECK_REPOSITORY "regha/any" /* Has setup's empty image, and gets the upload. */
@@ -105,6 +106,7 @@ struct probe_check_params {
     struct probe_check_vips vips; /* If the name leads elsewhere, the check uses the first one. */
     const char *own_header;       /* The name of a header that no other registry sends. */
     const char *own_challenge;    /* A value in the registry's challenge. */
+    char own_key_id[ISSUER_KEY_ID_BYTES]; /* With roles, all clusters have the same challenge. */
     struct probe_check_options options;
 };
 

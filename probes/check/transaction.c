@@ -252,7 +252,7 @@ static bool uses_tls(const struct probe_transaction *t)
 
 static bool may_send_secrets(const struct probe_transaction *t)
 {
-    if (t->stays_anonymous)
+    if (t->stays_anonymous || t->awaited_key_id[0] != '\0')
         return false;
     return uses_tls(t) ? t->trust != PROBE_TRUST_NONE : t->options.allows_plain_login;
 }
@@ -618,6 +618,19 @@ static void begin_login(struct probe_transaction *t)
     t->phase = PROBE_PHASE_DONE;
 }
 
+/* Repeats an anonymous login with the password, if this cluster's token server has responded. */
+static void identify_token_server(struct probe_transaction *t, const struct probe_reply *reply)
+{
+    if (strcmp(reply->issuer_key_id, t->awaited_key_id) == 0) {
+        t->awaited_key_id[0] = '\0';
+        begin_login(t);
+        return;
+    }
+    skip(t, PROBE_CHECK_LOGIN, PROBE_CHECK_CAUSE_INCONCLUSIVE,
+         "the proxy leads to the token server of another cluster or an older release");
+    t->phase = PROBE_PHASE_DONE;
+}
+
 static void handle_login(struct probe_transaction *t,
                          const struct probe_transaction_response *response)
 {
@@ -629,6 +642,8 @@ static void handle_login(struct probe_transaction *t,
         return;
     if (response->certificate.verdict >= CERTIFICATE_EXPIRED) {
         reject_certificate(t, PROBE_CHECK_LOGIN, &response->certificate);
+    } else if (t->awaited_key_id[0] != '\0' && (is_accepted || get_status(response) == 401)) {
+        identify_token_server(t, response->reply);
     } else if (is_anonymous && (get_status(response) == 401 || (is_accepted && t->has_password))) {
         /* An anonymous token is no secret, but it must not pass for the withheld login. */
         skip_login(t);
@@ -862,6 +877,7 @@ static const char *set_target(struct probe_transaction *t, const struct probe_ch
     if (params->own_challenge)
         strbuf_format_message(t->own_challenge, sizeof(t->own_challenge), "\"%s\"",
                               params->own_challenge);
+    memcpy(t->awaited_key_id, params->own_key_id, sizeof(t->awaited_key_id));
     if (params->image && !probe_request_is_valid_image(params->image))
         return "the image must have the form REPOSITORY:TAG or REPOSITORY@DIGEST, without a host";
     return params->skip_reason ? NULL : probe_request_validate_url(target);

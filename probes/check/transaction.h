@@ -78,7 +78,8 @@ struct probe_transaction {
     bool stays_anonymous;
     bool has_password, has_upload_token, has_address, limits_token_server;
     struct probe_check_vips vips;
-    char own_challenge[PROBE_URL_BYTES]; /* In quotes, or "". */
+    char own_challenge[PROBE_URL_BYTES];      /* In quotes, or "". */
+    char awaited_key_id[ISSUER_KEY_ID_BYTES]; /* "" once the token server has sent it. */
     char token_server[4 * PROBE_URL_BYTES];
     enum probe_transaction_trust trust;
     struct probe_auth_challenge challenge;

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/macro.h"
+#include "base/net/issuer_names.h"
 #include "base/text/ascii.h"
 
 /* A substring of the response; not NUL-terminated. */
@@ -195,6 +196,7 @@ static void store_header(struct probe_reply *reply, struct slice line, struct sl
         {"x-minio-server-status:", HEADER_KIND_STRING, REPLY_OFFSET(minio_server_status), ""},
         {"x-minio-error-code:", HEADER_KIND_STRING, REPLY_OFFSET(minio_error_code), ""},
         {"server:", HEADER_KIND_STRING, REPLY_OFFSET(server_header), ""},
+        {ISSUER_KEY_ID_HEADER ":", HEADER_KIND_STRING, REPLY_OFFSET(issuer_key_id), ""},
         {"www-authenticate:", HEADER_KIND_WWW_AUTH, REPLY_OFFSET(www_authenticate), ""},
         {"x-amz-version-id:", HEADER_KIND_VERSION_ID, REPLY_OFFSET(version_id), ""},
     };

@@ -34,6 +34,7 @@ struct probe_reply {
     /* The X-Minio-Server-Status header. */
     char minio_server_status[PROBE_REPLY_HEADER_VALUE_BYTES];
     char server_header[PROBE_REPLY_HEADER_VALUE_BYTES]; /* The Server header. */
+    char issuer_key_id[PROBE_REPLY_HEADER_VALUE_BYTES];
     /* X-Minio-Error-Code, sent in responses to HEAD. */
     char minio_error_code[PROBE_REPLY_HEADER_VALUE_BYTES];
     /*

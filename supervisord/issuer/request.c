@@ -52,6 +52,7 @@ static enum MHD_Result respond(const struct request *request, unsigned status, c
     snprintf(seconds, sizeof(seconds), "%d", ISSUER_LOGIN_RETRY_AFTER_S);
     (void)MHD_add_response_header(response, "Content-Type", "application/json");
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    (void)MHD_add_response_header(response, ISSUER_KEY_ID_HEADER, request->context->signer.key_id);
     /* A client needs few tokens, and an idle connection would fail it after a failover. */
     (void)MHD_add_response_header(response, "Connection", "close");
     if (status == MHD_HTTP_UNAUTHORIZED)

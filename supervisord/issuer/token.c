@@ -13,7 +13,7 @@
 #include <sodium.h>
 
 #include "base/cleanup.h"
-#include "base/net/issuer_names.h"
+#include "base/digest.h"
 
 #define COORDINATE_BYTES 32 /* Of the curve P-256. */
 #define BACKDATE_S       3600 /* The registry that checks a token may run on a node with another clock. */
@@ -71,6 +71,9 @@ int issuer_token_load_signer(const char *pem, struct issuer_signer *ret_signer, 
         return err_set(err, ENOKEY,
                        "auth.token.signingkey must hold a P-256 key and its "
                        "certificate; run reghactl user rotate-key");
+    char digest[DIGEST_TEXT_BYTES];
+    digest_compute(ret_signer->header, strlen(ret_signer->header), digest);
+    memcpy(ret_signer->key_id, digest, ISSUER_KEY_ID_BYTES - 1);
     return 0;
 }
 
@@ -78,6 +81,15 @@ void issuer_token_free_signer(struct issuer_signer *signer)
 {
     EVP_PKEY_free(signer->key);
     free(signer->header);
+}
+
+void issuer_token_read_key_id(const char *pem, char ret_key_id[ISSUER_KEY_ID_BYTES])
+{
+    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {.key = NULL};
+    struct err ignored_err;
+
+    (void)issuer_token_load_signer(pem, &signer, &ignored_err);
+    memcpy(ret_key_id, signer.key_id, ISSUER_KEY_ID_BYTES);
 }
 
 static void add_string(struct json_object *object, const char *name, const char *value)

@@ -11,16 +11,21 @@
 #include <openssl/evp.h>
 
 #include "base/err.h"
+#include "base/net/issuer_names.h"
 #include "supervisord/issuer/scope.h"
 
 struct issuer_signer {
     EVP_PKEY *key;
     char *header; /* In base64url. */
+    char key_id[ISSUER_KEY_ID_BYTES];
 };
 
 /* Loads the first key and the first certificate of `pem`. Free the signer even after an error. */
 int issuer_token_load_signer(const char *pem, struct issuer_signer *ret_signer, struct err *err);
 void issuer_token_free_signer(struct issuer_signer *signer);
+
+/* The result is "" if `pem` is unusable. */
+void issuer_token_read_key_id(const char *pem, char ret_key_id[ISSUER_KEY_ID_BYTES]);
 
 /* Returns an allocated token that grants `scopes`, or NULL. */
 char *issuer_token_sign(const struct issuer_signer *signer, const char *user,

@@ -10,7 +10,8 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 
-#define REQUESTS_MAX 64
+#define REQUESTS_MAX  64
+#define VARIANT_COUNT 3
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -23,19 +24,34 @@ static void check_request(const struct probe_transaction *transaction)
         return;
     assert(request->trust != PROBE_TRUST_NONE && string_has_prefix(request->url, "https://"));
     assert(transaction->result.steps[PROBE_CHECK_TLS].state == PROBE_CHECK_WORKS);
-    assert(!url.has_user);
+    assert(!url.has_user && transaction->awaited_key_id[0] == '\0');
+    assert(transaction->vips.count == 0 || transaction->vip.family != 0);
     if (transaction->phase != PROBE_PHASE_LOGIN)
         assert(url.host.length == 1 && url.host.start[0] == 'r');
 }
 
-static void run(struct probe_transaction *transaction, char **script)
+static struct probe_check_params make_params(size_t variant)
 {
-    const struct probe_check_params params = {.url = "https://r",
-                                              .image = "a:1",
-                                              .user = "u",
-                                              .upload_token = "t",
-                                              .options.tests_proxy_rules = true,
-                                              .options.reuses_challenge = true};
+    struct probe_check_params params = {.url = "https://r",
+                                        .image = "a:1",
+                                        .user = "u",
+                                        .upload_token = "t",
+                                        .options.excuses_refusals = variant > 0,
+                                        .options.tests_proxy_rules = true,
+                                        .options.reuses_challenge = true};
+
+    if (variant == 1)
+        params.vips = (struct probe_check_vips){{{AF_INET, 32, {10, 0, 0, 1}}}, 1};
+    if (variant == 2) {
+        params.own_challenge = "https://r/token";
+        strcpy(params.own_key_id, "a");
+    }
+    return params;
+}
+
+static void run(struct probe_transaction *transaction, size_t variant, char **script)
+{
+    const struct probe_check_params params = make_params(variant);
 
     if (probe_transaction_begin(transaction, &params))
         abort();
@@ -59,7 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     assert(text != NULL);
     memcpy(text, bytes, size);
     for (int i = 0; i < 3 && script; i++)
-        run(&transaction, &script);
+        run(&transaction, size % VARIANT_COUNT, &script);
     free(text);
     return 0;
 }

@@ -33,6 +33,8 @@
 #define AT_VIPS    PUSHER, .vips = {{{AF_INET, 32, {10, 0, 0, 1}}, {AF_INET, 32, {10, 0, 0, 2}}}, 2}
 #define OWN_AT_VIPS AT_VIPS, .options.excuses_refusals = true
 #define PROXIED    PUSHER, .own_challenge = "own"
+#define WITH_ROLES PROXIED, .own_key_id = "a1"
+#define OWN_BEARER BEARER ",service=\"own\"|key\n"
 #define AFTER_401  "\n200|token\n200|image\n200\n" AT("") AT("") "204"
 #define UPLOADED   PULL AT("") AT("") "204\n"
 
@@ -167,6 +169,11 @@ static const struct row {
     {{PROXIED}, BASIC "|key", "+++?????", "does not lead to this cluster"},
     {{PROXIED}, "200|key", "+++?????", "does not lead to this cluster"},
     {{PROXIED}, "401|key" API, "+++!????", "HTTP 401"},
+    {{WITH_ROLES}, OWN_BEARER "401|X-Regha-Key-Id: a1" AFTER_401, "++++++++", "key -\nGET https://r/token"},
+    {{WITH_ROLES}, OWN_BEARER "200|token|X-Regha-Key-Id: a1" AFTER_401, "++++++++", "key password"},
+    {{WITH_ROLES}, OWN_BEARER "401|X-Regha-Key-Id: a12", "++++????", "key -\nPulls"},
+    {{WITH_ROLES}, OWN_BEARER "200|token", "++++????", "another cluster or an older release"},
+    {{WITH_ROLES}, OWN_BEARER "502", "++++!???", "HTTP 502"},
 };
 /* clang-format on */
 

@@ -17,6 +17,10 @@
  */
 #define ISSUER_BROWSER_TOKEN_PATH "/auth" ISSUER_TOKEN_PATH
 
+/* Each response names the signing key, by which the client check recognizes its own cluster. */
+#define ISSUER_KEY_ID_HEADER "x-regha-key-id"
+#define ISSUER_KEY_ID_BYTES  17
+
 #define ISSUER_TRUSTED_PROXIES_MAX 16
 
 #define ISSUER_TOKEN_LEEWAY_S 60 /* The registry accepts a token this long after its expiry. */

@@ -205,6 +205,8 @@ static void start_run(struct runner *runner, const struct world_registry *regist
                                        ISSUER_TOKEN_UPLOAD_ACTIONS);
         runner->push_tokens_expire_at = core->push_tokens_expire_at;
     }
+    if (key && params.own_challenge)
+        issuer_token_read_key_id(key, params.own_key_id);
     params.upload_token = token;
     params.certificate = bundle_client_check_find_file(agreement, info->certificate_path);
     params.options.tests_proxy_rules =

@@ -149,6 +149,29 @@ def test_old_registry_with_the_name_gets_no_secret(cluster, node, login):
         assert set(old.requests) == {("GET", None)}
 
 
+class OtherCluster(OldRegistry):
+    def answer(self, method, path, authorization):
+        super().answer(method, path, authorization)
+        challenge = f'Bearer realm="https://{NAME}/auth/token",service="regha-issuer"'
+        return 401, {"WWW-Authenticate": challenge, "X-Regha-Key-Id": "0123456789abcdef"}, b""
+
+
+@pytest.mark.long
+def test_other_cluster_behind_the_reverse_proxy_gets_no_secret(cluster, node):
+    for suffix in ("crt", "key"):
+        shutil.copy(path_of(node, f"/etc/docker/registry/tls.{suffix}"), cluster.shared / f"upstream.{suffix}")
+    with OtherCluster(cluster.listen, (CLIENT, 443)) as other:
+        other.load_certificate(cluster.shared)
+        other.start()
+        node.write("/etc/hosts", HOSTS.replace(VIP, CLIENT))
+        run(node, "user", "enable-roles", "--proxy", f"https://{NAME}", "--force")
+        wait_for_verdict(node, "another cluster", "another cluster")
+        assert "another cluster" in run(node, "check")
+        assert set(other.requests) == {("GET", None)}
+    node.write("/etc/hosts", HOSTS)
+    run(node, "user", "enable-roles", "--node-proxy", "--force")
+
+
 @pytest.mark.long
 def test_manual_rule_limits_pushes_and_headers_are_added(cluster, node):
     rule = re.search(r"`(location /v2/ .*)`", guide.PAGE.with_name("regha-install.7.md").read_text())[1]

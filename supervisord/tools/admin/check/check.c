@@ -57,6 +57,8 @@ int admin_check_run_with_files(const struct admin_check_request *request,
     if (key && !request->skips_upload)
         token = issuer_token_sign_once(key->data, PROBE_CHECK_USER, PROBE_CHECK_REPOSITORY,
                                        ISSUER_TOKEN_UPLOAD_ACTIONS);
+    if (key && params.own_challenge)
+        issuer_token_read_key_id(key->data, params.own_key_id);
     params.upload_token = token;
     params.certificate = certificate ? certificate->data : NULL;
     return probe_check_run(&params, ret_result, err);

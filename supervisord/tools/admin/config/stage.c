@@ -320,7 +320,7 @@ static int check_tls_pair(const struct admin_snapshot *snapshot,
 static int check_issuer_files(const struct admin_snapshot *snapshot,
                               const struct registry_config_info *info, struct err *err)
 {
-    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {NULL, NULL};
+    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {.key = NULL};
     const struct admin_file *key = admin_snapshot_find(snapshot, info->signing_key_path);
 
     return info->has_roles ? issuer_token_load_signer(key ? key->data : "", &signer, err) : 0;

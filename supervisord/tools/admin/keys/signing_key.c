@@ -66,7 +66,7 @@ static int run_phase(struct admin_target *target, const void *argument, struct e
 {
     const enum admin_signing_key_phase phase = *(const enum admin_signing_key_phase *)argument;
     const struct registry_config_info *info = &target->info;
-    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {NULL, NULL};
+    CLEANUP(issuer_token_free_signer) struct issuer_signer signer = {.key = NULL};
 
     if (!info->has_roles)
         return 0;
