@@ -9,6 +9,7 @@ import pytest
 from lab_kit import upstream
 from mistakes import one_node
 from mistakes.kinds import SKOPEO_ADDRESS
+from nspawn_machine import wait_for
 from package import released_package
 from recommended import CLIENT_ADDRESS, NAME
 
@@ -70,3 +71,13 @@ def test_upstream_may_send_any_content_type(cluster):
         cluster.wait_healthy()
         cluster.skopeo.shell(f"skopeo copy --src-cert-dir /opt/trusted docker://{NAME}:5003/library/app:v1 dir:/opt/a")
         cluster.node.shell("reghactl nagios")
+
+
+def test_upgrade_ends_the_alarm_for_a_refusal(open_cluster, package):
+    with open_cluster(one_node.OneNodeCluster, package=released_package("00b6d25a")) as cluster:
+        node = cluster.create().node
+        with one_node.HARMLESS["reverse proxy admits only some repositories"](cluster):
+            wait_for("the false alarm of 0.6.0", lambda: node.status("reghactl", "nagios") == 1, 120, 1)
+            wait_for("its cause", lambda: cluster.read_verdict("pull").startswith("fails"), 120, 1)
+            node.install_package(package)
+            cluster.expect_no_alarm()
