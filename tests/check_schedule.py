@@ -25,6 +25,7 @@ HEAVY_S = {
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
+    "boot/keepalived": 90,
     "boot/launcher": 80,
     "lab/breaker/breaker": 80,
     "lab/failover/failover": 70,

@@ -152,6 +152,7 @@ def deep_lint(summary):
 KERNEL = "tests/boot/debian_kernel_test.py"
 PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
 UPGRADE = "tests/boot/rolling_upgrade_test.py"
+MIGRATION = "tests/boot/keepalived_test.py"
 MAIN_SCENARIOS = ("tests/boot/system_test.py", "tests/boot/operate_test.py")
 SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_input_test.py")
 
@@ -164,14 +165,15 @@ def build_package(summary, package):
 def packaged(**environment):
     """The scenarios that install this commit's package. One process runs those that change the same cached system."""
     return [check_pytest.job(PACKAGED[0], 1800, *PACKAGED[1:], "-m", "not long", **environment),
-            check_pytest.job(UPGRADE, 1800, "-m", "not long", **environment)]
+            *(check_pytest.job(path, 1800, "-m", "not long", **environment) for path in (UPGRADE, MIGRATION))]
 
 
 def boot():
     """Machines with a real systemd."""
     return [("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
             *(check_pytest.job(path, 900, "-m", "not long")
-              for path in check_pytest.files_with_short_tests("tests/boot") if path not in (KERNEL, UPGRADE, *PACKAGED))]
+              for path in check_pytest.files_with_short_tests("tests/boot")
+              if path not in (KERNEL, UPGRADE, MIGRATION, *PACKAGED))]
 
 
 def debian_kernel():

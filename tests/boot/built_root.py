@@ -27,9 +27,11 @@ def run_in_clone(root, command):
     rule = root / "etc/sudoers.d/build"
     rule.write_text(f'Defaults !fqdn, env_keep += "http_proxy https_proxy"\n{USER} ALL=NOPASSWD: ALL\n')
     script = f'mount -t proc proc /proc && cd /{CLONE} && runuser -u {USER} -- env PATH=/usr/bin:/bin sh -c "$0"'
+    words = ("unshare", "--mount", "chroot", root, "sh", "-c", script, command)
     with without_services(root):
-        run("unshare", "--mount", "chroot", root, "sh", "-c", script, command, env=environment, seconds=BUILD_TIMEOUT_S)
+        output = run(*words, env=environment, seconds=BUILD_TIMEOUT_S)
     rule.unlink()
+    return output
 
 
 def add_security_updates(root, release):
@@ -38,13 +40,17 @@ def add_security_updates(root, release):
     (root / "etc/apt/sources.list.d/security.list").write_text(f"deb {mirror} {release}-security main\n")
 
 
+def make_clone_root(root, release):
+    run("cp", "-a", fresh_root(say, release), root, seconds=600)
+    add_security_updates(root, release)
+    add_user(root)
+    run("git", "clone", "--quiet", "--no-local", ROOT, root / CLONE, seconds=600)
+    in_root(root, "chown", "-R", f"{USER}:", CLONE)
+
+
 def built_root(release):
     def fill(root):
-        run("cp", "-a", fresh_root(say, release), root, seconds=600)
-        add_security_updates(root, release)
-        add_user(root)
-        run("git", "clone", "--quiet", "--no-local", ROOT, root / CLONE, seconds=600)
-        in_root(root, "chown", "-R", f"{USER}:", CLONE)
+        make_clone_root(root, release)
         run_in_clone(root, readme("The first pull")[0])
 
     product_commit = run("git", "-C", ROOT, "log", "-1", "--format=%H", "--", ".", ":!tests")

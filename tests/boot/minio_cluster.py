@@ -39,12 +39,15 @@ class MinioNode(BootedNode):
         self.options += [f"--bind-ro={minio_program}:/usr/local/bin/minio", f"--bind={self.folder}/minio:/srv/minio"]
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
         self.write("/etc/default/minio", MINIO_SETTINGS, 0o600)
-        self.write("/etc/systemd/system/minio.service", MINIO_UNIT)
-        in_root(self.root, "systemctl", "enable", "minio")
-        self.boot()
+        self.start_minio()
         if needs_registry:
             distribution.install(self)
         self.install_regha(regha)
+
+    def start_minio(self):
+        self.write("/etc/systemd/system/minio.service", MINIO_UNIT)
+        in_root(self.root, "systemctl", "enable", "minio")
+        self.boot()
 
     def cut_power(self):
         self.unplug()
@@ -70,18 +73,26 @@ class MinioNode(BootedNode):
 class MinioCluster(BootedCluster):
     """Four machines with a distributed MinIO. regha is installed on all, and `members` have joined."""
 
+    node_class = MinioNode
+
     def __init__(self, regha=BUILD, minimal_root=None):
         """With `minimal_root`, `regha` is the self-contained package."""
         super().__init__()
         self.regha, self.minimal_root = regha, minimal_root
 
+    def find_root(self):
+        return self.minimal_root or make_root(lambda text: say("   " + text))
+
+    def prepare_node(self, node, program):
+        node.prepare(program, self.regha, not self.minimal_root)
+
     def open(self):
-        root, program = self.minimal_root or make_root(lambda text: say("   " + text)), minio()
+        root, program = self.find_root(), minio()
         self.lan = Lan(self, CLIENT_ADDRESS)
         for name in ADDRESSES:
-            self.nodes[name] = MinioNode(name, root, self.lan)
+            self.nodes[name] = self.node_class(name, root, self.lan)
             self.callback(self.nodes[name].close)
-        self.on_all(lambda node: node.prepare(program, self.regha, not self.minimal_root), self.nodes.values())
+        self.on_all(lambda node: self.prepare_node(node, program), self.nodes.values())
         for address in ADDRESSES.values():
             url = f"http://{address}:9000/minio/health/cluster"
             wait_for(f"MinIO at {address}", lambda: self._curl(url).returncode == 0, 120, 0.2)
@@ -91,6 +102,14 @@ class MinioCluster(BootedCluster):
         argv = ["ip", "netns", "exec", self.lan.name, "curl", "-sS", "--fail-with-body", "-m", "30", *words]
         return subprocess.run(argv, input=data, capture_output=True, check=False)
 
+    def _put(self, path, data=b""):
+        return self._curl("-X", "PUT", "--data-binary", "@-", "--aws-sigv4", "aws:amz:us-east-1:s3",
+                          "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
+                          f"http://{ADDRESSES['n1']}:9000/{path}", data=data)
+
+    def create_bucket(self, name):
+        wait_for(f"the bucket {name}", lambda: self._put(name).returncode == 0, 60, 0.5)
+
     def add_s3_user(self, access_key, secret_key):
         """Uses MinIO's import of accounts, the only way to add one that needs no encrypted request."""
         archive = io.BytesIO()
@@ -99,9 +118,7 @@ class MinioCluster(BootedCluster):
                            json.dumps({access_key: {"secretKey": secret_key, "status": "enabled"}}))
             files.writestr("iam-assets/user_mappings.json",
                            json.dumps({access_key: {"version": 1, "policy": "readwrite"}}))
-        done = self._curl("-X", "PUT", "--data-binary", "@-", "--aws-sigv4", "aws:amz:us-east-1:s3",
-                          "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
-                          f"http://{ADDRESSES['n1']}:9000/minio/admin/v3/import-iam", data=archive.getvalue())
+        done = self._put("minio/admin/v3/import-iam", archive.getvalue())
         expect(done.returncode == 0, f"MinIO does not add {access_key}: {done.stdout + done.stderr}")
 
     def set_up(self, options):

@@ -114,6 +114,12 @@ class BootedNode(Machine):
             "ip link set eth0 down", "ip address flush eth0", "ip address flush lo to 10.0.0.0/8", "nft flush ruleset"
         )
 
+    def shut_down(self):
+        self.status("systemctl", "poweroff")
+        self.nspawn.wait(COMMAND_TIMEOUT_S)
+        self.power_off()
+        self._clear_network()
+
     def unplug(self):
         run("ip", "-n", self.name, "link", "set", "eth0", "down")
 
@@ -158,11 +164,8 @@ class Node(BootedNode):
         self._clear_network()
 
     def shut_down(self):
-        self.status("systemctl", "poweroff")
-        self.nspawn.wait(COMMAND_TIMEOUT_S)
-        self.power_off()
+        super().shut_down()
         self.disk.flush()
-        self._clear_network()
 
     def power_on(self):
         self.disk.remount()
