@@ -160,7 +160,7 @@ def setup_pushes_the_image_that_a_cluster_never_had(stage):
         expect("reghactl setup" not in stage.sh("reghactl check").stdout, "the advice outlives its cause")
         stage.sh("reghactl registry restart")  # The storage is in memory.
         wait_for("the loss", lambda: "has no image" in pull_check(), 60)
-        stage.sh("reghactl setup --yes")
+        expect("never had regha/any" in stage.sh("reghactl setup --yes 2>&1").stdout, "setup gives no advice")
         expect("has no image" in stage.sh("reghactl check").stdout, "setup has hidden the loss of the image")
 
 

@@ -84,3 +84,15 @@ int admin_check_run(const struct admin_check_request *request,
         r = admin_stage_validate(&files, stderr, &settings, err);
     return r < 0 ? r : admin_check_run_with_files(request, &files, settings, ret_result, err);
 }
+
+void admin_check_advise_on_missing_image(const struct probe_check_result *result, FILE *out)
+{
+    const struct probe_check_step_result *manifest = &result->steps[PROBE_CHECK_MANIFEST];
+
+    if (manifest->cause == PROBE_CHECK_CAUSE_NO_IMAGE && strstr(manifest->text, PROBE_CHECK_IMAGE))
+        fputs("\nIf the cluster has never had " PROBE_CHECK_IMAGE
+              ", run `reghactl setup --yes` on the\n"
+              "Active node. If that does not help, check the storage, and push any small image\n"
+              "with that name.\n",
+              out);
+}

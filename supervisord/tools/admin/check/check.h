@@ -25,4 +25,7 @@ int admin_check_run_with_files(const struct admin_check_request *request,
                                const struct admin_snapshot *files, const struct settings *settings,
                                struct probe_check_result *ret_result, struct err *err);
 
+/* Only for the first registry, because setup pushes the probes' image to no other. */
+void admin_check_advise_on_missing_image(const struct probe_check_result *result, FILE *out);
+
 #endif

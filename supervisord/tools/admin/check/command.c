@@ -70,20 +70,6 @@ static void print_steps(const struct probe_check_result *result, FILE *out)
     }
 }
 
-/* Setup pushes only the default image, and only to the first registry. */
-static void advise_on_missing_image(const struct admin_call *call,
-                                    const struct probe_check_result *result)
-{
-    const struct probe_check_step_result *manifest = &result->steps[PROBE_CHECK_MANIFEST];
-
-    if (manifest->cause == PROBE_CHECK_CAUSE_NO_IMAGE &&
-        strstr(manifest->text, PROBE_CHECK_IMAGE) && !cli_line_has(call->line, "--registry"))
-        fputs("If the cluster has never had " PROBE_CHECK_IMAGE
-              ", run `reghactl setup --yes` on the\n"
-              "Active node, which pushes that image.\n",
-              call->out);
-}
-
 static int report(const struct admin_call *call, const struct probe_check_result *result,
                   struct err *err)
 {
@@ -98,7 +84,8 @@ static int report(const struct admin_call *call, const struct probe_check_result
     if (call->json)
         return 0;
     fprintf(call->out, "%s\n", summary.text);
-    advise_on_missing_image(call, result);
+    if (!cli_line_has(call->line, "--registry"))
+        admin_check_advise_on_missing_image(result, call->out);
     return 0;
 }
 

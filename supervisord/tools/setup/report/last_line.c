@@ -76,6 +76,12 @@ static int run_check(const struct setup_last_line *line, struct probe_check_resu
     }
 }
 
+static void print_result(const struct probe_check_result *result)
+{
+    admin_check_advise_on_missing_image(result, stderr);
+    fprintf(stderr, "\n%s.\n", probe_check_result_summarize(result).text);
+}
+
 void setup_last_line_print(const struct setup_last_line *line)
 {
     struct probe_check_result result;
@@ -88,5 +94,5 @@ void setup_last_line_print(const struct setup_last_line *line)
     else if (run_check(line, &result, &err) < 0)
         fprintf(stderr, "\nPulls and pushes are not verified: %s.\n", err.text);
     else
-        fprintf(stderr, "\n%s.\n", probe_check_result_summarize(&result).text);
+        print_result(&result);
 }
