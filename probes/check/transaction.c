@@ -627,7 +627,9 @@ static void identify_token_server(struct probe_transaction *t, const struct prob
         return;
     }
     skip(t, PROBE_CHECK_LOGIN, PROBE_CHECK_CAUSE_INCONCLUSIVE,
-         "the proxy leads to the token server of another cluster or an older release");
+         reply->issuer_key_id[0] != '\0'
+             ? "the proxy leads to the token server of another cluster"
+             : "the token server is older than 0.7.0, or the proxy removes " ISSUER_KEY_ID_HEADER);
     t->phase = PROBE_PHASE_DONE;
 }
 

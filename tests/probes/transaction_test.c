@@ -172,7 +172,7 @@ static const struct row {
     {{WITH_ROLES}, OWN_BEARER "401|X-Regha-Key-Id: a1" AFTER_401, "++++++++", "key -\nGET https://r/token"},
     {{WITH_ROLES}, OWN_BEARER "200|token|X-Regha-Key-Id: a1" AFTER_401, "++++++++", "key password"},
     {{WITH_ROLES}, OWN_BEARER "401|X-Regha-Key-Id: a12", "++++????", "key -\nPulls"},
-    {{WITH_ROLES}, OWN_BEARER "200|token", "++++????", "another cluster or an older release"},
+    {{WITH_ROLES}, OWN_BEARER "200|token", "++++????", "or the proxy removes x-regha-key-id"},
     {{WITH_ROLES}, OWN_BEARER "502", "++++!???", "HTTP 502"},
 };
 /* clang-format on */
