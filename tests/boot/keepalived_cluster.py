@@ -205,6 +205,7 @@ class KeepalivedCluster(MinioCluster):
         self.primary.shell(configure.replace("active-standby", self.design.mode))
         for node in reversed(self.backups):
             node.shell(on_backup)
+        wait_for("eligible nodes", lambda: all(node.show_json("routers")[0]["eligible"] for node in self.backups))
         load.wait_for_new_push()
         assert self.active() is self.primary
         started = time.monotonic()
