@@ -97,12 +97,14 @@ static void state_survives_round_trip(void **state)
 
 static void raising_priority_never_lowers_it(void **state)
 {
+    const int niceness = MAX(5, getpriority(PRIO_PROCESS, 0)); /* Only root can reduce it. */
+
     (void)state;
-    assert_int_equal(setpriority(PRIO_PROCESS, 0, 5), 0);
-    process_raise_priority(10);
-    assert_int_equal(getpriority(PRIO_PROCESS, 0), 5);
+    assert_int_equal(setpriority(PRIO_PROCESS, 0, niceness), 0);
+    process_raise_priority(niceness + 5);
+    assert_int_equal(getpriority(PRIO_PROCESS, 0), niceness);
     process_raise_priority(-1);
-    assert_int_equal(getpriority(PRIO_PROCESS, 0), geteuid() == 0 ? -1 : 5);
+    assert_int_equal(getpriority(PRIO_PROCESS, 0), geteuid() == 0 ? -1 : niceness);
 }
 
 /* Restarting a unit stops the process with such a signal, which must not look like a crash. */
