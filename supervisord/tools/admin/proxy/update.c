@@ -63,13 +63,15 @@ static int reload_if_needed(const struct admin_proxy_config *config, uint32_t ha
     return r;
 }
 
-static int update_nginx(const struct admin_proxy_config *config, struct proxy_report *report)
+/* After a failed write, nginx keeps running with rules that the report must still name. */
+static int update_nginx(const struct admin_proxy_config *config, int write_result,
+                        struct proxy_report *report)
 {
     const uint32_t hash = proxy_report_hash(config->rules);
     struct proxy_report_hashes *hashes = &report->hashes;
 
-    report->nginx_err.text[0] = '\0';
-    const int r = reload_if_needed(config, hash, &report->nginx_err);
+    const int r =
+        write_result < 0 ? write_result : reload_if_needed(config, hash, &report->nginx_err);
     if (r == 0)
         (void)admin_nginx_check_last_reload(&report->nginx_err);
     hashes->loaded_rules = r == 0 ? hash : admin_proxy_query_rules();
@@ -107,15 +109,15 @@ static int update(struct err *err)
     struct proxy_report report = proxy_report_load();
     const int r = install_files(&config, err);
 
-    if (r < 0) {
+    report.nginx_err = r < 0 ? *err : (struct err){.text = ""};
+    if (!config.is_loaded) {
         struct err ignored_err;
 
         report.hashes.loaded_rules = 0;
-        report.nginx_err = *err;
         (void)proxy_report_save(&report, &ignored_err);
         return r;
     }
-    const int nginx_result = update_nginx(&config, &report);
+    const int nginx_result = update_nginx(&config, r, &report);
     (void)proxy_report_save(&report, err); /* The download must not delay this result. */
     stop_serving_outdated_rules(&report.hashes);
     const int web_result = update_web(&config, &report);

@@ -189,6 +189,7 @@ int admin_proxy_install_files(const struct admin_call *call, struct admin_proxy_
     if (lock_fd < 0 || flock(lock_fd, LOCK_EX) < 0)
         return err_set_from_errno(err, "cannot lock " ADMIN_PROXY_DIR);
     const int r = admin_proxy_load_config(config, err);
+    config->is_loaded = r == 0;
     return r < 0 ? r : write_files(call, config, err);
 }
 

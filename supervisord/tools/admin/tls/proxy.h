@@ -14,6 +14,7 @@ struct admin_proxy_config {
     const struct admin_snapshot *files;
     struct registry_config_info info;
     const char *rules; /* "" if the cluster has none. */
+    bool is_loaded;    /* Set by admin_proxy_install_files(), even if a write then fails. */
 };
 
 int admin_proxy_load_config(struct admin_proxy_config *config, struct err *err);
