@@ -17,7 +17,8 @@ DESIGNS = {
     "killall": Design("active-standby", "/usr/bin/killall -0 minio"),
     "curl": Design("active-active", "/usr/bin/curl -sf http://localhost:9000/minio/health/live"),
     "containers": Design("active-standby", "/bin/sh -c 'docker ps | grep -q minio'", has_containers=True),
-    "pidof": Design("active-active", "/usr/bin/pidof minio"),
+    # keepalived would resolve the link pidof, and run killall5.
+    "pidof": Design("active-active", "/bin/sh -c 'pidof minio'"),
     "none": Design("active-standby", has_login=True),
 }
 
