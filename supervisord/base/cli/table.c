@@ -86,7 +86,7 @@ const struct cli_command cli_table_entries[] = {
          .help = "spare data younger than AGE, instead of gc.grace; a longer push can fail"},
         {"--keep-deleted", "AGE", CLI_DURATION, .repetition = CLI_LAST_APPLIES,
          .help = "the undo period; 0 deletes permanently, also what undelete could still restore"},
-        {"--confirm", .help = "allow a run that deletes unusually much"},
+        {"--confirm", .help = "confirm the retention rules, and allow a run that deletes unusually much"},
         {"--details", .help = "list every removal, even if there are more than 100"},
         {"--repository", "PATTERN",
          .help = "in a dry run, list only the repositories that match this shell pattern"},

@@ -29,7 +29,7 @@ struct gc_repository {
     uint32_t upload_count;                /* Unfinished uploads that this run has not removed. */
     int64_t untagged_retention_ns;        /* By its retention rules; 0 selects gc.untagged. */
     uint64_t rules_hash;                  /* Of the retention rules that apply; 0 if none does. */
-    uint32_t counted_tag_count, expired_tag_count; /* Used only inside gc_guard_check(). */
+    uint32_t counted_tag_count, expired_tag_count; /* Set by gc_guard_check(). */
     bool has_confirmed_rules;
     bool has_unknown_order; /* A copy has reset timestamps that the record of tags lacks. */
     /* Released manifests may be deleted here: a retention rule matches, or `is_being_deleted`. */

@@ -42,6 +42,16 @@ static void assign_rules(const struct settings_gc *settings, struct gc_repositor
     }
 }
 
+/* The complement differs from the hash of a repository to which all rules apply. */
+static uint64_t hash_rule_list(const struct settings_gc *settings)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < settings->retention_rule_count; i++)
+        sum += gc_message_hash_rule(settings, &settings->retention_rules[i]);
+    return ~sum;
+}
+
 int gc_retention_parse_file(void *owner, const char *bytes, size_t length)
 {
     struct gc_retention *retention = owner;
@@ -59,6 +69,8 @@ int gc_retention_parse_file(void *owner, const char *bytes, size_t length)
         struct gc_blob *blob = gc_graph_find_blob(retention->mark, digest);
         if (hash == 0)
             retention->trusted_until_ns = time_ns;
+        else if (time_ns == 0 && hash == retention->rule_list_hash)
+            retention->is_rule_list_confirmed = true;
         else if (blob && blob->written_ns <= time_ns)
             gc_plan_release_manifest(blob, NULL);
         for (struct gc_repository *repository = retention->mark->graph.repositories;
@@ -125,8 +137,12 @@ int gc_retention_load(struct gc_retention *retention)
     if (r < 0 || !has_rules(job))
         return r;
     for (struct gc_repository *repository = mark->graph.repositories; repository;
-         repository = repository->next)
+         repository = repository->next) {
         assign_rules(&job->settings, repository);
+        repository->has_confirmed_rules = job->is_confirmed;
+    }
+    retention->rule_list_hash = hash_rule_list(&job->settings);
+    retention->is_rule_list_confirmed = job->is_confirmed;
     release_manifests_of_former_tags(&retention->record);
     return store_read_file(mark->store, STATE_FILE_KEY, gc_retention_parse_file, retention);
 }
@@ -255,6 +271,20 @@ static int skip_unconfirmed_removals(const struct gc_retention *retention)
     return 0;
 }
 
+static int check_confirmation(const struct gc_retention *retention)
+{
+    const struct gc_blob_graph *graph = &retention->mark->graph;
+
+    if (gc_guard_check(graph, retention->job, retention->is_rule_list_confirmed,
+                       retention->report->retention_warning))
+        return retention->job->dry_run ? 0 : skip_unconfirmed_removals(retention);
+    /* A later edit of other repositories' rules must not withdraw the confirmation. */
+    for (struct gc_repository *each = graph->repositories; each; each = each->next)
+        each->has_confirmed_rules |=
+            retention->is_rule_list_confirmed && each->expired_tag_count > 0;
+    return 0;
+}
+
 int gc_retention_expire_tags(struct gc_retention *retention)
 {
     const struct gc_job *job = retention->job;
@@ -262,9 +292,8 @@ int gc_retention_expire_tags(struct gc_retention *retention)
     int r =
         has_rules(job) ? apply_rules(retention) : check_nothing_pinned_is_deleted(retention->mark);
 
-    if (r == 0 && !job->is_confirmed &&
-        gc_guard_check(graph, job, retention->report->retention_warning) && !job->dry_run)
-        r = skip_unconfirmed_removals(retention);
+    if (r == 0 && !job->is_confirmed)
+        r = check_confirmation(retention);
     if (r < 0)
         return r;
     if (!deletes_on_request(job)) {
@@ -301,14 +330,15 @@ static void write_lines(const void *owner, FILE *out)
     const long length_max = (long)STORE_OBJECT_BYTES_MAX - LINE_BYTES;
 
     write_line(out, 0, retention->trusted_until_ns);
+    if (retention->is_rule_list_confirmed)
+        write_line(out, retention->rule_list_hash, 0);
     for (const struct gc_repository *repository = graph->repositories; repository;
          repository = repository->next) {
         const struct gc_repository *same = repository->next;
 
-        if (repository->rules_hash == 0 ||
-            !(repository->has_confirmed_rules || retention->job->is_confirmed))
+        if (repository->rules_hash == 0 || !repository->has_confirmed_rules)
             continue;
-        while (same && same->rules_hash != repository->rules_hash)
+        while (same && !(same->has_confirmed_rules && same->rules_hash == repository->rules_hash))
             same = same->next;
         if (!same)
             write_line(out, repository->rules_hash, 0);

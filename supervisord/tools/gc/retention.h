@@ -10,7 +10,8 @@
  * - Most name a released manifest and its last write. They let the next run finish the work if this
  *   one ends between removing a tag and deleting all of its image.
  * - If HEX is zero, the timestamps of the manifests written up to TIME are trusted.
- * - If TIME is zero, HEX is the hash of a repository's rules, which the operator has confirmed.
+ * - If TIME is zero, HEX is the hash of rules that the operator has confirmed: of one repository's
+ *   rules, or of the whole list, which also covers the repositories that are created later.
  *
  * Functions return 0, or a negative errno with a message in `store->err`.
  */
@@ -27,6 +28,8 @@ struct gc_retention {
     int64_t now_ns; /* Start of the run, by the storage's clock. */
     struct gc_tag_record record;
     int64_t trusted_until_ns;
+    uint64_t rule_list_hash;
+    bool is_rule_list_confirmed;
 };
 
 /* `owner` is a struct gc_retention. */

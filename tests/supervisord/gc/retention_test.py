@@ -553,6 +553,44 @@ class Rules(Fixture, unittest.TestCase):
         push_builds(3)
         self.changes_nothing("12 of all 18 tags", rules=LAST_2)
 
+    def push_busy_day(self, repository, days=5):
+        for number in range(20):
+            self.push(repository, f"v{days}-{number}", days - number / 100)
+
+    def test_rules_are_confirmed_before_their_repositories_exist(self):
+        rules = [Rule("new/*", 2), Rule("prod", 9)]
+        self.changes_nothing(rules=rules, confirm=True)
+        self.changes_nothing(rules=rules, scheduled=True)
+        self.push_busy_day("new/b")
+        for quiet in ("new/a", "new/c"):
+            self.push(quiet, "v1", 4.5)
+        self.run_gc(rules=rules, scheduled=True)
+        self.assertEqual((len(self.tags("new/b")), self.reghad.totals.warning), (2, ""))
+        self.push_busy_day("new/b", 4)
+        self.run_gc(rules=[rules[0], Rule("prod", 8)], scheduled=True)
+        self.assertEqual((len(self.tags("new/b")), self.reghad.totals.warning), (2, ""))
+
+    def test_an_early_confirmation_covers_no_other_list_of_rules(self):
+        rules = [Rule("new/*", 2), Rule("new/*", 50)]
+        self.changes_nothing(rules=rules, confirm=True)
+        self.changes_nothing(rules=rules[:1], confirm=True, dry_run=True)
+        self.run_gc(rules=rules[:1], confirm=True, delete="prod", tags="v0")
+        self.push_busy_day("new/app")
+        self.changes_nothing("18 of all 28 tags", rules=rules[:1])
+
+    def test_an_early_confirmation_covers_no_mistaken_pattern(self):
+        rules = [Rule("new/*", 2, keep_tags=("v.*",))]
+        self.changes_nothing(rules=rules, confirm=True)
+        self.push("new/app", "v1", 6)
+        self.changes_nothing(rules=rules, scheduled=True)
+        self.push_busy_day("new/app")
+        self.changes_nothing("looks like a regular expression", rules=rules)
+
+    def test_a_rule_that_has_worked_is_not_confirmed(self):
+        self.run_gc(rules=LAST_2, scheduled=True)
+        self.push_busy_day("ci/app")
+        self.changes_nothing("20 of all 27 tags", rules=LAST_2)
+
     def test_images_that_are_pushed_again_are_the_newest(self):
         images = [*self.images, *(self.push("ci/app", f"t{number}", 10 - number) for number in range(4, 7))]
         for days, order in ((3, range(6, -1, -1)), (2, range(7))):

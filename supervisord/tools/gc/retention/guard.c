@@ -199,7 +199,7 @@ static bool check_protecting_rule(const struct gc_blob_graph *graph,
 }
 
 bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
-                    char warning[ERR_TEXT_BYTES])
+                    bool allows_any_count, char warning[ERR_TEXT_BYTES])
 {
     const struct settings_gc *settings = &job->settings;
     unsigned long long tag_count = 0, unconfirmed_count = 0, unordered_count = 0;
@@ -227,7 +227,7 @@ bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
             (check_patterns(graph, &settings->retention_rules[i], warning) ||
              check_protecting_rule(graph, settings, &settings->retention_rules[i], warning)))
             return true;
-    return 2 * unconfirmed_count > tag_count &&
+    return !allows_any_count && 2 * unconfirmed_count > tag_count &&
            explain(warning, "%llu of all %llu tags would be removed", unconfirmed_count, tag_count);
 }
 

@@ -16,10 +16,11 @@ int gc_guard_find_copied_tags(const struct gc_mark_state *mark, int64_t trusted_
 
 /*
  * Writes the reason to `warning` and returns true if a confirmation is needed. In a repository with
- * `has_confirmed_rules`, only an unknown order is a reason.
+ * `has_confirmed_rules`, only an unknown order is a reason. With `allows_any_count`, the number of
+ * expired tags is no reason, but a rule that looks wrong still is.
  */
 bool gc_guard_check(const struct gc_blob_graph *graph, const struct gc_job *job,
-                    char warning[ERR_TEXT_BYTES]);
+                    bool allows_any_count, char warning[ERR_TEXT_BYTES]);
 
 /*
  * Likewise for the expired leftover tags, which may be live images whose links the storage has lost.
