@@ -398,6 +398,15 @@ groups:
           description: "That node is down, or the network between the nodes is interrupted."
           runbook: "man regha-troubleshoot, entry ReghaPeerSilent"
           runbook_url: "man/regha-troubleshoot.7.md#reghapeersilent"
+      - alert: ReghaClockSkewed
+        expr: max by (cluster) (regha_health_issues{code="peer-clock-skewed"} > 0 and on (cluster, instance) regha_health{state!="well"} == 1)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clocks of the nodes{{ with $labels.cluster }} of cluster {{ . }}{{ end }} differ"
+          description: "Logins or requests to the storage can fail. 'reghactl show health' names the node; synchronize its clock with NTP."
+          runbook: "man regha-troubleshoot, entry ReghaClockSkewed"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaclockskewed"
       - alert: ReghaOtherKey
         expr: increase(regha_peer_frames_rejected_total{reason="seal"}[5m]) > 0
         for: 2m

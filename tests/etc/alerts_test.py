@@ -112,6 +112,8 @@ ROWS = {
     "ReghaLateAdverts": (only("regha_vrrp_advert_late_total", "n1", "0+1x100", **R), 1),
     "ReghaStoragePeerSilent": (only("regha_breaker_state", "n1", "1x100", peer="10.0.0.12:9000", state="open"), 1),
     "ReghaBreakerWithoutEffect": (only("regha_breaker_effective", "n1", "0x100", peer="10.0.0.12:9000"), 1),
+    "ReghaClockSkewed": ({**only("regha_health_issues", "n1", "1x100", code="peer-clock-skewed"),
+                          **only("regha_health", "n1", "1x100", state="degraded")}, 1, {"ReghaNodeDegraded": 1}),
     "ReghaOtherKey": (only("regha_peer_frames_rejected_total", "n1", "0+15x100", node="n2", reason="seal"), 1),
     "ReghaPeerSilent": (only("regha_peer_last_seen_seconds", "n1", "60x100", node="n2"), 1),
 }

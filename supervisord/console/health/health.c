@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/net/issuer_names.h"
 #include "base/strbuf.h"
 #include "supervisord/console/health/backup.h"
 #include "supervisord/console/health/clients.h"
@@ -24,9 +25,8 @@
 #define OOM_KILL_NOTICE_NS (24 * 3600 * NS_PER_S)
 /* Clock skew between nodes is reported from this value on; less is harmless. */
 #define CLOCK_SKEW_NOTICE_THRESHOLD_NS (30 * NS_PER_S)
-/*
- * Clock skew that degrades the node's health. S3 rejects requests once the skew reaches 15 minutes.
- */
+#define S3_CLOCK_SKEW_MAX_NS           (15 * NS_PER_MINUTE)
+/* Clock skew that degrades the node's health even without roles. */
 #define CLOCK_SKEW_DEGRADED_THRESHOLD_NS (10 * 60 * NS_PER_S)
 /*
  * How long a rejected heartbeat frame stays reported as a health issue; heartbeats may be 10 s
@@ -414,6 +414,15 @@ static void check_peer_config_matches(struct health_report *report, const struct
                                 node->settings.name);
 }
 
+/* Whether one node's registry checks the expiry of tokens that the other node has issued. */
+static bool exchanges_tokens_with(const struct world *world, const struct world_node *node)
+{
+    for (size_t i = 0; i < world->registry_count; i++)
+        if (world->registries[i]->settings.issuer_port != 0)
+            return !node->settings.is_witness;
+    return false;
+}
+
 /*
  * Reports clock skew between this node and a peer. The measurement can be off by up to one second
  * plus one heartbeat interval.
@@ -424,14 +433,32 @@ static void check_peer_clock_skew(struct health_report *report, const struct wor
     const int64_t skew_ns = peer_clock_ahead_ns < 0 ? -peer_clock_ahead_ns : peer_clock_ahead_ns;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (skew_ns >= CLOCK_SKEW_NOTICE_THRESHOLD_NS)
-        health_report_add_issue(
-            report, skew_ns < CLOCK_SKEW_DEGRADED_THRESHOLD_NS ? HEALTH_NOTICE : HEALTH_DEGRADED,
-            HEALTH_CODE_PEER_CLOCK_SKEWED,
-            "the clock of node %s is %s %s this node's: S3 rejects requests if the clock skew "
-            "reaches 15 minutes",
-            node->settings.name, display_format_duration(skew_ns, duration),
-            peer_clock_ahead_ns < 0 ? "behind" : "ahead of");
+    if (skew_ns < CLOCK_SKEW_NOTICE_THRESHOLD_NS)
+        return;
+    const bool affects_logins = exchanges_tokens_with(report->world, node);
+    const bool is_degraded = skew_ns >= (affects_logins ? ISSUER_TOKEN_LEEWAY_S * NS_PER_S
+                                                        : CLOCK_SKEW_DEGRADED_THRESHOLD_NS);
+
+    health_report_set_current_object(report, "node", node->settings.name);
+    if (is_degraded)
+        report->fault = skew_ns < S3_CLOCK_SKEW_MAX_NS ? HEALTH_FAULT_CLOCK_SKEWED
+                                                       : HEALTH_FAULT_CLOCK_BEYOND_S3_LIMIT;
+    health_report_add_issue(
+        report, is_degraded ? HEALTH_DEGRADED : HEALTH_NOTICE, HEALTH_CODE_PEER_CLOCK_SKEWED,
+        "the clock of node %s is %s %s this node's: %s", node->settings.name,
+        display_format_duration(skew_ns, duration), peer_clock_ahead_ns < 0 ? "behind" : "ahead of",
+        affects_logins ? "logins can fail if the clock skew exceeds 60 seconds"
+                       : "S3 rejects requests if the clock skew reaches 15 minutes");
+}
+
+static void check_clocks(struct health_report *report)
+{
+    for (size_t i = 0; i < report->world->node_count; i++) {
+        const struct world_node *node = report->world->nodes[i];
+
+        if (!node->is_local && node->is_reachable)
+            check_peer_clock_skew(report, node);
+    }
 }
 
 /*
@@ -508,7 +535,6 @@ static void check_peer_health(struct health_report *report, const struct world_n
         check_for_unlisted_node(report, node);
     if (!node->is_local && node->is_reachable) {
         check_peer_config_matches(report, node);
-        check_peer_clock_skew(report, node);
         check_peer_status_is_recent(report, node);
     }
     if (node->is_local || node->is_reachable)
@@ -564,6 +590,7 @@ static void run_all_health_checks(struct health_report *report)
 {
     const struct world *world = report->world;
 
+    check_clocks(report); /* First, because a wrong clock causes misleading errors. */
     health_clients_report_issues(report);
     check_local_node_health(report);
     check_regha_processes_health(report);

@@ -780,6 +780,28 @@ static void test_reports_clock_skew(void **state)
     assert_null(strstr(last_report, "clock"));
 }
 
+static void test_clock_skew_that_can_fail_logins_is_the_first_problem(void **state)
+{
+    struct world_node *node = &fixture.peers[0];
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    for (int skew_s = -1200; skew_s <= 1200; skew_s += 10) {
+        world_fixture_init_healthy(&fixture);
+        node->clock_ahead_ns = skew_s * NS_PER_S;
+        expect_issue(abs(skew_s) >= 600, NULL);
+        registry->settings.issuer_port = 5002;
+        expect_issue(abs(skew_s) >= 60, abs(skew_s) >= 30 ? "logins can fail" : NULL);
+        registry->check.pull.state = CHECK_VERDICT_FAILS;
+        expect_issue(1,
+                     abs(skew_s) >= 60 ? "[public-url-failing]\n" : "[public-url-failing]; look");
+        assert_int_equal(string_has_prefix(last_report, "degraded: the clock"), abs(skew_s) >= 60);
+    }
+    node->settings.is_witness = true;
+    node->clock_ahead_ns = 150 * NS_PER_S;
+    expect_issue(1, "note: the clock");
+}
+
 /* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
@@ -1021,6 +1043,7 @@ int main(void)
         cmocka_unit_test(test_reports_lost_operator_overrides),
         cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
+        cmocka_unit_test(test_clock_skew_that_can_fail_logins_is_the_first_problem),
         cmocka_unit_test(test_reports_split_brain),
         cmocka_unit_test(test_reports_address_conflict),
         cmocka_unit_test(test_reports_own_rules_in_nftables_conf),
