@@ -303,6 +303,15 @@ groups:
           description: "Unused data accumulates. 'reghactl show gc' on that node gives the reason."
           runbook: "man regha-troubleshoot, entry ReghaGcFailed"
           runbook_url: "man/regha-troubleshoot.7.md#reghagcfailed"
+      - alert: ReghaGcOverdue
+        expr: max by (cluster) (regha_health_issues{code="gc-overdue"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Two scheduled garbage collections{{ with $labels.cluster }} of cluster {{ . }}{{ end }} in a row were not completed"
+          description: "Unused data accumulates. 'reghactl show gc' on the Active node gives the reason."
+          runbook: "man regha-troubleshoot, entry ReghaGcOverdue"
+          runbook_url: "man/regha-troubleshoot.7.md#reghagcoverdue"
       - alert: ReghaGcPostponed
         expr: regha_gc_postponed == 1
         for: 15m

@@ -17,10 +17,7 @@
 #include "supervisord/policy/replica.h"
 #include "supervisord/policy/yield.h"
 
-/*
- * Magic bytes at the start of a peer status. Change them if older readers would misinterpret a new
- * format.
- */
+/* A peer status starts with these. Change them if older readers would misinterpret a new format. */
 #define MAGIC_BYTE_0 0x52
 #define MAGIC_BYTE_1 0x4e
 
@@ -126,6 +123,7 @@ enum tag {
     TLV_CERTBOT_FAILURES = 73,  /* Like TLV_GC_TIMES. */
     TLV_CACHE_SIZES = 84,       /* Like TLV_GC_TIMES, but in MiB. */
     TLV_CACHE_TIMES = 85,       /* Like TLV_GC_TIMES. */
+    TLV_GC_COMPLETIONS = 86,    /* Like TLV_GC_TIMES. */
     TLV_ALLOWED_NETWORKS = 81,  /* No value. Present if the node can enforce that key. */
 };
 
@@ -539,6 +537,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_proxy_files(&writer, &status->proxy);
     encode_times(&writer, status, TLV_CACHE_SIZES, REGISTRY_OFFSET(cache_size_mib));
     encode_times(&writer, status, TLV_CACHE_TIMES, REGISTRY_OFFSET(cache_measured_s));
+    encode_times(&writer, status, TLV_GC_COMPLETIONS, REGISTRY_OFFSET(gc_completed_s));
     /* The texts come last, so that they never displace an item that a decision depends on. */
     encode_gaps(&writer, &status->requirements, true); /* A missing mount explains the issues. */
     for (size_t i = 0; i < status->health.issue_count; i++)
@@ -834,26 +833,26 @@ static void parse_store_disk(struct tlv *tlv, struct peer_status_disk *disk)
 
 static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
-    if (tag == TLV_SPACE_LEVELS)
+    static const size_t time_offsets[UINT8_MAX + 1] = {
+        [TLV_GC_TIMES] = REGISTRY_OFFSET(gc_success_s),
+        [TLV_GC_COMPLETIONS] = REGISTRY_OFFSET(gc_completed_s),
+        [TLV_BACKUP_TIMES] = REGISTRY_OFFSET(backup_success_s),
+        [TLV_FOLLOWED_TIMES] = REGISTRY_OFFSET(followed_s),
+        [TLV_CERTBOT_FAILURES] = REGISTRY_OFFSET(certbot_failure_s),
+        [TLV_CACHE_SIZES] = REGISTRY_OFFSET(cache_size_mib),
+        [TLV_CACHE_TIMES] = REGISTRY_OFFSET(cache_measured_s),
+    };
+
+    if (time_offsets[tag] != 0)
+        parse_times(tlv, status, time_offsets[tag]);
+    else if (tag == TLV_SPACE_LEVELS)
         parse_space_levels(tlv, status);
     else if (tag == TLV_GC_POSTPONEMENTS)
         parse_flags(tlv, status, REGISTRY_OFFSET(is_gc_postponed));
-    else if (tag == TLV_GC_TIMES)
-        parse_times(tlv, status, REGISTRY_OFFSET(gc_success_s));
-    else if (tag == TLV_BACKUP_TIMES)
-        parse_times(tlv, status, REGISTRY_OFFSET(backup_success_s));
     else if (tag == TLV_BACKUP_FAILURES)
         parse_flags(tlv, status, REGISTRY_OFFSET(cannot_back_up));
     else if (tag == TLV_FROZEN_REGISTRIES)
         parse_flags(tlv, status, REGISTRY_OFFSET(is_frozen));
-    else if (tag == TLV_FOLLOWED_TIMES)
-        parse_times(tlv, status, REGISTRY_OFFSET(followed_s));
-    else if (tag == TLV_CERTBOT_FAILURES)
-        parse_times(tlv, status, REGISTRY_OFFSET(certbot_failure_s));
-    else if (tag == TLV_CACHE_SIZES)
-        parse_times(tlv, status, REGISTRY_OFFSET(cache_size_mib));
-    else if (tag == TLV_CACHE_TIMES)
-        parse_times(tlv, status, REGISTRY_OFFSET(cache_measured_s));
     else if (tag == TLV_ALLOWED_NETWORKS)
         status->supports_allowed_networks = true;
 }

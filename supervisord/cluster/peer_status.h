@@ -78,6 +78,7 @@ struct peer_status_registry {
     struct nfs_policy_report mount;
     uint32_t cache_size_mib, cache_measured_s; /* See struct world_cache. */
     uint32_t gc_success_s;     /* End of the cluster's last successful collection; 0 if unknown. */
+    uint32_t gc_completed_s;   /* See struct gc_schedule_lag. */
     uint32_t followed_s;       /* Time of the snapshot that a second site serves; 0 if unknown. */
     uint32_t backup_success_s; /* Start of the cluster's last successful backup; 0 if unknown. */
     /* When certbot last failed on this node for the current certificate, or 0. */

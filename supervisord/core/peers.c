@@ -132,6 +132,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         registry->space_level = (uint8_t)world->registries[i]->space.level;
         registry->gc_success_s =
             (uint32_t)(world->registries[i]->gc.cluster_success_wall_ns / NS_PER_S);
+        registry->gc_completed_s = (uint32_t)(world->registries[i]->gc.lag.completed_ns / NS_PER_S);
         registry->backup_success_s =
             (uint32_t)(world->registries[i]->backup.success_wall_ns / NS_PER_S);
         registry->cannot_back_up = world->registries[i]->backup_findings.needs_other_node;

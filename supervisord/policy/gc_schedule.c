@@ -79,3 +79,15 @@ void gc_schedule_reset(struct gc_schedule *schedule)
 {
     *schedule = (struct gc_schedule){.was_postponed_by_peer = schedule->was_postponed_by_peer};
 }
+
+void gc_schedule_update_lag(struct gc_schedule_lag *lag,
+                            const struct gc_schedule_lag_inputs *inputs)
+{
+    if (lag->due_ns <= lag->completed_ns)
+        lag->due_ns = inputs->scheduled_ns;
+    if (inputs->interval_ns == 0 || lag->due_ns <= lag->completed_ns ||
+        lag->due_ns > inputs->wall_ns)
+        lag->due_ns = 0;
+    const bool is_late = lag->due_ns != 0 && inputs->wall_ns - lag->due_ns >= inputs->interval_ns;
+    lag->is_overdue = is_late && (lag->is_overdue || !inputs->may_catch_up);
+}

@@ -64,4 +64,26 @@ bool gc_schedule_plan_retry(struct gc_schedule *schedule, struct monotime now);
 /* Call if any node has collected, or if the scheduled run has failed and is not repeated. */
 void gc_schedule_reset(struct gc_schedule *schedule);
 
+/*
+ * How far the cluster's collections are behind. A collection is *complete* if it has covered the
+ * whole storage and skipped no retention. Times are by the wall clock. To initialize it, zero it.
+ */
+struct gc_schedule_lag {
+    int64_t completed_ns; /* End of the last complete collection on any node; 0 if unknown. */
+    int64_t due_ns;       /* The first scheduled time after that; 0 until one has passed. */
+    bool is_overdue;      /* The run after the one at `due_ns` was not complete either. */
+};
+
+struct gc_schedule_lag_inputs {
+    int64_t wall_ns;
+    int64_t interval_ns; /* 0 if no collection is expected. */
+    int64_t
+        scheduled_ns; /* The next scheduled time, which may just have passed, or a missed one. */
+    /* A run is under way or will be made up, so a shutdown or a clock step alone raises no alarm. */
+    bool may_catch_up;
+};
+
+void gc_schedule_update_lag(struct gc_schedule_lag *lag,
+                            const struct gc_schedule_lag_inputs *inputs);
+
 #endif

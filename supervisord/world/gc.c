@@ -10,15 +10,17 @@ bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *regis
     return gc_pause->is_in_effect && strcmp(gc_pause->registry_name, registry) == 0;
 }
 
-void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome)
+void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome, int64_t wall_ns)
 {
     if (outcome == GC_OUTCOME_ABANDONED)
         gc_schedule_reset(&gc->schedule);
     if (outcome != GC_OUTCOME_COLLECTED && outcome != GC_OUTCOME_RETENTION_SKIPPED)
         return;
     gc->is_failure_handled = true;
-    if (outcome == GC_OUTCOME_COLLECTED)
+    if (outcome == GC_OUTCOME_COLLECTED) {
         gc->is_retention_skipped = false;
+        gc->lag.completed_ns = wall_ns;
+    }
     gc_schedule_reset(&gc->schedule);
 }
 

@@ -13,6 +13,14 @@
 #define WORLD_GC_SIZE_BYTES       16
 #define WORLD_GC_REPOSITORIES_MAX 20 /* Limits the number of series in the usage metrics. */
 
+/* The times that core/gc/stamps keeps across a reboot. */
+enum world_gc_stamp {
+    WORLD_GC_STAMP_SCHEDULE,  /* See gc_schedule_get_stamp(). */
+    WORLD_GC_STAMP_COMPLETED, /* These two are from struct gc_schedule_lag. */
+    WORLD_GC_STAMP_DUE,
+    WORLD_GC_STAMP_COUNT,
+};
+
 /* Garbage collections of one registry: the current one, the totals and the schedule. */
 struct world_gc {
     struct gc_report report; /* Report of the running collection, or else of the last one. */
@@ -24,7 +32,8 @@ struct world_gc {
     int64_t cluster_success_wall_ns; /* The same for any node. The heartbeats spread it. */
     int64_t next_run_wall_ns;        /* Time of the next scheduled collection; 0 if none. */
     struct gc_schedule schedule;
-    int64_t stamp_wall_ns; /* What core/gc/stamps has last read or written; 0 if nothing. */
+    struct gc_schedule_lag lag;
+    int64_t stamps_wall_ns[WORLD_GC_STAMP_COUNT]; /* As last read or written; 0 if never. */
     /* A failure in `report` needs no attention: the run will be repeated, or a node has collected. */
     bool is_failure_handled;
     /* Why the scheduled collection is postponed; empty if it is not. */
@@ -74,7 +83,7 @@ struct world_gc_pause {
 bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry);
 
 /* Records the end of a job on any node. */
-void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome);
+void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome, int64_t wall_ns);
 
 /* Formats like "512 B" or "1.5 GiB". */
 const char *world_gc_format_size(uint64_t bytes, char text[WORLD_GC_SIZE_BYTES]);

@@ -55,6 +55,8 @@ enum health_fault {
     HEALTH_FAULT_MOUNT_MISSING, /* A note, which only health/screen ranks. */
     HEALTH_FAULT_CLOCK_SKEWED,
     HEALTH_FAULT_CLOCK_BEYOND_S3_LIMIT,
+    HEALTH_FAULT_GC_BLOCKED,
+    HEALTH_FAULT_GC_OVERDUE,
     HEALTH_FAULT_COUNT,
 };
 

@@ -10,11 +10,9 @@
 
 /*
  * Each row has the suffix of a HEALTH_CODE_ constant, the code as SUBJECT-CONDITION, and the hint.
- *
  * A hint is shown after "look at:" and must give a command or an action that leads to the repair.
- * In a hint, {name} stands for the name of the issue's object, and {detail} for the text of
- * health_report_set_hint_detail(). {free} stands for the option of gc that ends the undo period, if
- * a registry has one.
+ * {name} stands for the issue's object, {detail} for the text of health_report_set_hint_detail(),
+ * and {free} for the option of gc that ends the undo period, if a registry has one.
  */
 #define HEALTH_CODE_TABLE(CODE)                                                                    \
     /* This node */                                                                                \
@@ -379,6 +377,8 @@
          "regha.conf; add every = \"24h\"; inside gc, then run reghactl apply")                    \
     CODE(GC_UNCONFIRMED, "gc-unconfirmed",                                                         \
          "reghactl gc {name} --dry-run, then run reghactl gc {name} --confirm")                    \
+    CODE(GC_OVERDUE, "gc-overdue",                                                                 \
+         "reghactl show gc, then fix the cause and run reghactl gc {name}")                        \
     CODE(GC_FAILED, "gc-failed", "reghactl show gc, then fix the cause and run reghactl gc {name}")
 
 #define HEALTH_CODE_CONSTANT(suffix, name, hint) HEALTH_CODE_##suffix,
@@ -388,7 +388,6 @@ enum health_code { HEALTH_CODE_TABLE(HEALTH_CODE_CONSTANT) HEALTH_CODE_COUNT };
 
 const char *health_code_name(enum health_code code);
 const char *health_code_hint(enum health_code code);
-/* Returns HEALTH_CODE_COUNT if this release has no such code. */
-enum health_code health_code_find(const char *name);
+enum health_code health_code_find(const char *name); /* HEALTH_CODE_COUNT if it is unknown. */
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/net/certificate.h"
 #include "supervisord/console/health/cache.h"
 #include "supervisord/console/health/clients.h"
+#include "supervisord/console/health/gc.h"
 #include "supervisord/console/health/space.h"
 #include "supervisord/world/client_view.h"
 #include "supervisord/world/readiness.h"
@@ -326,41 +327,6 @@ static const char *get_read_failure_cause(const struct health_report *report,
                                                                          : readiness_probe;
 
     return source->text + source->cause_text_offset;
-}
-
-static void check_garbage_collection(struct health_report *report,
-                                     const struct world_registry *registry)
-{
-    const struct world_gc_pause *gc_pause = &report->world->gc_pause;
-    const char *name = registry->settings.params.name;
-    char duration[DISPLAY_DURATION_TEXT_BYTES];
-
-    if (world_gc_is_paused(gc_pause, name) && gc_pause->interrupted_pause_id == 0)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_GC_PAUSE,
-            "registry \"%s\" refuses pushes, because the gc pause of an older release lasts for another %s",
-            name,
-            display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
-    if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, HEALTH_CODE_GC_INTERRUPTED,
-            "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
-            gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
-    if (registry->gc.interrupted_at.ns != 0)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, HEALTH_CODE_GC_UNFINISHED,
-            "an interrupted garbage collection of registry \"%s\" is not finished yet%s%s", name,
-            registry->gc.resume_error[0] != '\0' ? ": " : "", registry->gc.resume_error);
-    if (registry->gc.is_retention_skipped)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_GC_UNCONFIRMED,
-            "the scheduled deletion of old tags (retention) in registry \"%s\" was skipped, "
-            "because it needs confirmation with reghactl gc --confirm",
-            name);
-    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run &&
-        !registry->gc.is_running && !registry->gc.is_failure_handled)
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GC_FAILED,
-                                "the last garbage collection of registry \"%s\" failed", name);
 }
 
 /*
@@ -761,7 +727,7 @@ static void check_registry_health(struct health_report *report,
     check_renewal(report, registry);
     check_certificate_expiry(report, registry);
     check_client_view(report, registry);
-    check_garbage_collection(report, registry);
+    health_gc_report_issues(report, registry);
     check_for_lost_login(report, registry);
     check_for_missing_login(report, registry);
     check_registry_config(report, registry);

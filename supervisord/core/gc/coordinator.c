@@ -214,6 +214,8 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         record_usage(&registry->gc, &coordinator->run.result);
     if (report->phase == GC_PHASE_DONE && is_full_collection(job))
         registry->gc.is_retention_skipped = outcome == GC_OUTCOME_RETENTION_SKIPPED;
+    if (outcome == GC_OUTCOME_COLLECTED)
+        registry->gc.lag.completed_ns = world->wall_ns;
     if (job->task != GC_TASK_COLLECT)
         return;
     registry->gc.report = *report;
@@ -476,6 +478,12 @@ static int64_t compute_last_gc_time_ns(const struct settings_gc *settings, int64
     return compute_next_gc_time_ns(settings, wall_ns) - settings->interval_ns;
 }
 
+static bool is_active(const struct world_registry *registry)
+{
+    return registry->tracked_router &&
+           registry->tracked_router->group_leader->status.state == VRRP_ACTIVE;
+}
+
 static bool is_any_node_active(const struct world_registry *registry)
 {
     if (!registry->tracked_router)
@@ -501,20 +509,34 @@ static bool is_postponed_by_peer(const struct world *world, const struct world_r
 }
 
 /* A time in the future comes from a wrong clock, and would hide all later collections. */
+static void merge_time(int64_t *latest_ns, uint32_t reported_s, int64_t wall_ns)
+{
+    const int64_t reported_ns = reported_s * NS_PER_S;
+
+    if (*latest_ns > wall_ns)
+        *latest_ns = 0;
+    if (reported_ns > *latest_ns && reported_ns <= wall_ns)
+        *latest_ns = reported_ns;
+}
+
 static void merge_success_times(const struct world *world, struct world_registry *registry)
 {
-    int64_t *latest_ns = &registry->gc.cluster_success_wall_ns;
+    struct world_gc *gc = &registry->gc;
 
-    if (*latest_ns > world->wall_ns)
-        *latest_ns = 0;
+    merge_time(&gc->cluster_success_wall_ns, 0, world->wall_ns);
+    merge_time(&gc->lag.completed_ns, 0, world->wall_ns);
     for (size_t i = 0; i < world->node_count; i++) {
         const struct peer_status_registry *status =
             peer_status_registry(&world->nodes[i]->status, registry->settings.params.name);
-        const int64_t reported_ns = status ? status->gc_success_s * NS_PER_S : 0;
 
-        if (reported_ns > *latest_ns && reported_ns <= world->wall_ns)
-            *latest_ns = reported_ns;
+        if (!status)
+            continue;
+        merge_time(&gc->cluster_success_wall_ns, status->gc_success_s, world->wall_ns);
+        merge_time(&gc->lag.completed_ns, status->gc_completed_s, world->wall_ns);
     }
+    /* This node may have missed the message that ended a confirmed run on another node. */
+    if (gc->lag.completed_ns > gc->last_success_wall_ns)
+        gc->is_retention_skipped = false;
 }
 
 /* A rebuild concerns all registries, but only those with a backup have its mark. */
@@ -554,8 +576,7 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     const struct gc_schedule_inputs inputs = {
         .is_enabled = world_is_gc_scheduled(registry),
         .is_scheduled_time = gc->next_run_wall_ns != 0 && world->wall_ns >= gc->next_run_wall_ns,
-        .is_active = registry->tracked_router &&
-                     registry->tracked_router->group_leader->status.state == VRRP_ACTIVE,
+        .is_active = is_active(registry),
         .is_any_node_active = is_any_node_active(registry),
         .is_collecting = gc->is_running && is_full_collection(&core->gc_coordinator->run.job),
         .is_collected = gc->cluster_success_wall_ns >=
@@ -578,14 +599,45 @@ static void start_scheduled_gc_if_due(struct core *core, struct world_registry *
     gc->postponement_reason[0] = '\0';
 }
 
+/* A Backup only keeps the times, because it learns of a run's start and end with a delay. */
+static void update_lag(const struct core *core, struct world_registry *registry,
+                       int64_t scheduled_ns, struct monotime now)
+{
+    const struct settings_registry *settings = &registry->settings;
+    struct world_gc *gc = &registry->gc;
+    const bool is_expected = world_is_gc_scheduled(registry) &&
+                             !cluster_state_is(settings, CLI_STATE_ADOPTION) &&
+                             !cluster_state_is(settings, CLI_STATE_DRILL);
+    const struct gc_schedule_lag_inputs inputs = {
+        .wall_ns = core->world.wall_ns,
+        .interval_ns = is_expected ? settings->gc.interval_ns : 0,
+        .scheduled_ns = gc->schedule.is_missed
+                            ? compute_last_gc_time_ns(&settings->gc, core->world.wall_ns)
+                            : scheduled_ns,
+        .may_catch_up = gc->is_running || gc->schedule.is_missed ||
+                        gc_lease_is_granted(&core->gc_coordinator->voter.grant, now),
+    };
+
+    gc_schedule_update_lag(&gc->lag, &inputs);
+    gc->lag.is_overdue &= is_active(registry);
+}
+
 static void save_schedule(struct core *core, struct world_registry *registry, struct monotime now)
 {
     const struct settings_gc *settings = &registry->settings.gc;
     const int64_t last_time_ns = compute_last_gc_time_ns(settings, core->world.wall_ns);
     const int64_t stamp_ns =
         gc_schedule_get_stamp(&registry->gc.schedule, last_time_ns, settings->interval_ns);
+    const struct gc_schedule_lag *lag = &registry->gc.lag;
+    struct gc_stamps *stamps = &core->gc_coordinator->stamps;
 
-    gc_stamps_save(&core->gc_coordinator->stamps, registry, stamp_ns, now);
+    gc_stamps_save(stamps, registry, WORLD_GC_STAMP_SCHEDULE, stamp_ns, now);
+    if (settings_cache_is_managed(&registry->settings.cache))
+        return;
+    /* Rounded down, because a time in the future is discarded. */
+    gc_stamps_save(stamps, registry, WORLD_GC_STAMP_COMPLETED,
+                   lag->completed_ns / NS_PER_S * NS_PER_S, now);
+    gc_stamps_save(stamps, registry, WORLD_GC_STAMP_DUE, lag->due_ns, now);
 }
 
 void gc_coordinator_load_schedules(struct core *core, const char *dir)
@@ -597,9 +649,12 @@ void gc_coordinator_load_schedules(struct core *core, const char *dir)
     for (size_t i = 0; i < world->registry_count; i++) {
         struct world_registry *registry = world->registries[i];
         const struct settings_gc *settings = &registry->settings.gc;
+        const int64_t *saved_ns = registry->gc.stamps_wall_ns;
 
         gc_stamps_load(stamps, registry);
-        gc_schedule_resume(&registry->gc.schedule, registry->gc.stamp_wall_ns,
+        registry->gc.lag.completed_ns = saved_ns[WORLD_GC_STAMP_COMPLETED];
+        registry->gc.lag.due_ns = saved_ns[WORLD_GC_STAMP_DUE];
+        gc_schedule_resume(&registry->gc.schedule, saved_ns[WORLD_GC_STAMP_SCHEDULE],
                            compute_last_gc_time_ns(settings, world->wall_ns));
         registry->gc.next_run_wall_ns = compute_next_gc_time_ns(settings, world->wall_ns);
     }
@@ -733,10 +788,14 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
     gc_legacy_pause_check_deadline(&coordinator->legacy_pause, now);
     start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++) {
-        merge_success_times(&core->world, core->world.registries[i]);
-        resume_removal_if_due(coordinator, core->world.registries[i], now);
-        start_scheduled_gc_if_due(core, core->world.registries[i], now);
-        save_schedule(core, core->world.registries[i], now);
+        struct world_registry *registry = core->world.registries[i];
+        const int64_t scheduled_ns = registry->gc.next_run_wall_ns;
+
+        merge_success_times(&core->world, registry);
+        resume_removal_if_due(coordinator, registry, now);
+        start_scheduled_gc_if_due(core, registry, now);
+        update_lag(core, registry, scheduled_ns, now);
+        save_schedule(core, registry, now);
     }
 }
 

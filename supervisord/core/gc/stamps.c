@@ -12,9 +12,11 @@
 #include "base/strbuf.h"
 
 static int format_path(const char *dir, const struct world_registry *registry,
-                       char ret_path[PATH_MAX])
+                       enum world_gc_stamp kind, char ret_path[PATH_MAX])
 {
-    return strbuf_format_exact(ret_path, PATH_MAX, "%s/gc-stamp.%s", dir,
+    static const char *const names[WORLD_GC_STAMP_COUNT] = {"gc-stamp", "gc-completed", "gc-due"};
+
+    return strbuf_format_exact(ret_path, PATH_MAX, "%s/%s.%s", dir, names[kind],
                                registry->settings.params.name);
 }
 
@@ -41,14 +43,14 @@ static void handle_write_result(void *argument, int status, struct monotime now)
                     stamps->path, strerror(status < 0 ? -status : status));
 }
 
-void gc_stamps_save(struct gc_stamps *stamps, struct world_registry *registry, int64_t wall_ns,
-                    struct monotime now)
+void gc_stamps_save(struct gc_stamps *stamps, struct world_registry *registry,
+                    enum world_gc_stamp kind, int64_t wall_ns, struct monotime now)
 {
-    if (!stamps->dir || wall_ns == registry->gc.stamp_wall_ns ||
+    if (!stamps->dir || wall_ns == registry->gc.stamps_wall_ns[kind] ||
         child_job_is_busy(&stamps->writer_process))
         return;
-    stamps->wall_ns = registry->gc.stamp_wall_ns = wall_ns;
-    int r = format_path(stamps->dir, registry, stamps->path);
+    stamps->wall_ns = registry->gc.stamps_wall_ns[kind] = wall_ns;
+    int r = format_path(stamps->dir, registry, kind, stamps->path);
     if (r == 0)
         r = child_job_start(&stamps->writer_process, now);
     if (r < 0)
@@ -60,11 +62,13 @@ void gc_stamps_load(const struct gc_stamps *stamps, struct world_registry *regis
     char path[PATH_MAX];
     struct stat status;
 
-    if (format_path(stamps->dir, registry, path) < 0 || stat(path, &status) < 0)
-        return;
-    const int64_t wall_s = status.st_mtime;
-    if (wall_s > 0 && wall_s < INT64_MAX / NS_PER_S)
-        registry->gc.stamp_wall_ns = wall_s * NS_PER_S;
+    for (enum world_gc_stamp kind = 0; kind < WORLD_GC_STAMP_COUNT; kind++) {
+        if (format_path(stamps->dir, registry, kind, path) < 0 || stat(path, &status) < 0)
+            continue;
+        const int64_t wall_s = status.st_mtime;
+        if (wall_s > 0 && wall_s < INT64_MAX / NS_PER_S)
+            registry->gc.stamps_wall_ns[kind] = wall_s * NS_PER_S;
+    }
 }
 
 void gc_stamps_init(struct gc_stamps *stamps, struct loop *loop, const char *dir)

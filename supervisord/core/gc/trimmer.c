@@ -42,8 +42,10 @@ static void record_run(struct world *world, struct world_registry *registry,
     cache->checked_at = now;
     registry->gc.freed_bytes += report->deleted.bytes;
     registry->gc.removed_tag_count += report->removed_tag_count;
-    if (!has_failed)
-        registry->gc.cluster_success_wall_ns = registry->gc.last_success_wall_ns = world->wall_ns;
+    if (has_failed)
+        return;
+    registry->gc.cluster_success_wall_ns = registry->gc.last_success_wall_ns = world->wall_ns;
+    registry->gc.lag.completed_ns = world->wall_ns;
 }
 
 static void finish(struct gc_trimmer *trimmer, struct gc_report *report, struct monotime now)

@@ -83,6 +83,7 @@ static void all_fields_round_trip(void **unused)
     status.registries[2].is_gc_postponed = true;
     status.registries[1].backup_success_s = 1800000000;
     status.registries[2].gc_success_s = 1800000001;
+    status.registries[2].gc_completed_s = 1700000001;
     status.registries[1].followed_s = 1700000000;
     status.registries[1].is_frozen = true;
     status.registries[2].cannot_back_up = true;

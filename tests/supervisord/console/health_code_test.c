@@ -632,6 +632,10 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_GC_UNFINISHED:
         registry->gc.interrupted_at = fixture.now;
         return true;
+    case HEALTH_CODE_GC_OVERDUE:
+        registry->gc.lag =
+            (struct gc_schedule_lag){.due_ns = world->wall_ns - NS_PER_HOUR, .is_overdue = true};
+        return true;
     case HEALTH_CODE_GC_UNCONFIRMED:
         registry->gc.is_retention_skipped = true;
         return true;

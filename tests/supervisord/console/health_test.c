@@ -802,6 +802,20 @@ static void test_clock_skew_that_can_fail_logins_is_the_first_problem(void **sta
     expect_issue(1, "note: the clock");
 }
 
+static void test_skipped_retention_degrades_while_gc_is_scheduled(void **state)
+{
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    registry->gc.is_retention_skipped = true;
+    expect_issue(0, "[gc-unconfirmed]");
+    registry->settings.gc.interval_ns = NS_PER_HOUR;
+    expect_issue(1, "[gc-unconfirmed]; look at");
+    registry->gc.lag.is_overdue = true;
+    expect_issue(1, "[gc-overdue]\n");
+}
+
 /* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
@@ -1043,6 +1057,7 @@ int main(void)
         cmocka_unit_test(test_reports_lost_operator_overrides),
         cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
+        cmocka_unit_test(test_skipped_retention_degrades_while_gc_is_scheduled),
         cmocka_unit_test(test_clock_skew_that_can_fail_logins_is_the_first_problem),
         cmocka_unit_test(test_reports_split_brain),
         cmocka_unit_test(test_reports_address_conflict),

@@ -190,6 +190,7 @@ DEFINE_CHANGE(usage, (REGISTRY.gc = (struct world_gc){
 DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
 DEFINE_CHANGE(cache, (REGISTRY.cache.size_mib = REGISTRY.cache.measured_s = 1,
                       REGISTRY.settings.cache.size_mib = 2))
+DEFINE_CHANGE(gc_lag, REGISTRY.gc.lag.completed_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(backup, REGISTRY.backup.success_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(certificate, (fixture.probes.states[3].certificate_expiry_s = 2000,
@@ -492,6 +493,8 @@ static const struct {
      "regha_repository_last_push_timestamp_seconds{registry=\"registry\",repository=\"a/b\"} 1000"},
     {"regha_gc_last_success_timestamp_seconds", change_gc, NULL,
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
+    {"regha_gc_last_complete_timestamp_seconds", change_gc_lag, NULL,
+     "regha_gc_last_complete_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_certificate_expiry_timestamp_seconds", change_certificate, NULL,
      "regha_certificate_expiry_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_certificate_lifetime_seconds", change_certificate, NULL,

@@ -98,7 +98,8 @@ static void test_bundle_and_gc_match_golden_files(void **state)
     strcpy(registry->bundle.local_files_digest, "3f2a9c0de1b2");
     strcpy(registry->bundle.binary_digest, "81d4c7e05a96");
     registry->gc.report.phase = GC_PHASE_DONE;
-    registry->gc.last_success_wall_ns = fixture.world.started_wall_ns;
+    registry->gc.lag.completed_ns = registry->gc.last_success_wall_ns =
+        fixture.world.started_wall_ns;
 
     const struct show_request show = {.world = &fixture.world, .now = fixture.now};
     check_golden(&show, SHOW_TOPIC_CONFIG_BUNDLE, "bundle");

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -36,7 +37,7 @@ static struct world_registry *const registry = &core_fixture.world.registries[0]
 static struct gc_legacy_pause legacy_pause;
 static struct gc_request order;
 static struct monotime now;
-static char dir[32], marker_path[48], stamp_path[48 + REGISTRY_NAME_BYTES];
+static char dir[32], marker_path[48];
 static int collectors; /* Number of collectors requested from the launcher. */
 /* If set, the collector sends this report and exits, and the next log line stops the loop. */
 static const struct gc_report *final_report;
@@ -122,13 +123,20 @@ static int set_up(void **state)
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
     snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
-    snprintf(stamp_path, sizeof(stamp_path), "%s/gc-stamp.%s", dir, registry->settings.params.name);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
     gc_legacy_pause_init(&legacy_pause, core, dir, now);
     order = (struct gc_request){.id = 7, .duration_ns = NS_PER_HOUR};
     gc_precondition_fill_request(world, registry, &order);
     return 0;
+}
+
+static void remove_stamp(const char *name)
+{
+    char path[64 + REGISTRY_NAME_BYTES];
+
+    snprintf(path, sizeof(path), "%s/%s.%s", dir, name, registry->settings.params.name);
+    unlink(path);
 }
 
 static int tear_down(void **state)
@@ -138,7 +146,9 @@ static int tear_down(void **state)
     gc_legacy_pause_fini(&legacy_pause);
     loop_free(core->loop);
     unlink(marker_path);
-    unlink(stamp_path);
+    remove_stamp("gc-stamp");
+    remove_stamp("gc-completed");
+    remove_stamp("gc-due");
     rmdir(dir);
     return 0;
 }
@@ -653,6 +663,14 @@ static void release_of_a_stopped_run_ends_the_pending_run(void **state)
     assert_false(registry->gc.schedule.is_pending);
 }
 
+static void wait_for_stamp_writer(void)
+{
+    siginfo_t child;
+
+    while (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) == 0)
+        run_loop_briefly();
+}
+
 /* Restarts reghad, which waits for the stamp that it is writing. */
 static void restart_after(int64_t off_ns)
 {
@@ -668,6 +686,7 @@ static void restart_after(int64_t off_ns)
 
 static const char *tick_after(int64_t delay_ns)
 {
+    wait_for_stamp_writer();
     now = monotime_add(now, delay_ns);
     return tick_at(world->wall_ns + delay_ns);
 }
@@ -707,6 +726,73 @@ static void postponed_run_outlasts_a_restart(void **state)
     restart_after(NS_PER_MINUTE);
     tick_after(NS_PER_MINUTE);
     assert_int_equal(collectors, 1);
+}
+
+static const struct gc_report complete_run = {.phase = GC_PHASE_DONE};
+
+static bool is_overdue_after(const struct gc_report *report)
+{
+    run_scheduled_gc(report);
+    tick_after(NS_PER_S);
+    return registry->gc.lag.is_overdue;
+}
+
+static void second_incomplete_run_in_a_row_is_overdue(void **state)
+{
+    static const struct gc_report skipped = {.phase = GC_PHASE_DONE, .retention_warning = "many"},
+                                  failed = {.phase = GC_PHASE_FAILED};
+
+    (void)state;
+    schedule_hourly();
+    assert_false(is_overdue_after(&failed));
+    assert_false(is_overdue_after(&complete_run));
+    assert_false(is_overdue_after(&failed));
+    assert_true(is_overdue_after(&skipped));
+    assert_false(is_overdue_after(&complete_run));
+    assert_false(is_overdue_after(&failed));
+    assert_true(is_overdue_after(&failed));
+    EXPECT_WITH_VALUE(registry->settings.gc.interval_ns, 0, tick_after(99 * NS_PER_HOUR), "");
+    assert_false(registry->gc.lag.is_overdue);
+    tick_after(NS_PER_S);
+    assert_false(registry->gc.lag.is_overdue);
+}
+
+static void shutdown_or_clock_step_alone_is_not_overdue(void **state)
+{
+    (void)state;
+    start_with_stamps();
+    restart_after(99 * NS_PER_HOUR);
+    assert_false(registry->gc.lag.is_overdue);
+    tick_after(99 * NS_PER_HOUR);
+    assert_true(registry->gc.is_running && !registry->gc.lag.is_overdue);
+}
+
+static void lag_outlasts_a_restart_and_a_failover(void **state)
+{
+    struct vrrp_status *router = &registry->tracked_router->group_leader->status;
+    struct peer_status *peer = &world->nodes[0]->status;
+
+    (void)state;
+    start_with_stamps();
+    router->state = VRRP_BACKUP;
+    router->active_address.family = AF_INET;
+    const int64_t completed_s = world->wall_ns / NS_PER_S;
+    peer->registry_count = 1;
+    peer->registries[0].name_hash = peer_status_hash_name(order.registry);
+    peer->registries[0].gc_completed_s = (uint32_t)completed_s;
+    tick_after(2 * NS_PER_HOUR);
+    for (int i = 0; i < WORLD_GC_STAMP_COUNT; i++)
+        tick_after(0);
+    peer->registries[0].gc_completed_s = 0;
+    restart_after(NS_PER_MINUTE);
+    assert_int_equal(registry->gc.lag.completed_ns, completed_s * NS_PER_S);
+    assert_false(registry->gc.lag.is_overdue);
+    router->state = VRRP_ACTIVE;
+    tick_after(NS_PER_S);
+    assert_true(registry->gc.lag.is_overdue);
+    peer->registries[0].gc_completed_s = (uint32_t)(world->wall_ns / NS_PER_S);
+    tick_after(NS_PER_S);
+    assert_false(registry->gc.lag.is_overdue);
 }
 
 static void run_of_another_node_is_not_made_up(void **state)
@@ -802,6 +888,9 @@ int main(void)
         TEST(last_success_of_any_node_is_kept_unless_it_is_in_the_future),
         TEST(runs_missed_while_off_are_made_up_once),
         TEST(postponed_run_outlasts_a_restart),
+        TEST(second_incomplete_run_in_a_row_is_overdue),
+        TEST(shutdown_or_clock_step_alone_is_not_overdue),
+        TEST(lag_outlasts_a_restart_and_a_failover),
         TEST(run_of_another_node_is_not_made_up),
         TEST(backup_leaves_a_missed_run_to_the_active_node),
         TEST(run_without_an_active_node_is_made_up),

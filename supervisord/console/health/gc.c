@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "supervisord/console/health/gc.h"
+
+#include <string.h>
+
+void health_gc_report_issues(struct health_report *report, const struct world_registry *registry)
+{
+    const struct world_gc_pause *gc_pause = &report->world->gc_pause;
+    const char *name = registry->settings.params.name;
+    char duration[DISPLAY_DURATION_TEXT_BYTES];
+
+    if (world_gc_is_paused(gc_pause, name) && gc_pause->interrupted_pause_id == 0)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_GC_PAUSE,
+            "registry \"%s\" refuses pushes, because the gc pause of an older release lasts for another %s",
+            name,
+            display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
+    if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_GC_INTERRUPTED,
+            "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
+            gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
+    if (registry->gc.interrupted_at.ns != 0)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_GC_UNFINISHED,
+            "an interrupted garbage collection of registry \"%s\" is not finished yet%s%s", name,
+            registry->gc.resume_error[0] != '\0' ? ": " : "", registry->gc.resume_error);
+    if (registry->gc.is_retention_skipped)
+        health_report_add_issue(
+            report, world_is_gc_scheduled(registry) ? HEALTH_DEGRADED : HEALTH_NOTICE,
+            HEALTH_CODE_GC_UNCONFIRMED,
+            "the scheduled deletion of old tags (retention) in registry \"%s\" was skipped, "
+            "because it needs confirmation with reghactl gc --confirm",
+            name);
+    if (registry->gc.lag.is_overdue)
+        health_report_add_issue(
+            report, HEALTH_DEGRADED, HEALTH_CODE_GC_OVERDUE,
+            "a complete garbage collection of registry \"%s\" has been due for %s", name,
+            display_format_duration(report->world->wall_ns - registry->gc.lag.due_ns, duration));
+    if (registry->gc.report.phase == GC_PHASE_FAILED && !registry->gc.dry_run &&
+        !registry->gc.is_running && !registry->gc.is_failure_handled)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GC_FAILED,
+                                "the last garbage collection of registry \"%s\" failed", name);
+}
