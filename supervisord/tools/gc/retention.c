@@ -357,6 +357,7 @@ int gc_retention_save(const struct gc_retention *retention)
             !(gc_plan_is_removable_tag(tag) || (tag->is_signature && tag->signed_blob->is_garbage)))
             continue;
         tag->entry->state = GC_TAG_EXPIRED;
+        tag->entry->is_removed_on_request = deletes_on_request(retention->job);
         tag->entry->ended_ns = retention->now_ns;
         tag->entry->link_written_ns = MAX(
             tag->written_ns, gc_plan_get_revision_time(tag->target, tag->current_link.repository));

@@ -72,6 +72,7 @@ static bool parse_line(char *line, struct gc_tag_entry *entry)
             return false;
         *times[i] = strtoll(number, NULL, 10);
     }
+    entry->is_removed_on_request = line && strcmp(strsep(&line, "\t"), "request") == 0;
     entry->state = (uint8_t)state[0];
     return strlen(state) == 1 && strchr(entry->ended_ns == 0 ? "CR" : "EDO", state[0]) &&
            has_valid_names(entry);
@@ -283,10 +284,11 @@ static void write_entries(const void *owner, FILE *out)
             continue;
         const size_t line_length = (size_t)fprintf(
             out,
-            "%s\t%s\t%s\t%c\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\n",
+            "%s\t%s\t%s\t%c\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "\t%" PRId64 "%s\n",
             entry->repository, entry->tag, entry->digest, entry->state,
             entry->has_doubtful_time ? 0 : entry->pushed_ns, entry->ended_ns, entry->returned_ns,
-            entry->link_written_ns, entry->data_written_ns);
+            entry->link_written_ns, entry->data_written_ns,
+            entry->state == GC_TAG_EXPIRED && entry->is_removed_on_request ? "\trequest" : "");
         length += line_length;
         history_length += is_history ? line_length : 0;
     }

@@ -8,7 +8,8 @@
  *
  * The first line is "regha-tags 1". Each further line has these fields of struct gc_tag_entry,
  * separated by tabs: repository, tag, digest, state, and the five times in nanoseconds by the
- * storage's clock. Further fields and damaged lines are skipped.
+ * storage's clock. A tenth field "request" stands for `is_removed_on_request`.
+ * Further fields and damaged lines are skipped.
  *
  * A restore puts the backup's record at regha/gc-tags-restored. Loading merges that file, and saving
  * deletes it. Functions return 0, or a negative errno with a message in `store->err`.
@@ -45,7 +46,8 @@ struct gc_tag_entry {
     /* When a former entry became current again, by a restore or an identical push; 0 if never. */
     int64_t returned_ns;
     int64_t link_written_ns,
-        data_written_ns; /* Last seen timestamps of the tag and its manifest. */
+        data_written_ns;        /* Last seen timestamps of the tag and its manifest. */
+    bool is_removed_on_request; /* Not under a rule. Valid in the state GC_TAG_EXPIRED. */
 
     struct gc_tag_entry *next;
     struct gc_tag *stored_tag; /* The tag in the graph, if it points to `digest`. */

@@ -148,6 +148,10 @@ class AnyStore(Fixture):
         after = self.recorded()
         self.assertEqual([after[key] for key in sorted(before)], [(state, before[key][1]) for state, key in zip("EDOC", sorted(before))])
         self.assertEqual(after.keys() - before.keys(), {("t2", self.images[3])})
+        self.push("ci/app", "t4", 1)
+        self.run_gc(rules=[Rule("ci/*", 1)])
+        requested = [line.split("\t")[1] for line in self.read("regha/gc-tags").splitlines() if line.endswith("\trequest")]
+        self.assertEqual((requested, self.tags()), (["t0"], {"t4"}))
 
     def test_damaged_lines_of_the_record_are_skipped_and_a_newer_format_is_refused(self):
         self.run_gc()
