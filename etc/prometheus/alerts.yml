@@ -285,6 +285,15 @@ groups:
           description: "Recent images have no backup. 'reghactl show health' on that node gives the reason."
           runbook: "man regha-troubleshoot, entry ReghaBackupFailed"
           runbook_url: "man/regha-troubleshoot.7.md#reghabackupfailed"
+      - alert: ReghaBackupSpaceLow
+        expr: regha_health_issues{code="backup-space-low"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup's file system on {{ $labels.instance }} is nearly full"
+          description: "The next snapshots may not fit. Enlarge the file system, or keep fewer snapshots."
+          runbook: "man regha-troubleshoot, entry ReghaBackupSpaceLow"
+          runbook_url: "man/regha-troubleshoot.7.md#reghabackupspacelow"
       - alert: ReghaBackupDamaged
         expr: regha_health_issues{code=~"backup-damaged|backup-archived"} > 0
         for: 15m

@@ -26,6 +26,7 @@ static const struct wire_field fields[] = {
     WIRE_INT_FIELD(backup_report, findings.shrunk_wall_ns),
     WIRE_INT_FIELD(backup_report, findings.review.surveyed_wall_ns),
     WIRE_INT_FIELD(backup_report, findings.review.fingerprint),
+    WIRE_BOOL_FIELD(backup_report, findings.is_space_low),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -18,6 +18,7 @@ struct backup_findings {
     bool is_misdated;      /* The name of the newest snapshot is in the future. */
     bool needs_other_node; /* This node failed to write a snapshot; another may succeed. */
     bool has_archived_blobs;
+    bool is_space_low;       /* The next backups may not fit. */
     int64_t found_wall_ns;   /* The time of these findings. */
     int64_t checked_wall_ns; /* When a check last finished reading all data; 0 if never. */
     int64_t healed_wall_ns;

@@ -95,6 +95,7 @@ ROWS = {
     "ReghaStoreDiskFailed": (only("regha_health_issues", "n1", "1x100", code="storage-disk-failed"), 1),
     "ReghaStoreBlocksDamaged": (only("regha_health_issues", "n1", "1x100", code="storage-blocks-missing"), 1),
     "ReghaLoginLost": (only("regha_health_issues", "n1", "1x100", code="registry-login-lost"), 1),
+    "ReghaBackupSpaceLow": (only("regha_health_issues", "n1", "1x100", code="backup-space-low"), 1),
     "ReghaBackupDamaged": (only("regha_health_issues", "n1", "1x100", code="backup-damaged"), 1),
     "ReghaBackupFailed": (only("regha_health_issues", "n1", "1x100", code="backup-overdue"), 1),
     "ReghaCertificateExpiring": (only("regha_certificate_expiry_timestamp_seconds", "n1", f"{2 * 86400}x100", registry="registry"), 1),

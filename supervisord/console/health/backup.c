@@ -121,6 +121,10 @@ void health_backup_report_issues(struct health_report *report)
             if (cluster_state_is(&registry->settings, state))
                 report_state(report, registry, state);
         report_findings(report, &registry->backup_findings);
+        if (registry->backup_findings.is_space_low && registry->settings.backup.interval_ns > 0)
+            health_report_add_issue(
+                report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_SPACE_LOW,
+                "the backup's file system has too little space for the next snapshots");
         if (registry->backup_failure.text[0] != '\0')
             health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_BACKUP_FAILED,
                                     "the last %s failed: %s", job, registry->backup_failure.text);

@@ -347,6 +347,8 @@
     CODE(BACKUP_MISSING, "backup-missing", "reghactl backup init LOCATION")                        \
     CODE(BACKUP_FAILED, "backup-failed", "fix the named cause, then run reghactl backup")          \
     CODE(BACKUP_OVERDUE, "backup-overdue", "journalctl -u regha-backup, then run reghactl backup") \
+    CODE(BACKUP_SPACE_LOW, "backup-space-low",                                                     \
+         "enlarge the backup's file system, then run reghactl backup")                             \
     CODE(BACKUP_DAMAGED, "backup-damaged", "reghactl backup check, then run reghactl backup")      \
     CODE(BACKUP_HEALED, "backup-healed",                                                           \
          "journalctl -u regha-backup, then check the backup's disk")                               \

@@ -649,6 +649,10 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};
         return true;
+    case HEALTH_CODE_BACKUP_SPACE_LOW:
+        registry->backup_findings.is_space_low = true;
+        registry->settings.backup.interval_ns = NS_PER_HOUR;
+        return true;
     case HEALTH_CODE_BACKUP_DAMAGED:
     case HEALTH_CODE_BACKUP_HEALED:
     case HEALTH_CODE_BACKUP_ARCHIVED:
