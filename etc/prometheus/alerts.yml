@@ -267,6 +267,15 @@ groups:
           description: "Clients reject an expired certificate. 'reghactl show health' gives the cause of a failed renewal."
           runbook: "man regha-troubleshoot, entry ReghaCertificateExpiring"
           runbook_url: "man/regha-troubleshoot.7.md#reghacertificateexpiring"
+      - alert: ReghaCaExpiring
+        expr: min by (cluster) (regha_previous_ca_expiry_timestamp_seconds) - time() < 90 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clients' copy of the CA certificate{{ with $labels.cluster }} of cluster {{ . }}{{ end }} expires soon"
+          description: "Install the output of 'reghactl certificate ca' on all clients, then run 'reghactl certificate replace-ca --finish'."
+          runbook: "man regha-troubleshoot, entry ReghaCaExpiring"
+          runbook_url: "man/regha-troubleshoot.7.md#reghacaexpiring"
       - alert: ReghaRenewalFailed
         expr: regha_health_issues{code="renewal-failed"} > 0
         for: 15m

@@ -23,6 +23,7 @@
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/gc/trimmer.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/ca_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/name_watch.h"
 #include "supervisord/core/inputs/oom_watch.h"
@@ -341,6 +342,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     oom_watch_poll(core, now);
     storage_watch_rerun_due_probes(core, now);
     core_renewal_poll(core, now);
+    ca_watch_poll(core, now);
     gc_coordinator_run_periodic_checks(core, now);
     upstream_watch_poll(core, now);
     gc_trimmer_run_periodic_checks(core, now);
@@ -593,6 +595,7 @@ void core_close(struct core *core)
     gc_coordinator_free(core);
     gc_trimmer_free(core);
     upstream_watch_free(core);
+    ca_watch_free(core);
     core->world.request_counters = NULL;
     request_transport_free(core->requests);
     loop_timer_cancel(core->loop, &core->evaluation_timer);

@@ -332,6 +332,8 @@ struct world {
     struct keepalived_other_vrrp_daemon other_vrrp_daemon; /* Another VRRP daemon on this host. */
     /* Detects regha's tables in the nftables ruleset that is loaded at boot. */
     struct boot_ruleset boot_ruleset;
+    /* When the certificate of regha's CA expires that clients may still have; 0 if there is none. */
+    int64_t previous_ca_expiry_s;
     struct peer_status_requirements requirements; /* Of this node. */
     struct garage_watch garage;
     struct world_replica replica;

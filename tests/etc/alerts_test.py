@@ -47,6 +47,7 @@ WELL = dict(
         each("regha_gc_postponed", "0x70 1x30", registry="registry"),  # a short delay is normal
         each("regha_certificate_expiry_timestamp_seconds", f"{3 * 86400}x100", registry="registry"),
         each("regha_certificate_lifetime_seconds", f"{6 * 86400}x100", registry="registry"),
+        each("regha_previous_ca_expiry_timestamp_seconds", f"{91 * 86400}x100"),
         each("regha_gc_retention_skipped", "0x100", registry="registry"),
         each("regha_bundle_info", "1x100", registry="registry", digest="a"),
         each("regha_reload_success", "1x100"), each("regha_bundle_returned", "0x100", registry="registry"),
@@ -99,6 +100,7 @@ ROWS = {
     "ReghaBackupDamaged": (only("regha_health_issues", "n1", "1x100", code="backup-damaged"), 1),
     "ReghaBackupFailed": (only("regha_health_issues", "n1", "1x100", code="backup-overdue"), 1),
     "ReghaCertificateExpiring": (only("regha_certificate_expiry_timestamp_seconds", "n1", f"{2 * 86400}x100", registry="registry"), 1),
+    "ReghaCaExpiring": (only("regha_previous_ca_expiry_timestamp_seconds", "n1", f"{89 * 86400}x100"), 1),
     "ReghaRenewalFailed": (only("regha_health_issues", "n1", "1x100", code="renewal-failed"), 1),
     "ReghaGcFailed": (only("regha_health_issues", "n1", "1x100", code="gc-failed"), 1),
     "ReghaGcOverdue": (only("regha_health_issues", "n1", "1x100", code="gc-overdue"), 1),

@@ -94,6 +94,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     char *const text = strndup((const char *)bytes, size);
     assert(text != NULL);
     (void)certificate_find_pair_problem(text, text);
+    (void)certificate_read_previous_ca_expiry(text, text);
     (void)certificate_verify(text, 0, &(struct certificate_host){.name = "a.example"});
     (void)certificate_format_pin(text, (char[CERTIFICATE_PIN_BYTES]){""});
     free(text);

@@ -65,6 +65,18 @@ int64_t certificate_read_lifetime(const char *bytes, size_t length_bytes)
            get_seconds(X509_get0_notBefore(certificate));
 }
 
+int64_t certificate_read_previous_ca_expiry(const char *ca, const char *chain)
+{
+    const char *rest = strstr(ca, "-----END CERTIFICATE-----");
+    CLEANUP(free_certificate) X509 *previous = rest ? read_certificate(rest, strlen(rest)) : NULL;
+    CLEANUP(free_certificate)
+    X509 *server = previous ? read_certificate(chain, strlen(chain)) : NULL;
+
+    if (!server || X509_check_issued(previous, server) != X509_V_OK)
+        return 0;
+    return get_seconds(X509_get0_notAfter(previous));
+}
+
 int64_t certificate_get_warning_s(int64_t lifetime_s)
 {
     const int64_t share_s = lifetime_s * WARNING_PERCENT / 100;

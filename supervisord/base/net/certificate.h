@@ -28,6 +28,12 @@ int64_t certificate_read_expiry(const char *bytes, size_t length_bytes);
 /* Returns the seconds from the start of the validity to the expiry, or 0 as above. */
 int64_t certificate_read_lifetime(const char *bytes, size_t length_bytes);
 
+/* regha's own CA: its current certificate, followed by the previous one after a renewal. */
+#define CERTIFICATE_OWN_CA_PATH "/etc/regha/ca.crt"
+
+/* Returns the expiry of the second certificate in `ca` if that is the issuer of `chain`, or else 0. */
+int64_t certificate_read_previous_ca_expiry(const char *ca, const char *chain);
+
 struct certificate_host {
     const char *name; /* DNS name to look for; NULL matches any name except "localhost". */
     const uint8_t *address;

@@ -270,6 +270,9 @@ static const struct field node_info_fields[] = {
     {FIELD_FROM_MEMBER(NUMBER, field_context, max_open_fds),
      .get_containing_struct = get_field_context, FIELD_GAUGE_METRIC("process_max_fds"),
      .help = "Limit on reghad's open files."},
+    {FIELD_FROM_MEMBER(NONZERO_NUMBER, world, previous_ca_expiry_s),
+     FIELD_GAUGE_METRIC("regha_previous_ca_expiry_timestamp_seconds"),
+     .help = "When the previous certificate of regha's CA expires, which clients may still have."},
     {.help = NULL},
 };
 

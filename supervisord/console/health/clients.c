@@ -10,6 +10,11 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
+#define DAY_S (24 * 3600)
+/* Updating all clients takes long. The alert ReghaCaExpiring has the second limit too. */
+#define CA_NOTICE_S   (365 * DAY_S)
+#define CA_DEGRADED_S (90 * DAY_S)
+
 void health_clients_set_vip_object(struct health_report *report,
                                    const struct world_registry *registry)
 {
@@ -172,6 +177,25 @@ bool health_clients_report_probe(struct health_report *report, const struct prob
     return false;
 }
 
+/* The issue outlasts the expiry, because no node can see which certificate a client trusts. */
+static void check_previous_ca(struct health_report *report)
+{
+    const int64_t expiry_s = report->world->previous_ca_expiry_s;
+    const int64_t remaining_s = expiry_s - report->world->wall_ns / NS_PER_S;
+    char date[CERTIFICATE_TIME_BYTES];
+
+    if (expiry_s == 0 || remaining_s >= CA_NOTICE_S)
+        return;
+    health_report_set_current_object(report, "node", "");
+    report->is_cluster_wide = true;
+    health_report_add_issue(report, remaining_s < CA_DEGRADED_S ? HEALTH_DEGRADED : HEALTH_NOTICE,
+                            HEALTH_CODE_CA_EXPIRING,
+                            "the CA's previous certificate %s at %s: clients need the renewed one",
+                            remaining_s < 0 ? "expired" : "expires",
+                            certificate_format_time((time_t)expiry_s, date));
+    report->is_cluster_wide = false;
+}
+
 void health_clients_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
@@ -184,4 +208,5 @@ void health_clients_report_issues(struct health_report *report)
         if (check_verdict_can_upload(&registry->check))
             check_client_path(report, registry, &registry->check.upload);
     }
+    check_previous_ca(report);
 }

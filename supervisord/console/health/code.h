@@ -207,6 +207,9 @@
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
     CODE(CERTIFICATE_EXPIRED, "certificate-expired",                                               \
          "reghactl certificate renew, or replace the certificate that {detail} names")             \
+    CODE(CA_EXPIRING, "ca-expiring",                                                               \
+         "reghactl certificate ca; install its output on all clients, then run reghactl "          \
+         "certificate replace-ca --finish")                                                        \
     CODE(RENEWAL_FAILED, "renewal-failed",                                                         \
          "journalctl -u regha-renew -u regha-certbot, then run reghactl certificate renew")        \
     CODE(NAME_MISSING, "name-missing",                                                             \

@@ -93,6 +93,7 @@ struct core {
     struct gc_coordinator *gc_coordinator;
     struct gc_trimmer *gc_trimmer;
     struct upstream_watch *upstream_watch; /* NULL until a cache runs. */
+    struct ca_watch *ca_watch;             /* NULL until a registry uses TLS. */
     struct issuer_link *issuer_link;       /* NULL if the issuer's user does not exist. */
     /* IPC channels to the other processes; the entry for reghad itself is NULL. */
     struct channel_client *ipc_clients[WORLD_PROCESS_COUNT];

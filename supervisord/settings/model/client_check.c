@@ -4,11 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/net/certificate.h"
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/settings/model/cluster_state.h"
-
-#define OWN_CA_PATH "/etc/regha/ca.crt"
 
 bool settings_client_check_is_vip_url(const struct settings_registry *registry, const char *url)
 {
@@ -96,7 +95,7 @@ struct probe_check_params settings_client_check_derive(const struct settings *se
     struct probe_check_params params = {
         .image = PROBE_CHECK_IMAGE,
         .credential_name = registry->credential_name,
-        .ca_file = access(OWN_CA_PATH, R_OK) == 0 ? OWN_CA_PATH : NULL,
+        .ca_file = access(CERTIFICATE_OWN_CA_PATH, R_OK) == 0 ? CERTIFICATE_OWN_CA_PATH : NULL,
         .cert_file = "",
         .options = {.excuses_refusals = true,
                     .reads_catalog = settings_cache_is_managed(&registry->cache),

@@ -301,6 +301,11 @@ def survives_a_wrong_clock(stage):
     stage.sh("reghactl certificate ca >second.crt")
     with stage.serving():
         expect([stage.status(f"--cacert {name}.crt") for name in ("first", "second")] == ["200", "200"], "not valid now")
+    renewed = stage.ctl("certificate show")
+    stage.ctl("certificate replace-ca --finish")
+    del renewed["previous_ca_expires"]
+    expect(stage.ctl("certificate show") == renewed, "more than the previous certificate has changed")
+    stage.refuses("certificate replace-ca --finish", "no replacement", 6)
 
 
 def certbot_takes_the_settings_of_a_renewal_file(stage):

@@ -665,6 +665,9 @@ static bool inject_gc_fault(int code)
             .has_archived_blobs = code == HEALTH_CODE_BACKUP_ARCHIVED,
             .is_misdated = code == HEALTH_CODE_BACKUP_MISDATED};
         return true;
+    case HEALTH_CODE_CA_EXPIRING:
+        world->previous_ca_expiry_s = world->wall_ns / NS_PER_S + 1;
+        return true;
     case HEALTH_CODE_RENEWAL_FAILED:
         registry->renewal_failure = (struct renewal_report){.wall_ns = 1, .cause = {"no certbot"}};
         return true;

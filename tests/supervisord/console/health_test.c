@@ -816,6 +816,17 @@ static void test_skipped_retention_degrades_while_gc_is_scheduled(void **state)
     expect_issue(1, "[gc-overdue]\n");
 }
 
+static void test_previous_ca_degrades_months_before_its_expiry(void **state)
+{
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    for (int days = -10; days < 730; days += 5) {
+        fixture.world.previous_ca_expiry_s = fixture.world.wall_ns / NS_PER_S + days * DAY_S + 1;
+        expect_issue(days < 90, NULL);
+        assert_int_equal(strstr(last_report, "[ca-expiring]") != NULL, days < 365);
+    }
+}
+
 /* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
@@ -1057,6 +1068,7 @@ int main(void)
         cmocka_unit_test(test_reports_lost_operator_overrides),
         cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
+        cmocka_unit_test(test_previous_ca_degrades_months_before_its_expiry),
         cmocka_unit_test(test_skipped_retention_degrades_while_gc_is_scheduled),
         cmocka_unit_test(test_clock_skew_that_can_fail_logins_is_the_first_problem),
         cmocka_unit_test(test_reports_split_brain),

@@ -42,6 +42,7 @@ static void test_output_matches_golden_files(void **state)
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     fixture.settings.metrics.compat_mode = 0;
     fixture.probes.states[3].certificate_expiry_s = 4000000000;
+    fixture.world.previous_ca_expiry_s = 4000000000;
     fixture.probes.states[3].certificate_lifetime_s = 7776000;
     text = render_metrics(false);
     golden_check_parts("metrics.txt", text, "# HELP ");
@@ -191,6 +192,7 @@ DEFINE_CHANGE(unfinished, REGISTRY.gc.interrupted_at = fixture.now)
 DEFINE_CHANGE(cache, (REGISTRY.cache.size_mib = REGISTRY.cache.measured_s = 1,
                       REGISTRY.settings.cache.size_mib = 2))
 DEFINE_CHANGE(gc_lag, REGISTRY.gc.lag.completed_ns = 2000 * NS_PER_S)
+DEFINE_CHANGE(ca, fixture.world.previous_ca_expiry_s = 2000)
 DEFINE_CHANGE(backup, REGISTRY.backup.success_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS_PER_S)
 DEFINE_CHANGE(certificate, (fixture.probes.states[3].certificate_expiry_s = 2000,
@@ -495,6 +497,8 @@ static const struct {
      "regha_gc_last_success_timestamp_seconds{registry=\"registry\"} 1000"},
     {"regha_gc_last_complete_timestamp_seconds", change_gc_lag, NULL,
      "regha_gc_last_complete_timestamp_seconds{registry=\"registry\"} 2000"},
+    {"regha_previous_ca_expiry_timestamp_seconds", change_ca, NULL,
+     "regha_previous_ca_expiry_timestamp_seconds 2000"},
     {"regha_certificate_expiry_timestamp_seconds", change_certificate, NULL,
      "regha_certificate_expiry_timestamp_seconds{registry=\"registry\"} 2000"},
     {"regha_certificate_lifetime_seconds", change_certificate, NULL,

@@ -522,6 +522,23 @@ static int reissue(struct admin_target *target, const void *old_ca, struct err *
     return issued < 0 ? issued : admin_roles_update_realm(target, err);
 }
 
+int admin_certificate_drop_previous_ca(struct admin_change *change, struct err *err)
+{
+    const struct admin_file *ca = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);
+    const char *first_end = ca ? strstr(ca->data, "-----END") : NULL;
+    const char *previous = first_end ? strstr(first_end, "-----BEGIN") : NULL;
+
+    if (!previous || admin_change_get(change, ADMIN_CA_NEXT_CERTIFICATE_PATH))
+        return 0;
+    CLEANUP(admin_pem_free_pair)
+    struct admin_pem_pair current = {strndup(ca->data, (size_t)(previous - ca->data)), NULL};
+    if (!current.certificate)
+        return err_set(err, ENOMEM, "out of memory");
+    const int r = admin_change_put(change, ADMIN_CA_CERTIFICATE_PATH, current.certificate,
+                                   ADMIN_ACCESS_PUBLIC, err);
+    return r < 0 ? r : 1;
+}
+
 int admin_certificate_use_next_ca(struct admin_change *change, struct err *err)
 {
     const struct admin_file *old = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);

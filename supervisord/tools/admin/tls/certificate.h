@@ -67,6 +67,9 @@ int admin_certificate_add_next_ca(struct admin_change *change,
                                   const struct admin_ca_names *additional_names, struct err *err);
 int admin_certificate_use_next_ca(struct admin_change *change, struct err *err);
 
+/* Removes the certificate that a renewal of the CA has left, unless there is a next CA. */
+int admin_certificate_drop_previous_ca(struct admin_change *change, struct err *err);
+
 /* Finds the host and port in the first registry's image names. The host is "" if it is unknown. */
 int admin_certificate_get_client_url(struct admin_change *change, struct url *ret_url,
                                      struct err *err);

@@ -320,12 +320,15 @@ static int replace_ca(struct admin_call *call, bool finishes,
     if (r < 0)
         return r;
     change->needs_current_files = true;
-    r = finishes ? admin_certificate_use_next_ca(change, err)
+    r = finishes ? admin_certificate_drop_previous_ca(change, err)
                  : admin_certificate_add_next_ca(change, permitted, err);
-    if (r == 0)
+    const bool ends_renewal = r > 0;
+    if (finishes && r == 0)
+        r = admin_certificate_use_next_ca(change, err);
+    if (r >= 0)
         r = admin_change_commit(change, err);
     admin_change_free(change);
-    if (r == 0 && !call->is_dry_run)
+    if (r == 0 && !call->is_dry_run && !ends_renewal)
         fprintf(call->out, "Now install the output of `reghactl certificate ca` on all clients%s\n",
                 finishes ? " again,\nso that they stop trusting the old CA."
                          : ".\nThen run `reghactl certificate replace-ca --finish`.");
