@@ -117,7 +117,7 @@ static bool mark_blob_to_keep(struct gc_blob *blob)
  */
 static bool keep_referrer_with_subject(struct gc_blob *referrer, struct gc_blob *subject)
 {
-    if (referrer->must_keep && subject->is_manifest)
+    if (referrer->must_keep && subject->is_manifest && referrer->outlived_subject != subject)
         return mark_blob_to_keep(subject);
     return referrer->is_manifest && subject->must_keep &&
            (subject->is_manifest || is_parsed_manifest(subject)) && mark_blob_to_keep(referrer);
@@ -329,6 +329,30 @@ static bool is_young_tag(const struct gc_tag *tag, const struct settings_gc *set
     return tag->is_written_during_gc || now_ns - tag->written_ns < settings->min_blob_age_ns;
 }
 
+/* Whether the operator has requested or confirmed each release, and the referrer is elsewhere. */
+static bool may_outlive(const struct gc_blob *referrer, const struct gc_blob *subject)
+{
+    for (const struct gc_link_file *link = subject->links; link; link = link->next) {
+        const struct gc_repository *repository = link->repository;
+        const bool is_unconfirmed = repository->rules_hash != 0 && !repository->has_confirmed_rules;
+
+        if (gc_plan_is_revision_link(link) &&
+            (is_unconfirmed || gc_plan_get_revision_time(referrer, repository) != 0))
+            return false;
+    }
+    return !referrer->is_pinned && !referrer->is_written_during_gc;
+}
+
+/* Keeps the signature without its image, even if the signature is a referrer, as with cosign 3. */
+static void detach_signature(struct gc_tag *tag)
+{
+    tag->is_signature = false;
+    for (struct gc_blob *each = gc_plan_list_reachable_blobs(tag->target, false); each;
+         each = each->next_reachable)
+        if (may_outlive(each, tag->signed_blob))
+            each->outlived_subject = tag->signed_blob;
+}
+
 /*
  * Sets `is_signature`, and releases what belongs to a released manifest. A repository without a
  * retention rule keeps its signature of a released image, so that tag counts as an ordinary one.
@@ -340,11 +364,13 @@ static void classify_tags(const struct gc_blob_graph *graph, const struct settin
         tag->is_signature = is_signature(tag) && !tag->current_link.is_pinned &&
                             !(graph->is_preview && gc_plan_is_expired_tag(tag));
     propagate_releases(graph->blobs);
+    for (struct gc_blob *blob = graph->blobs; blob; blob = blob->next)
+        blob->outlived_subject = NULL;
     for (struct gc_tag *tag = graph->tags; tag; tag = tag->next)
         if (tag->is_signature && !tag->current_link.repository->allows_release &&
             gc_plan_is_released_everywhere(tag->signed_blob) &&
             !is_young_tag(tag, settings, now_ns))
-            tag->is_signature = false;
+            detach_signature(tag);
 }
 
 static void mark_tagged_blobs_to_keep(const struct gc_blob_graph *graph)

@@ -216,6 +216,9 @@ struct gc_blob {
     int64_t last_recorded_ns;     /* When the newest record that names the blob was written. */
     const char *recorded_content; /* Set by gc_catalog_load() if only a record has the manifest. */
 
+    /* The subject that this referrer does not keep. Used only inside gc_plan_find_garbage(). */
+    const struct gc_blob *outlived_subject;
+
     /* The following flags are set by gc_plan_find_garbage(). */
     bool is_untagged; /* The blob is a manifest that is not reachable from any tag. */
     bool is_kept_by_tag;

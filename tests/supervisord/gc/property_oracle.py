@@ -118,9 +118,17 @@ class State:
                 edges[self.subject_of(tag)].add(target)
         return edges
 
-    def reachable(self, roots, is_generous):
+    def repositories_of(self, manifest):
+        return {repository for repository, digest in self.revisions if digest == manifest}
+
+    def reachable(self, roots, is_generous, released=()):
         """The sha256 digests of the manifests and blobs that these manifests keep."""
         edges = self.edges(is_generous)
+        for referrer, targets in edges.items():
+            subject = self.client.manifests[referrer].subject
+            is_elsewhere = subject in released and not self.repositories_of(subject) & self.repositories_of(referrer)
+            if is_elsewhere and subject in map(self.subject_of, self.tags) and subject not in self.client.manifests[referrer].children:
+                targets.discard(subject)
         found, pending = set(), edges.keys() & roots
         while pending:
             found |= pending
@@ -166,7 +174,7 @@ class Oracle:
         expired = {digest for digest, written in self.may_expire.items() if expires and state.written[digest] <= written}
         young = self.young(state, young_after)
         roots = (state.manifests - ((expired | released) - young)) | after.manifests | set(after.tags.values())
-        return young | state.reachable(roots | self.tag_roots(state, young_after, False), False)
+        return young | state.reachable(roots | self.tag_roots(state, young_after, False), False, released)
 
     def may_stay(self, state, young_after, expires, released, more_roots=frozenset()):
         expired = {digest for digest, written in self.must_expire.items() if expires and state.written[digest] == written}

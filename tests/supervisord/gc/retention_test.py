@@ -529,6 +529,27 @@ class Rules(Fixture, unittest.TestCase):
         self.run_gc(rules=LAST_2)
         self.assertEqual((any(self.is_stored(*old)), all(self.is_stored(*new))), (False, True))
 
+    def sign_elsewhere(self, image, days=5):
+        """Like cosign 3 with COSIGN_REPOSITORY."""
+        referrer = self.push("signatures", None, days, subject=named(image))
+        self.store.manifest({"schemaVersion": 2, "mediaType": INDEX, "manifests": [named(referrer)]}, f"sha256-{image}", "signatures")
+        return referrer
+
+    def test_a_referrer_elsewhere_keeps_its_image_until_the_rule_is_confirmed(self):
+        referrers = [self.sign_elsewhere(image, days) for image, days in zip(self.images, (5, 0, 5))]
+        self.run_gc(rules=LAST_2)
+        self.assertEqual(self.is_stored(*self.images), [True] * 4)
+        self.run_gc(rules=LAST_2, confirm=True)
+        self.assertEqual(self.is_stored(*self.images), [False, True, True, True])
+        self.run_gc(delete="ci/app", tags="t2")
+        self.assertEqual(self.is_stored(*self.images), [False, True, False, True])
+        self.assertEqual((self.is_stored(*referrers), len(self.tags("signatures"))), ([True] * 3, 3))
+
+    def test_a_referrer_elsewhere_goes_with_its_image_if_a_rule_applies_there(self):
+        referrers = [*map(self.sign_elsewhere, self.images)]
+        self.run_gc(rules=[*LAST_2, Rule("signatures", 1)])
+        self.assertEqual(self.is_stored(*self.images, *referrers), [False, False, True, True] * 2)
+
     def test_a_rule_that_was_meant_to_protect_needs_confirmation(self):
         self.changes_nothing('the rule for "*" keeps only its keep_tags, so 1 of the 5 tags of prod', rules=[Rule("ci/*", 9), Rule("*", keep_tags=("v[1-4]",))])
         self.changes_nothing("4 of the 4 tags of ci/app", rules=[Rule("ci/*", keep_tags=("latest",))])
