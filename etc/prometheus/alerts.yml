@@ -312,6 +312,15 @@ groups:
           description: "The cluster could not heal its backup. 'reghactl backup check' lists the affected images."
           runbook: "man regha-troubleshoot, entry ReghaBackupDamaged"
           runbook_url: "man/regha-troubleshoot.7.md#reghabackupdamaged"
+      - alert: ReghaTagBroken
+        expr: max by (cluster) (regha_health_issues{code="tag-broken"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A client has deleted a part of a tagged image{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
+          description: "Pulls of that tag can fail. 'reghactl show health' names the tag and the command that repairs it."
+          runbook: "man regha-troubleshoot, entry ReghaTagBroken"
+          runbook_url: "man/regha-troubleshoot.7.md#reghatagbroken"
       - alert: ReghaGcFailed
         expr: regha_health_issues{code="gc-failed"} > 0
         for: 5m

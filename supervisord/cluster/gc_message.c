@@ -70,6 +70,10 @@ static const struct wire_field request_fields[] = {
     WIRE_INT_FIELD(gc_request, retention_hash),
     WIRE_INT_FIELD(gc_request, storage_hash),
     WIRE_INT_FIELD(gc_request, outcome),
+    WIRE_BOOL_FIELD(gc_request, broken_tags.is_known),
+    WIRE_INT_FIELD(gc_request, broken_tags.count),
+    WIRE_TEXT_FIELD(gc_request, broken_tags.name),
+    WIRE_TEXT_FIELD(gc_request, broken_tags.image_to_restore),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -27,6 +27,8 @@
 #define GC_MESSAGE_REPOSITORY_BYTES 256
 #define GC_MESSAGE_TAG_BYTES        129
 #define GC_MESSAGE_LAST_RUN         INT64_MAX
+/* The remedy for a broken tag, before REPOSITORY@DIGEST. */
+#define GC_MESSAGE_UNDELETE_REMEDY "run reghactl undelete "
 
 enum gc_task {
     GC_TASK_COLLECT,
@@ -110,6 +112,14 @@ enum gc_outcome {
     GC_OUTCOME_ABANDONED, /* A scheduled run was stopped or has failed, and is not repeated. */
 };
 
+/* The tags whose index lists a manifest that a client has deleted. The strings describe one of them. */
+struct gc_broken_tags {
+    bool is_known;
+    uint64_t count;
+    char name[GC_MESSAGE_REPOSITORY_BYTES + GC_MESSAGE_TAG_BYTES];
+    char image_to_restore[GC_MESSAGE_REPOSITORY_BYTES + DIGEST_WITH_ALGORITHM_BYTES];
+};
+
 struct gc_request {
     uint8_t kind;
     bool readonly; /* Used only by older releases. */
@@ -123,6 +133,7 @@ struct gc_request {
     uint64_t retention_hash;
     uint64_t storage_hash; /* registry_storage_hash() of that bundle; 0 if it is not known. */
     uint8_t outcome;       /* An enum gc_outcome, in the request that releases the lease. */
+    struct gc_broken_tags broken_tags; /* In that request too. */
 };
 
 struct gc_reply {
@@ -162,7 +173,7 @@ struct gc_report {
     /* What the run has removed, or would remove if it is a dry run. */
     uint64_t removed_tag_count, removed_repository_count;
     uint64_t abandoned_upload_count, abandoned_upload_bytes;
-    /* Verification: tags that cannot be pulled whole, and all findings. */
+    /* Tags that cannot be pulled whole, and all findings of a verification. */
     uint64_t damaged_tag_count, finding_count;
     uint64_t checksummed_bytes, bytes_to_checksum;
     /* Why retention or a repair needs confirmation. A scheduled run has then skipped retention. */
@@ -243,6 +254,13 @@ static inline bool gc_message_is_inventory(const struct gc_job *job)
 static inline bool gc_message_is_eviction(const struct gc_job *job)
 {
     return job->cache_limit_bytes > 0 && job->task == GC_TASK_COLLECT;
+}
+
+/* Returns true if the job ends with a problem for each broken tag, `damaged_tag_count` in all. */
+static inline bool gc_message_finds_broken_tags(const struct gc_job *job)
+{
+    return job->cache_limit_bytes == 0 &&
+           (job->task == GC_TASK_COLLECT || (job->task == GC_TASK_UNDELETE && !job->dry_run));
 }
 
 /* Encodes `value` and sends it without blocking. Returns 0 or a negative errno. */

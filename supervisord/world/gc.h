@@ -41,6 +41,7 @@ struct world_gc {
     uint64_t removed_tag_count; /* Tags removed by all garbage collections together. */
     /* A collection skipped retention for lack of confirmation, and no node has applied it since. */
     bool is_retention_skipped;
+    struct gc_broken_tags broken_tags; /* From the last collection or undelete on any node. */
     /* Since when an interrupted removal has waited for GC_TASK_RESUME on any node; 0 if none does. */
     struct monotime interrupted_at;
     char resume_error[ERR_TEXT_BYTES]; /* Why this node's last attempt failed; empty if none has. */

@@ -373,6 +373,7 @@
     CODE(DRILL_UNFINISHED, "drill-unfinished",                                                     \
          "run reghactl restore and reghactl verify --deep, then reghactl reset")                   \
     /* Garbage collection */                                                                       \
+    CODE(TAG_BROKEN, "tag-broken", "reghactl undelete {name} {detail}")                            \
     CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
     CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \
          "reghactl show cluster, then restore Garage's quorum and wait; see \"Replicated "         \

@@ -3,6 +3,19 @@
 
 #include <string.h>
 
+static void check_broken_tags(struct health_report *report, const struct gc_broken_tags *tags)
+{
+    if (tags->count == 0)
+        return;
+    health_report_set_hint_detail(report, "%s", tags->image_to_restore);
+    report->is_cluster_wide = true;
+    health_report_add_issue(
+        report, HEALTH_DEGRADED, HEALTH_CODE_TAG_BROKEN,
+        "pulls of %s can fail, because a client has deleted a manifest of that index (broken tags: %llu)",
+        tags->name, (unsigned long long)tags->count);
+    report->is_cluster_wide = false;
+}
+
 void health_gc_report_issues(struct health_report *report, const struct world_registry *registry)
 {
     const struct world_gc_pause *gc_pause = &report->world->gc_pause;
@@ -41,4 +54,5 @@ void health_gc_report_issues(struct health_report *report, const struct world_re
         !registry->gc.is_running && !registry->gc.is_failure_handled)
         health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GC_FAILED,
                                 "the last garbage collection of registry \"%s\" failed", name);
+    check_broken_tags(report, &registry->gc.broken_tags);
 }

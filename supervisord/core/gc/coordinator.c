@@ -191,6 +191,9 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
     const bool will_retry = registry && plan_retry(coordinator, registry, now);
     const enum gc_outcome outcome = will_retry ? GC_OUTCOME_NONE : get_outcome(&coordinator->run);
 
+    if (report->phase == GC_PHASE_DONE && gc_message_finds_broken_tags(job))
+        coordinator->holder.request.broken_tags =
+            gc_result_get_broken_tags(&coordinator->run.result);
     disconnect_collector(coordinator, outcome);
     coordinator->run.is_running = false;
     gc_result_sort(&coordinator->run.result);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
 
 #define ENTRIES_PER_ALLOCATION 256
@@ -158,6 +159,22 @@ void gc_result_add_image(struct gc_result *result, struct gc_image *image, const
     if (gc_result_is_reported(job, entry.repository) &&
         matches_filter(job->report_tag_pattern, entry.tag))
         append_entry(result, &result->images, &entry);
+}
+
+struct gc_broken_tags gc_result_get_broken_tags(const struct gc_result *result)
+{
+    const struct gc_result_list *problems = &result->problems;
+    struct gc_broken_tags tags = {.is_known = true, .count = result->report.damaged_tag_count};
+
+    if (tags.count == 0 || problems->stored_count == 0)
+        return tags;
+    const struct gc_result_entry *last = &problems->entries[problems->stored_count - 1];
+    if (!string_has_prefix(last->explanation, GC_MESSAGE_UNDELETE_REMEDY))
+        return tags;
+    strbuf_format_message(tags.name, sizeof(tags.name), "%s:%s", last->repository, last->tag);
+    strbuf_format_message(tags.image_to_restore, sizeof(tags.image_to_restore), "%s",
+                          last->explanation + strlen(GC_MESSAGE_UNDELETE_REMEDY));
+    return tags;
 }
 
 static int compare_largest_first(const void *a, const void *b)

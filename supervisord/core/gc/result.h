@@ -59,6 +59,9 @@ void gc_result_add_image(struct gc_result *result, struct gc_image *image,
 /* Returns true unless the job's `report_pattern` excludes the repository. */
 bool gc_result_is_reported(const struct gc_job *job, const char *repository);
 
+/* Call after the success of a job for which gc_message_finds_broken_tags() is true. */
+struct gc_broken_tags gc_result_get_broken_tags(const struct gc_result *result);
+
 /* Sorts the removals and images by name, and the repositories by size, with the largest first. */
 void gc_result_sort(struct gc_result *result);
 void gc_result_clear(struct gc_result *result);

@@ -87,6 +87,8 @@ enum gc_lease_vote gc_voter_vote(struct gc_voter *voter, const struct gc_request
         gc_lease_release(&voter->grant, request->id);
         if (registry)
             world_gc_record_outcome(&registry->gc, request->outcome, world->wall_ns);
+        if (registry && request->broken_tags.is_known)
+            registry->gc.broken_tags = request->broken_tags;
         return GC_LEASE_VOTE_GRANTED;
     }
     /* The job's deletions must not rely on mount options that were read before it began. */

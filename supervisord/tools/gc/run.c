@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "supervisord/tools/gc/broken.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/cleanup.h"
 #include "supervisord/tools/gc/eviction/eviction.h"
@@ -350,6 +351,8 @@ int gc_run_execute(int socket, const struct gc_job *job, struct store *store,
         (void)gc_channel_send_request(&gc_run, GC_REQUEST_END_REMOVAL, 0, &(struct err){""});
     if (r == 0)
         r = save_removal_log(&gc_run);
+    if (r == 0 && gc_message_finds_broken_tags(job))
+        r = gc_broken_report_tags(&gc_run);
     if (r == 0 && job->task == GC_TASK_COLLECT && !job->dry_run && !gc_message_is_eviction(job))
         gc_inventory_cache_save(&gc_run.mark);
     gc_removal_log_close(&gc_run.removal_log);

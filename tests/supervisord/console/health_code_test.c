@@ -621,6 +621,9 @@ static bool inject_storage_server_fault(int code)
 static bool inject_gc_fault(int code)
 {
     switch (code) {
+    case HEALTH_CODE_TAG_BROKEN:
+        registry->gc.broken_tags = (struct gc_broken_tags){true, 1, "app:1", "app@sha256:0a"};
+        return true;
     case HEALTH_CODE_GC_PAUSE:
         SET_TEXT(world->gc_pause.registry_name, "registry");
         world->gc_pause.is_in_effect = true;

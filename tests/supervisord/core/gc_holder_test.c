@@ -191,6 +191,20 @@ static void collection_on_another_node_settles_a_failed_or_postponed_run(void **
     assert_false(gc->is_retention_skipped);
 }
 
+static void broken_tags_change_only_with_a_job_that_has_checked_them(void **state)
+{
+    (void)state;
+    request.duration_ns = 0;
+    request.broken_tags = (struct gc_broken_tags){.is_known = true, .count = 2};
+    vote_for(1, GC_REQUEST_HOLD_LEASE);
+    request.broken_tags = (struct gc_broken_tags){.is_known = false};
+    vote_for(2, GC_REQUEST_HOLD_LEASE);
+    assert_int_equal(registry->gc.broken_tags.count, 2);
+    request.broken_tags.is_known = true;
+    vote_for(3, GC_REQUEST_HOLD_LEASE);
+    assert_int_equal(registry->gc.broken_tags.count, 0);
+}
+
 static void run_that_another_node_has_abandoned_is_forgotten(void **state)
 {
     struct world_gc *gc = &registry->gc;
@@ -303,6 +317,7 @@ int main(void)
         TEST(unreachable_node_must_be_known_to_have_no_cache),
         TEST(vote_waits_for_the_last_process_with_a_cache),
         TEST(removal_stays_interrupted_until_a_job_ends_it),
+        TEST(broken_tags_change_only_with_a_job_that_has_checked_them),
         TEST(witness_reports_a_removal_that_this_node_missed),
     };
 

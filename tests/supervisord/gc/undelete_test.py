@@ -13,7 +13,7 @@ import unittest
 
 import real
 import suite
-from pretended import DAY, LAST_RUN, Bucket, Folder, Reghad, Restore, Rule, data, error, named, revision
+from pretended import DAY, IMAGE, INDEX, LAST_RUN, Bucket, Folder, Reghad, Restore, Rule, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 PERIOD = 3 * DAY
@@ -71,6 +71,53 @@ class Pretended(Jobs):
         for key in self.stored():
             if key == revision(digest, "ci/app") or key.startswith(f"repositories/ci/app/_manifests/tags/{tag}/"):
                 self.store.remove(key)
+
+    def push_index(self, tag, *children):
+        entries = [named(child) | {"mediaType": IMAGE} for child in children]
+        return self.store.manifest({"schemaVersion": 2, "mediaType": INDEX, "manifests": entries}, tag, "ci/app")
+
+    def check_advice_repairs_the_index(self, deleted_count):
+        for number in range(deleted_count):
+            self.delete_as_client(self.images[number], f"t{number}")
+        self.run_job(task="verify")
+        remedy = f"run reghactl undelete ci/app@sha256:{self.images[0]}"
+        self.assertIn(remedy, [problem.remedy for problem in self.reghad.offenders])
+        for _ in range(2):
+            self.collect(keep_deleted=0)
+        (problem,) = self.reghad.offenders
+        self.assertEqual((problem.tag, self.reghad.totals.damaged_tags, self.reghad.totals.findings), ("all", 1, 0))
+        digest = problem.remedy.removeprefix("run reghactl undelete ci/app@")
+        self.assertEqual(self.undelete("ci/app", "", digest), {digest: ""})
+        self.assertEqual((self.reghad.totals.damaged_tags, self.target("t0")), (0, None))
+        self.assertLess({revision(image, "ci/app") for image in self.images}, self.stored())
+
+    def test_one_command_repairs_an_index_whose_children_a_client_has_deleted(self):
+        self.push_index("all", *self.images)
+        self.collect()
+        self.check_advice_repairs_the_index(2)
+
+    def test_a_nested_and_partly_pushed_index_is_repaired(self):
+        self.push_index("all", self.push_index(None, self.images[0], "0" * 64))
+        self.check_advice_repairs_the_index(1)
+
+    def test_partial_pushes_and_intended_deletions_break_no_tag(self):
+        self.push_index("partial", self.images[3], self.push("prod", "v2", 5), "0" * 64)
+        self.push_index(f"sha256-{self.images[3]}", self.images[0])
+        self.push_index(None, self.images[0])
+        self.delete_as_client(self.images[0], "t0")
+        self.collect(delete="ci/app", tags="t3")
+        self.assertEqual(self.reghad.offenders, [])
+
+    def test_a_tag_that_a_client_repairs_or_deletes_during_the_run_is_not_broken(self):
+        def finish():
+            self.store.tag(self.images[0], "t0", "ci/app")
+            self.delete_as_client(indexes[1], "index1")
+
+        indexes = [self.push_index(f"index{number}", self.images[number]) for number in range(3)]
+        for number in range(3):
+            self.delete_as_client(self.images[number], f"t{number}")
+        self.collect(on={"end": finish})
+        self.assertEqual([problem.tag for problem in self.reghad.offenders], ["index2"])
 
     def test_a_run_is_listed_previewed_and_restored_key_for_key(self):
         before = self.stored()

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "supervisord/tools/gc/broken.h"
 #include "supervisord/tools/gc/channel.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/undelete/unrecorded.h"
@@ -132,6 +133,17 @@ static int add_unrecorded_image(void *owner, const char *repository, struct gc_b
     return add_image(catalog, &image);
 }
 
+static int add_broken_index(struct gc_catalog *catalog, const struct gc_tag *tag)
+{
+    return add_image(catalog,
+                     &(struct gc_catalog_image){.repository = tag->current_link.repository->name,
+                                                .tag = "",
+                                                .reason = "",
+                                                .manifest = tag->target,
+                                                .deleted_ns = catalog->gc_run->start_ns,
+                                                .source = GC_CATALOG_BROKEN_INDEX});
+}
+
 static int compare_names(const struct gc_catalog_image *a, const struct gc_catalog_image *b)
 {
     int order = strcmp(a->repository, b->repository);
@@ -202,6 +214,8 @@ int gc_catalog_load(struct gc_catalog *catalog)
         r = gc_mark_read_manifests(&gc_run->mark);
     if (r == 0)
         r = gc_unrecorded_find_images(&gc_run->mark, add_unrecorded_image, catalog);
+    for (const struct gc_tag *tag = gc_run->mark.graph.tags; tag && r == 0; tag = tag->next)
+        r = gc_broken_is_suspect(tag) ? add_broken_index(catalog, tag) : 0;
     return r < 0 ? r : sort_images(catalog);
 }
 

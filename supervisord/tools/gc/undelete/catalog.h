@@ -17,7 +17,8 @@ enum gc_catalog_source {
     GC_CATALOG_OVERWRITTEN,
     /* Like UNRECORDED, but another repository has the manifest, and this one may never have had it. */
     GC_CATALOG_UNCERTAIN,
-    GC_CATALOG_RETURNED, /* The tag was deleted once, and exists again. */
+    GC_CATALOG_RETURNED,     /* The tag was deleted once, and exists again. */
+    GC_CATALOG_BROKEN_INDEX, /* Only children are deleted; see ../broken.h. */
 };
 
 /* A former tag, or a former revision link if `tag` is "". */

@@ -74,7 +74,7 @@ static void look_up_image(const struct gc_mark_state *mark, struct gc_catalog_im
 
     image->replaces_tag =
         exists && image->tag[0] != '\0' && ((const struct gc_tag *)link)->target != image->manifest;
-    image->was_present = exists && !image->replaces_tag;
+    image->was_present = exists && !image->replaces_tag && image->source != GC_CATALOG_BROKEN_INDEX;
 }
 
 static int send_image(struct gc_run *gc_run, const struct gc_catalog_image *image,

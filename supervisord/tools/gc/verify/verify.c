@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "supervisord/tools/gc/broken.h"
 #include "supervisord/tools/gc/mark.h"
 #include "supervisord/tools/gc/problem.h"
 #include "supervisord/tools/gc/verify/checksum.h"
@@ -508,6 +509,10 @@ static int report_finding(struct gc_run *gc_run, const struct finding *finding)
                       finding->read_failure ? ": " : "",
                       finding->read_failure ? finding->read_failure->reason : "");
     GC_PROBLEM_FORMAT(problem.remedy, "%s", get_remedy(gc_run, finding));
+    if (finding->defect == DEFECT_MISSING_LINK && finding->image && dependency &&
+        gc_broken_is_deleted_child(finding->image->repository, dependency->blob))
+        GC_PROBLEM_FORMAT(problem.remedy, GC_MESSAGE_UNDELETE_REMEDY "%s@%s", problem.repository,
+                          dependency->blob->digest);
     if (finding->image && finding->image->kind == STORE_KEY_REVISION_LINK)
         describe_untagged_image(finding->image, &problem);
     return send_finding(gc_run, &problem);
