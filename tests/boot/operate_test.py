@@ -30,7 +30,7 @@ from operate import (
     wait_for_registry_version,
 )
 from procedure_cluster import ProcedureCluster
-from recommended import CLIENT_ADDRESS, NAME, VIP
+from recommended import CLIENT_ADDRESS, NAME
 from registry_client import StatusError, make_image
 from traffic import authorization, in_namespace
 
@@ -308,9 +308,8 @@ def test_delete_and_undo(cluster):
     for image in images:
         cluster.push(*image)
     assert "ci/old" in follow("Find what takes the space", node)
-    delete = blocks("Delete an image", "sh")[0].replace(f"{VIP}:5000", NAME)
-    cluster.docker.shell(delete.replace("delete", f"delete --cert-dir /etc/docker/certs.d/{NAME}"))
     cluster.configure_gc('grace = "10s"; settle = "5s"; keep_deleted = "72h";')
+    wait_for("the end of gc.grace", lambda: node.try_shell(blocks("Delete an image", "sh")[0])[0] == 0, 120, 2)
     follow("Collect garbage", node)
     wait_for("the end of gc.grace", lambda: node.try_shell(blocks("Delete a repository", "sh")[0])[0] == 0, 120, 2)
     node.shell("reghactl gc --confirm --delete-tag ci/app:v1")

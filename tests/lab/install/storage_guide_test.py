@@ -97,11 +97,10 @@ def test_free_space(cluster):
     for image in images:
         client.push(image)
     assert "ci/old" in node.shell(guide.blocks("Find what takes the space", page=OPERATE)[0])
-    node.write("/etc/containers/registries.conf", f'[[registry]]\nlocation = "{VIP}:5000"\ninsecure = true\n')
-    node.shell(guide.blocks("Delete an image", page=OPERATE)[0])
     node.shell("""sed -i 's/mode = "active-active";/& gc = { grace = "1s"; settle = "1s"; };/' /etc/regha/regha.conf""")
     node.shell("reghactl apply")
     node.shell(guide.blocks("Collect garbage", page=OPERATE)[0])
+    node.shell(guide.blocks("Delete an image", page=OPERATE)[0])
     node.shell(guide.blocks("Delete a repository", page=OPERATE)[0])
     node.shell(guide.blocks("Repair damaged images", page=RECOVER)[0])
     wait_pulls(cluster, [kept])

@@ -529,6 +529,14 @@ class Rules(Fixture, unittest.TestCase):
         self.run_gc(rules=LAST_2)
         self.assertEqual((any(self.is_stored(*old)), all(self.is_stored(*new))), (False, True))
 
+    def test_deleting_the_tags_of_an_index_frees_what_no_other_tag_needs(self):
+        attestation = self.push("ci/app", None, 5)
+        parts = self.index("all", *self.images[:2], attestation), attestation, *self.images[:2]
+        self.run_gc(delete="ci/app", tags="t0")
+        self.assertLess({revision(part, "ci/app") for part in parts}, self.store.keys())
+        report = self.run_gc(delete="ci/app", tags="all")
+        self.assertEqual((self.is_stored(*parts), report.deleted), ([False, False, False, True], 5))
+
     def sign_elsewhere(self, image, days=5):
         """Like cosign 3 with COSIGN_REPOSITORY."""
         referrer = self.push("signatures", None, days, subject=named(image))
