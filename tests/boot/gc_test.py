@@ -10,7 +10,7 @@ import time
 import pytest
 
 from nspawn_machine import wait_for
-from registry_client import make_image
+from registry_client import make_image, make_index
 
 pytestmark = pytest.mark.long
 SECONDS = 300
@@ -19,6 +19,24 @@ STAMP, DAY_S = "/var/lib/regha/gc-stamp.registry", 86400
 
 def shown(node):
     return node.show_json("gc")[0]
+
+
+def find_issue(node, code):
+    return next((line for line in node.output("reghactl", "show", "health")[1].splitlines() if f"[{code}]" in line), "")
+
+
+def test_advice_on_any_node_repairs_a_broken_tag(recommended):
+    client, index, (first, second, _) = recommended.client, make_index("broken"), recommended.members
+    client.push("multi", "1", index)
+    for child in index.children:
+        client.delete("multi", child.digest)
+    assert "multi:1" in first.shell("reghactl gc")
+    issue = wait_for("the issue", lambda: find_issue(second, "tag-broken"), SECONDS, 0.5)
+    assert issue.startswith("degraded: pulls of multi:1")
+    assert shown(second)["last_complete"]
+    second.shell(issue.partition("look at: ")[2])
+    assert client.pull("multi", "1") == index.digest
+    recommended.wait_healthy()
 
 
 def test_image_that_no_run_has_seen_is_restored(recommended):
@@ -54,9 +72,11 @@ def test_scheduled_run_waits_for_a_rebooting_node(recommended):
     away.shut_down()
     wait_for("the postponement", lambda: shown(active)["postponed"], SECONDS, 1)
     assert "gc-failed" not in {issue["code"] for issue in active.show_json("health")}
+    wait_for("the second missed run", lambda: find_issue(active, "gc-overdue"), SECONDS, 1)
     before = {shown(node)["last_success"] for node in recommended.members if node is not away} | {None}
     away.power_on()
     wait_for("a run", lambda: shown(recommended.active())["last_success"] not in before, SECONDS, 1)
+    wait_for("the end of the issue", lambda: not find_issue(recommended.active(), "gc-overdue"), SECONDS, 1)
 
 
 def test_run_that_was_due_while_the_cluster_was_off_is_made_up(recommended):

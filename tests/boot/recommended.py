@@ -206,10 +206,18 @@ class BootedCluster(contextlib.ExitStack):
             if node not in self.members:
                 self.members.append(node)
 
-    def wait_healthy(self, seconds=360):
+    def wait_healthy(self, seconds=360, ignored_codes=frozenset()):
+        def is_healthy(node):
+            status = node.status("reghactl", "nagios")
+            if status != 1 or not ignored_codes:
+                return status == 0
+            health = node.output("reghactl", "show", "health")[1]
+            codes = set(re.findall(r"^ *(?:degraded|down): .*\[([a-z-]+)\](?:;|$)", health, re.M))
+            return codes and codes <= ignored_codes
+
         for node in self.members:
             try:
-                wait_for(f"a healthy {node.node_name}", lambda: node.status("reghactl", "nagios") == 0, seconds, 0.5)
+                wait_for(f"a healthy {node.node_name}", lambda: is_healthy(node), seconds, 0.5)
             except MachineError as error:
                 raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
 

@@ -21,6 +21,8 @@ from system.rounds import DISK_FAILURES, FAULTS
 SCHEDULE = 'every = "60s";'
 GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "40s"; keep_deleted = "50s";
     retention = ( {{ repositories = "{RETAINED_PREFIX}*"; keep_last = {KEEP_LAST}; }} );"""
+# A fault outlasts two intervals of that schedule. The end of the run demands a complete collection.
+GC_CODES = {"gc-overdue", "gc-unconfirmed"}
 SERVICE_TIMEOUT_S, RECOVERY_TIMEOUT_S = 90, 240
 WRITER_PAUSE_S = 2
 
@@ -96,7 +98,7 @@ class Runner:
     def _recover(self, fault):
         with self.history.record("recovery", fault) as event:
             try:
-                self.cluster.wait_healthy(RECOVERY_TIMEOUT_S)
+                self.cluster.wait_healthy(RECOVERY_TIMEOUT_S, GC_CODES)
                 wait_for("a push to the healthy cluster", self._push_new_image, SERVICE_TIMEOUT_S, 1)
             except MachineError as error:
                 event.error = str(error)

@@ -255,3 +255,25 @@ def test_login_that_is_not_enforced(cluster):
     run(node, "registry", "registry", "restart")
     wait_code(node, "registry-login-not-enforced")
     assert node.holds_vip() and node.ctl_json("user", "add", "bob")["changed"]
+
+
+@pytest.mark.cluster(make=SingleNode, group="renewed CA")
+def test_previous_ca_is_reported_while_it_matters(cluster):
+    def wait_for_end():
+        wait_for("the end of the issue", lambda: "ca-expiring" not in node.health_codes(), 60, every=0.3)
+
+    def run_later(*arguments):
+        node.run("reghactl", "certificate", *arguments, environment=clock, seconds=COMMAND_S)
+
+    node, clock = cluster.nodes[0], cluster.clock(3600)
+    node.stop()
+    node.init = node.spawn("/usr/local/sbin/regha-init", log=node.log("regha"), environment=clock)
+    wait_for("reghad", lambda: "certificate-expired" in node.ctl("show", "health", check=False).stdout, 60, every=0.3)
+    run_later("renew")
+    wait_code(node, "ca-expiring")
+    run_later("install", "--force", "/media/pki/good.pem", "/media/pki/leaf.key")
+    wait_for_end()
+    run_later("install", "--own-ca")
+    wait_code(node, "ca-expiring")
+    run_later("replace-ca", "--finish")
+    wait_for_end()
