@@ -5,13 +5,14 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/bundle.h"
 #include "base/file.h"
+#include "base/fnv.h"
 #include "base/net/certificate.h"
 #include "base/os/child_job.h"
-#include "supervisord/bundle/agreement.h"
+#include "base/os/system.h"
+#include "supervisord/bundle/client_check.h"
 
-#define INTERVAL_NS  (10 * NS_PER_S)
+#define INTERVAL_NS  NS_PER_HOUR
 #define TIMEOUT_NS   (30 * NS_PER_S)
 #define CA_BYTES_MAX (64 * 1024)
 
@@ -19,22 +20,18 @@ struct ca_watch {
     struct world *world;
     struct child_job reader;
     struct monotime next_at;
-    int pipe_fds[2]; /* For the reader's result. */
+    uint64_t config_hash; /* At the last read. */
+    int pipe_fds[2];      /* For the reader's result. */
 };
 
 /* Only the registry's user can read the installed certificate, so it comes from the bundle. */
 static int64_t find_expiry(const struct world_registry *registry, const char *ca)
 {
-    struct bundle bundle;
-
     if (!registry->bundle_consensus)
         return 0;
-    const struct bundle_buffer *buffer =
-        bundle_agreement_find_by_digest(registry->bundle_consensus, registry->bundle.digest);
-    if (!buffer || bundle_decode(buffer->bytes, buffer->length_bytes, &bundle) < 0)
-        return 0;
-    const size_t index = bundle_find_file(&bundle, registry->settings.params.certificate_path);
-    return index != 0 ? certificate_read_previous_ca_expiry(ca, bundle.items[index].data) : 0;
+    const char *chain = bundle_client_check_find_file(registry->bundle_consensus,
+                                                      registry->settings.params.certificate_path);
+    return chain ? certificate_read_previous_ca_expiry(ca, chain) : 0;
 }
 
 /* Runs in a child process. */
@@ -44,10 +41,14 @@ static int read_expiry(void *argument)
     char ca[CA_BYTES_MAX];
     int64_t expiry_s = 0;
 
+    if (dup2(watch->pipe_fds[1], STDOUT_FILENO) < 0)
+        return 1;
+    /* A slow disk must not keep reghad's sockets open. */
+    (void)close_range(STDERR_FILENO + 1, ~0U, 0);
     if (file_read_start(CERTIFICATE_OWN_CA_PATH, ca, sizeof(ca)) > 0)
         for (size_t i = 0; i < watch->world->registry_count && expiry_s == 0; i++)
             expiry_s = find_expiry(watch->world->registries[i], ca);
-    return write(watch->pipe_fds[1], &expiry_s, sizeof(expiry_s)) != sizeof(expiry_s);
+    return write(STDOUT_FILENO, &expiry_s, sizeof(expiry_s)) != sizeof(expiry_s);
 }
 
 static void handle_result(void *argument, int status, struct monotime now)
@@ -78,18 +79,33 @@ static struct ca_watch *new_watch(struct core *core)
     return watch;
 }
 
+/* A reload follows each change of the CA, and a new bundle each change of a certificate. */
+static uint64_t hash_config(const struct world *world)
+{
+    uint64_t hash = fnv64_add_value(FNV64_INIT, world->reload_stats.attempt_count);
+
+    hash = fnv64_add_value(hash,
+                           world->shared_config.is_installed ? world->shared_config.generation : 0);
+    for (size_t i = 0; i < world->registry_count; i++)
+        hash = fnv64_add_value(hash, peer_status_hash_name(world->registries[i]->bundle.digest));
+    return hash;
+}
+
 void ca_watch_poll(struct core *core, struct monotime now)
 {
     for (size_t i = 0; i < core->world.registry_count && !core->ca_watch; i++)
         if (core->world.registries[i]->settings.params.certificate_path[0] != '\0')
             core->ca_watch = new_watch(core);
     struct ca_watch *watch = core->ca_watch;
-    if (!watch || child_job_is_busy(&watch->reader) ||
-        !monotime_is_deadline_reached(watch->next_at, now))
+    if (!watch || child_job_is_busy(&watch->reader))
         return;
+    const uint64_t config_hash = hash_config(&core->world);
+    const bool is_due =
+        config_hash != watch->config_hash || monotime_is_deadline_reached(watch->next_at, now);
+    if (!is_due || child_job_start(&watch->reader, now) < 0)
+        return;
+    watch->config_hash = config_hash;
     watch->next_at = monotime_add(now, INTERVAL_NS);
-    /* On failure, a later poll tries again. */
-    (void)child_job_start(&watch->reader, now);
 }
 
 void ca_watch_free(struct core *core)
