@@ -16,4 +16,9 @@ static inline bool mount_gap_is_storage(const char *text, const char *remedy)
            !strstr(text, requirements_get_mount_purpose(REQUIREMENT_MOUNT_BACKUP));
 }
 
+static inline bool mount_gap_is_backup(const char *text, const char *remedy)
+{
+    return strcmp(remedy, MOUNT_GAP_REMEDY) == 0 && !mount_gap_is_storage(text, remedy);
+}
+
 #endif

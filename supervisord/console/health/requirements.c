@@ -40,19 +40,49 @@ static void compare_mounts(struct health_report *report, const char *name, unsig
     }
 }
 
+static bool lacks_backup_mount(const struct peer_status_requirements *result)
+{
+    for (size_t i = 0; i < result->gap_count; i++)
+        if (mount_gap_is_backup(result->gaps[i].text, result->gaps[i].remedy))
+            return true;
+    return false;
+}
+
+/* One node with the mount is enough, because it stands in for the others. */
+static bool will_next_backup_fail(const struct health_report *report)
+{
+    const struct world *world = report->world;
+
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct peer_status_requirements *result = get_result(report, world->nodes[i]);
+
+        if (result && !world->nodes[i]->settings.is_witness && !lacks_backup_mount(result))
+            return false;
+    }
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_backup *backup = &world->registries[i]->settings.backup;
+
+        if (backup->location[0] != '\0' && backup->interval_ns > 0 && !backup->is_drill)
+            return true;
+    }
+    return false;
+}
+
 static void report_gaps(struct health_report *report, const char *name,
                         const struct peer_status_requirements *result)
 {
     for (size_t i = 0; i < result->gap_count; i++) {
         struct peer_status_gap gap = result->gaps[i];
+        const bool is_blocking =
+            (result->blocking_gaps & 1U << i) ||
+            (mount_gap_is_backup(gap.text, gap.remedy) && will_next_backup_fail(report));
 
         display_sanitize_text(gap.text);
         display_sanitize_text(gap.remedy);
         health_report_set_hint_detail(report, "%s", gap.remedy);
         if (mount_gap_is_storage(gap.text, gap.remedy))
             report->fault = HEALTH_FAULT_MOUNT_MISSING;
-        health_report_add_issue(report,
-                                result->blocking_gaps & 1U << i ? HEALTH_DEGRADED : HEALTH_NOTICE,
+        health_report_add_issue(report, is_blocking ? HEALTH_DEGRADED : HEALTH_NOTICE,
                                 HEALTH_CODE_REQUIREMENT_UNMET, "node %s: %s", name, gap.text);
         report->fault = HEALTH_FAULT_UNRELATED;
     }

@@ -827,6 +827,27 @@ static void test_previous_ca_degrades_months_before_its_expiry(void **state)
     }
 }
 
+static void test_backup_mount_degrades_if_no_node_has_it(void **state)
+{
+    static const struct peer_status_requirements unmounted = {
+        .gap_count = 1,
+        .gaps = {{"/b, the directory for the backup, is not mounted", "mount its file system"}}};
+    struct settings_backup *backup = &fixture.registries[0].settings.backup;
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    *backup = (struct settings_backup){.location = "/b", .interval_ns = NS_PER_HOUR};
+    for (size_t i = 0; i < fixture.world.node_count; i++) {
+        fixture.world.nodes[i]->status.requirements = unmounted;
+        fixture.world.nodes[i]->status_received_at = fixture.now;
+    }
+    expect_issue(0, "[requirement-unmet]");
+    fixture.world.requirements = unmounted;
+    expect_issue(1, "[requirement-unmet]");
+    backup->interval_ns = 0;
+    expect_issue(0, "[requirement-unmet]");
+}
+
 /* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
@@ -1068,6 +1089,7 @@ int main(void)
         cmocka_unit_test(test_reports_lost_operator_overrides),
         cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
+        cmocka_unit_test(test_backup_mount_degrades_if_no_node_has_it),
         cmocka_unit_test(test_previous_ca_degrades_months_before_its_expiry),
         cmocka_unit_test(test_skipped_retention_degrades_while_gc_is_scheduled),
         cmocka_unit_test(test_clock_skew_that_can_fail_logins_is_the_first_problem),
