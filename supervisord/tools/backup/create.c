@@ -2,40 +2,14 @@
 #include "supervisord/tools/backup/create.h"
 
 #include <errno.h>
-#include <inttypes.h>
 
 #include "base/cleanup.h"
 #include "base/wall_clock.h"
-#include "supervisord/policy/backup/loss.h"
 #include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/copy.h"
+#include "supervisord/tools/backup/guard.h"
 #include "supervisord/tools/backup/layout.h"
 #include "supervisord/tools/backup/scan.h"
-
-/* A partial manifest is left out, because the first lists do not show whether it is a referrer. */
-static uint64_t count_images(struct backup_inventory *inventory, enum backup_name_state state)
-{
-    uint64_t count = 0;
-
-    backup_inventory_want_images(inventory, state);
-    for (const struct backup_name *name = inventory->names.first; name; name = name->next)
-        if (name->state == state && name->manifest)
-            for (const struct backup_part *part = name->manifest->parts; part; part = part->next)
-                part->blob->is_wanted = false;
-    for (const struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
-        count += blob->is_wanted && blob->is_manifest && !blob->subject && !blob->is_partial;
-    return count;
-}
-
-static struct backup_loss_counts count_names(struct backup_inventory *inventory,
-                                             enum backup_name_state state)
-{
-    return (struct backup_loss_counts){
-        .is_empty = !inventory->names.first,
-        .tag_count = backup_inventory_count_tags(&inventory->names, state),
-        .image_count = count_images(inventory, state),
-    };
-}
 
 /* Returns 1 if it has loaded a list, 0 if there is none, or a negative errno. */
 static int load_newest(struct backup_archive *archive, bool must_be_authentic)
@@ -57,8 +31,7 @@ static int load_newest(struct backup_archive *archive, bool must_be_authentic)
  * The previous snapshot spares the reads of all known tags and manifests. An edit of its list would pass
  * into the new one, so a list with a MAC inherits only from an authentic list.
  */
-static int load_previous_snapshot(struct backup_archive *archive,
-                                  struct backup_loss_counts *ret_counts)
+static int load_previous_snapshot(struct backup_archive *archive, struct backup_guard *guard)
 {
     struct backup_inventory *inventory = &archive->job->inventory;
     int r = load_newest(archive, true);
@@ -68,9 +41,7 @@ static int load_previous_snapshot(struct backup_archive *archive,
         r = load_newest(archive, false);
     if (r <= 0)
         return r;
-    *ret_counts = count_names(inventory, BACKUP_NAME_PENDING);
-    if (archive->is_authenticated && !is_authentic)
-        backup_inventory_fini(inventory);
+    backup_guard_take_snapshot(guard, is_authentic || !archive->is_authenticated);
     for (struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
         blob->snapshot_count = 1;
     backup_inventory_begin_update(inventory);
@@ -90,34 +61,6 @@ static int handle_restore_marker(void *owner, const char *bytes, size_t length)
     return job->is_dry_run ? 0
                            : store_enqueue(job->stores[BACKUP_SOURCE], STORE_DELETE, NULL,
                                            BACKUP_LAYOUT_RESTORE_MARKER);
-}
-
-static int check_for_loss(struct backup_job *job, const struct backup_loss_counts *former,
-                          enum backup_name_state state)
-{
-    const struct backup_loss_counts counts = count_names(&job->inventory, state);
-    const enum backup_loss loss = backup_loss_evaluate(former, &counts, job->expires_untagged);
-    const char *source = job->locations[BACKUP_SOURCE]->name;
-
-    if (job->is_confirmed || loss == BACKUP_LOSS_NONE)
-        return 0;
-    job->is_source_empty = loss == BACKUP_LOSS_EVERYTHING;
-    if (job->is_source_empty)
-        return err_set(
-            job->err, EPERM,
-            "%s has no images: check rootdirectory, or run reghactl restore; if it should be empty, run reghactl backup --confirm",
-            source);
-    if (loss == BACKUP_LOSS_TAGS)
-        return err_set(job->err, EPERM,
-                       "%s has %" PRIu64 " tags, but the last snapshot has %" PRIu64
-                       "; run reghactl restore, or if that is intended, reghactl backup --confirm",
-                       source, counts.tag_count, former->tag_count);
-    /* A refusal would stop the backups of every site whose own script deletes untagged images. */
-    (void)err_set(&job->loss_warning, EPERM,
-                  "%s has %" PRIu64 " images, but the previous snapshot has %" PRIu64
-                  "; unless that is intended, restore that snapshot",
-                  source, counts.image_count, former->image_count);
-    return 0;
 }
 
 /* This precedes the snapshot, because no backup after that snapshot sees the loss. */
@@ -151,7 +94,7 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
 {
     struct backup_job *job = archive->job;
     const int64_t start_ns = wall_clock_ns();
-    struct backup_loss_counts former = {.is_empty = false};
+    CLEANUP(backup_guard_fini) struct backup_guard guard = {.job = job};
     int r = backup_job_open(job, BACKUP_SOURCE, source);
 
     job->is_source_empty = r == -ENOENT;
@@ -159,14 +102,14 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
         return err_set(job->err, ENOENT, "%s has no images; is its file system mounted?",
                        source->name);
     if (r == 0)
-        r = load_previous_snapshot(archive, &former);
+        r = load_previous_snapshot(archive, &guard);
     if (r == 0)
         r = backup_scan_read_names(job);
     if (r == 0)
         r = store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
                             handle_restore_marker, job);
     if (r == 0)
-        r = check_for_loss(job, &former, BACKUP_NAME_PENDING);
+        r = backup_guard_check(&guard, BACKUP_NAME_PENDING);
     if (r == 0)
         r = backup_copy_live_images(job);
     if (r < 0)
@@ -175,7 +118,7 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
     job->inventory.configuration = configuration;
     job->inventory.damaged_count = job->outcome_counts[BACKUP_OUTCOME_DAMAGED];
     r = job->inventory.damaged_count > 0 ? keep_previous_images(job)
-                                         : check_for_loss(job, &former, BACKUP_NAME_COMPLETE);
+                                         : backup_guard_check(&guard, BACKUP_NAME_COMPLETE);
     if (r < 0 || job->is_dry_run)
         return r;
     if (job->loss_warning.text[0] != '\0')

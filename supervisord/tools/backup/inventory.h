@@ -51,6 +51,8 @@ struct backup_blob {
     bool is_schema1;  /* Known only if the data was read; a snapshot does not record it. */
     bool is_archived; /* In the backup; see struct store_listing_entry. */
     bool is_wanted;   /* Selects the blob for the next step. */
+    /* For guard.h: the previous snapshot has this image, and retention has removed it since. */
+    bool is_former_image, is_expired;
     char digest[];
 };
 
@@ -69,6 +71,7 @@ struct backup_name {
     const char *reference; /* The tag, or the digest of a revision. */
     bool is_tag;
     bool has_only_layer_link; /* The source links the tag's manifest as Distribution 2.1.0 did. */
+    bool is_expired;          /* For guard.h: retention has removed this former tag. */
     enum backup_name_state state;
     struct backup_blob *manifest; /* NULL if the tag's link is unread or invalid. */
     int64_t pushed_ns;

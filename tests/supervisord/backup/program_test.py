@@ -639,6 +639,79 @@ def column(name):
     return [row[name] for row in admin("backup", "list")["snapshots"]]
 
 
+class Retention(Case):
+    """The snapshot has a busy day's builds."""
+
+    def setUp(self):
+        super().setUp()
+        self.times = itertools.count(int(time.time()) - 1000)
+        self.build(*range(12))
+        admin("backup")
+
+    def build(self, *numbers):
+        for number, seconds in zip(numbers, self.times, strict=False):
+            push(self.store, f"v{number}")
+            os.utime(self.store.tree / tag_key(f"v{number}"), (seconds, seconds))
+
+    def collect(self, **job):
+        reghad = pretended.Reghad([BIN / "regha-gc", "serve", CONFIG_YML])
+        self.assertEqual(reghad.run(grace=0, confirm=True, **job).reason, "")
+        self.give_to_registry()
+
+    def expire(self):
+        self.collect(rules=[pretended.Rule("a/*", 3)])
+
+    def test_expired_tags_and_their_images_are_no_loss(self):
+        self.expire()
+        result = admin("backup")
+        self.assertEqual(result["tags"], 3)
+        self.assertNotIn("Warning", result["output"])
+
+    def test_tags_may_move_before_they_expire(self):
+        self.build(*range(12))
+        self.expire()
+        admin("backup")
+
+    def test_snapshot_of_a_former_key_is_compared_too(self):
+        admin("backup", "init", self.location, "--force")
+        self.expire()
+        admin("backup")
+
+    def test_rule_may_remove_every_image(self):
+        self.collect(rules=[pretended.Rule("a/*", keep_tags=("stable",))])
+        self.assertEqual(admin("backup")["tags"], 0)
+
+    def test_deletion_of_the_kept_tags_is_a_loss(self):
+        self.expire()
+        for tag in ("v10", "v11"):
+            delete(self.store, tag)
+        self.expire()
+        self.refuses("has 1 tags, but the last snapshot has 12; run reghactl restore", "backup", status=6)
+
+    def test_deletion_on_request_is_a_loss(self):
+        self.collect(delete="a/b", tags="v?")
+        self.refuses("deleted them on request", "backup", status=6)
+
+    def test_earlier_expiry_explains_no_loss(self):
+        self.expire()
+        for number in range(9):
+            push(self.store, f"v{number}")
+        admin("backup")
+        for number in range(9):
+            delete(self.store, f"v{number}")
+        self.refuses("has 3 tags", "backup", status=6)
+
+    def test_wipe_is_a_loss_although_all_saved_tags_have_expired(self):
+        self.build(12, 13, 14)
+        self.expire()
+        shutil.rmtree(self.store.tree / "repositories")
+        self.refuses("has no images", "backup", status=6)
+        push(self.store, "probe", "regha/any")
+        self.refuses("has 1 tags", "backup", status=6)
+        self.expire()
+        self.refuses("has 1 tags", "backup", status=6)
+
+
 class Checks(Case):
     def setUp(self):
         super().setUp()
