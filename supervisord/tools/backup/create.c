@@ -9,6 +9,7 @@
 #include "supervisord/tools/backup/copy.h"
 #include "supervisord/tools/backup/guard.h"
 #include "supervisord/tools/backup/layout.h"
+#include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/scan.h"
 
 /* Returns 1 if it has loaded a list, 0 if there is none, or a negative errno. */
@@ -115,6 +116,7 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
     if (r < 0)
         return r;
     backup_copy_report_damage(job);
+    backup_manifests_report_partial(job);
     job->inventory.configuration = configuration;
     job->inventory.damaged_count = job->outcome_counts[BACKUP_OUTCOME_DAMAGED];
     r = job->inventory.damaged_count > 0 ? keep_previous_images(job)

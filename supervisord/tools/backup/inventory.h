@@ -35,7 +35,8 @@ struct backup_blob {
     struct backup_blob *next, *next_in_walk;
     struct backup_blob *alias_target; /* Has the data, if the digest is not a sha256. */
     struct backup_part *parts;
-    const char *subject; /* The digest that a referrer refers to, or NULL. */
+    const char *subject;                     /* The digest that a referrer refers to, or NULL. */
+    const struct backup_blob *missing_child; /* One that the source does not link, or NULL. */
     uint64_t size_bytes; /* As a manifest declares it, until the data has been verified. */
     struct {
         enum backup_presence presence;

@@ -22,6 +22,7 @@ enum backup_outcome {
     BACKUP_OUTCOME_HEALED,   /* A blob of an existing snapshot was copied again. */
     BACKUP_OUTCOME_CONFLICT, /* Both sites of a merge have moved the tag. */
     BACKUP_OUTCOME_LEGACY,   /* See manifests.h. */
+    BACKUP_OUTCOME_PARTIAL,  /* The source lacks a child of the tag's index. */
     BACKUP_OUTCOME_COUNT,
 };
 

@@ -59,6 +59,7 @@ static int parse_manifest(struct backup_job *job, struct backup_blob *manifest, 
 
     manifest->size_bytes = length;
     manifest->parts = NULL;
+    manifest->missing_child = NULL;
     manifest->is_partial = false;
     const int r = backup_parser_parse(job->parser, bytes, length, &handlers);
     manifest->is_invalid = r == -EBADMSG;
@@ -137,6 +138,8 @@ static void drop_unlinked_parts(struct backup_blob *manifest)
 {
     for (struct backup_part **place = &manifest->parts; *place;) {
         if ((*place)->needs_link) {
+            if ((*place)->is_manifest)
+                manifest->missing_child = (*place)->blob;
             *place = (*place)->next;
             manifest->is_partial = true;
         } else {
@@ -201,6 +204,51 @@ int backup_manifests_read(struct backup_job *job)
     }
     store_discard_queue(source);
     return r;
+}
+
+struct child_search {
+    const struct backup_inventory *inventory;
+    const struct backup_name *tag;
+    const struct backup_blob *missing;
+};
+
+/*
+ * An index of the previous snapshot is not read again, so only the listing shows that a child is gone.
+ * The listing can miss the children of a new index.
+ */
+static int find_missing_child(void *owner, struct backup_blob *blob, bool is_manifest)
+{
+    struct child_search *search = owner;
+    const struct backup_inventory *inventory = search->inventory;
+    const struct backup_name *tag = search->tag;
+
+    if (!is_manifest)
+        return 0;
+    search->missing = backup_inventory_resolve(blob)->missing_child;
+    if (backup_inventory_find_name(&inventory->former_names, tag->repository,
+                                   tag->manifest->digest) &&
+        !backup_inventory_find_name(&inventory->names, tag->repository, blob->digest))
+        search->missing = blob;
+    return search->missing != NULL;
+}
+
+void backup_manifests_report_partial(struct backup_job *job)
+{
+    for (const struct backup_name *name = job->inventory.names.first; name; name = name->next) {
+        struct child_search search = {&job->inventory, name, NULL};
+        char detail[2 * STORE_KEY_BYTES];
+
+        if (!name->is_tag || name->state != BACKUP_NAME_COMPLETE)
+            continue;
+        (void)backup_inventory_walk(&job->inventory, name->manifest, find_missing_child, &search);
+        if (!search.missing || search.missing == name->manifest)
+            continue;
+        snprintf(
+            detail, sizeof(detail),
+            "the registry lacks a manifest of its index; if a client has deleted it, run reghactl undelete %s@%s",
+            name->repository, search.missing->digest);
+        backup_job_report_name(job, BACKUP_OUTCOME_PARTIAL, name, detail);
+    }
 }
 
 static int is_schema1(void *owner, struct backup_blob *blob, bool is_manifest)

@@ -14,8 +14,11 @@
 /* A damaged manifest is no error, and stays unparsed. */
 int backup_manifests_read(struct backup_job *job);
 
+/* After the copy, reports the complete tags whose index lacks a child in the source. */
+void backup_manifests_report_partial(struct backup_job *job);
+
 /*
- * Afterwards, reports the *legacy* images on one side of the job, and returns their number. Distribution
+ * After the read, reports the *legacy* images on one side of the job, and returns their number. Distribution
  * 2.8 serves such an image, and version 3 does not. Source: their registry/storage/manifeststore.go.
  */
 uint64_t backup_manifests_report_legacy(struct backup_job *job, enum backup_side side);

@@ -79,7 +79,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_MOVED] = "kept",      [BACKUP_OUTCOME_PRUNED] = "pruned",
         [BACKUP_OUTCOME_SKIPPED] = "skipped", [BACKUP_OUTCOME_DELETED] = "deleted",
         [BACKUP_OUTCOME_HEALED] = "healed",   [BACKUP_OUTCOME_CONFLICT] = "conflict",
-        [BACKUP_OUTCOME_LEGACY] = "legacy"};
+        [BACKUP_OUTCOME_LEGACY] = "legacy",   [BACKUP_OUTCOME_PARTIAL] = "partial"};
 
     (void)owner;
     (void)detail;

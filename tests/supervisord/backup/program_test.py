@@ -280,6 +280,28 @@ class Directories(Copies, Case):
         admin("backup")
         self.assertIn(pretended.revision(children[1]), self.restore_elsewhere("a/b:v1").keys())
 
+    def test_tag_is_named_while_its_index_lacks_a_child(self):
+        def push_index(tag):
+            children = [push(self.store, None)[0] for _ in range(2)]
+            entries = [pretended.named(child) | {"mediaType": pretended.IMAGE} for child in children]
+            self.store.manifest({"schemaVersion": 2, "mediaType": pretended.INDEX, "manifests": entries}, tag)
+            return children[0]
+
+        foreign = pretended.named("0" * 64) | {"urls": ["https://example.org/layer"]}
+        self.store.image(self.store.layer("{}"), layers=[foreign], tag="foreign")
+        deleted = [push_index("saved")]
+        self.assertNotIn("partial", admin("backup"))
+        deleted.append(push_index("new"))
+        for child in deleted:
+            self.store.remove(pretended.revision(child))
+        for _ in range(3):
+            result = admin("backup")
+            self.assertCountEqual(result["partial"], ["a/b:saved", "a/b:new"])
+        for child in deleted:
+            self.assertIn(f"reghactl undelete a/b@sha256:{child}", result["output"])
+            self.store.put(pretended.revision(child), f"sha256:{child}")
+        self.assertNotIn("partial", admin("backup"))
+
     def test_image_returns_with_its_referrers(self):
         def refer_to(subject):
             return self.store.image(self.store.layer("{}"), subject=pretended.named(subject))

@@ -290,6 +290,7 @@ static void print_outcome(void *owner, enum backup_outcome outcome, const char *
         [BACKUP_OUTCOME_DELETED] = {"deleted", "would delete", ""},
         [BACKUP_OUTCOME_CONFLICT] = {"conflict", "conflict", ": "},
         [BACKUP_OUTCOME_LEGACY] = {"legacy", "legacy", ": "},
+        [BACKUP_OUTCOME_PARTIAL] = {"partial", "partial", ": "},
         [BACKUP_OUTCOME_HEALED] = {"healed", "would heal", ": the backup's copy "},
     };
     struct admin_backup_task *task = owner;
