@@ -15,7 +15,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   settings/model/upload_cleanup
   tools/setup/model/step tools/setup/model/config tools/setup/model/minio_volumes tools/setup/system/firewall/zone tools/store/key
   policy/backup/pass policy/backup/retention policy/backup/schedule policy/backup/loss policy/backup/merge policy/backup/review
-  policy/backup/file_format tools/admin/revisions/deletion tools/admin/revisions/plan
+  policy/backup/file_format policy/backup/space tools/admin/revisions/deletion tools/admin/revisions/plan
   tools/admin/revisions/rule tools/admin/revisions/values policy/renewal core/filter/plan
   tools/setup/adopt/netfilter/span tools/setup/plan/plan
   tools/setup/adopt/reply tools/setup/adopt/compose/plan tools/setup/adopt/source/nginx_names

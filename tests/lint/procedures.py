@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterator
 
 PAGES = ("man/regha-operate.7.md", "man/regha-recover.7.md")
-NO_PROCEDURES = {"NAME", "DESCRIPTION", "SEE ALSO", "What a promoted site keeps"}
+NO_PROCEDURES = {"NAME", "DESCRIPTION", "SEE ALSO", "Size the backup", "What a promoted site keeps"}
 FOR_OTHER_CLUSTERS = {
     "Move the metadata",  # without a disk for the metadata
     "Recover a deleted backup",  # with a backup in a bucket

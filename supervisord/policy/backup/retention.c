@@ -104,6 +104,17 @@ void backup_retention_select(const struct backup_retention_rules *rules,
     }
 }
 
+void backup_retention_select_ahead(const struct backup_retention_rules *rules,
+                                   struct backup_retention_snapshot *snapshots, size_t count)
+{
+    backup_retention_select(rules, snapshots, count);
+    for (size_t i = 1; i < count; i++) {
+        snapshots[i].is_kept |= i == 1 || snapshots[i].is_complete;
+        if (snapshots[i].is_complete)
+            break;
+    }
+}
+
 int64_t backup_retention_get_reach_s(const struct backup_retention_rules *rules,
                                      int64_t interval_ns)
 {

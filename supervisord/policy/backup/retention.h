@@ -38,6 +38,10 @@ struct backup_retention_snapshot {
 void backup_retention_select(const struct backup_retention_rules *rules,
                              struct backup_retention_snapshot *snapshots, size_t count);
 
+/* The same, but the first snapshot is not written yet, so the newest and the newest complete one stay. */
+void backup_retention_select_ahead(const struct backup_retention_rules *rules,
+                                   struct backup_retention_snapshot *snapshots, size_t count);
+
 /* Estimates the least age of the oldest snapshot, once a schedule has run for long enough. */
 int64_t backup_retention_get_reach_s(const struct backup_retention_rules *rules,
                                      int64_t interval_ns);

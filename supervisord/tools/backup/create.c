@@ -90,12 +90,10 @@ static int keep_previous_images(struct backup_job *job)
     return backup_copy_images(job);
 }
 
-int backup_create_snapshot(struct backup_archive *archive, const struct backup_location *source,
-                           const char *configuration)
+static int read_source(struct backup_archive *archive, const struct backup_location *source,
+                       struct backup_guard *guard)
 {
     struct backup_job *job = archive->job;
-    const int64_t start_ns = wall_clock_ns();
-    CLEANUP(backup_guard_fini) struct backup_guard guard = {.job = job};
     int r = backup_job_open(job, BACKUP_SOURCE, source);
 
     job->is_source_empty = r == -ENOENT;
@@ -103,14 +101,32 @@ int backup_create_snapshot(struct backup_archive *archive, const struct backup_l
         return err_set(job->err, ENOENT, "%s has no images; is its file system mounted?",
                        source->name);
     if (r == 0)
-        r = load_previous_snapshot(archive, &guard);
+        r = load_previous_snapshot(archive, guard);
     if (r == 0)
         r = backup_scan_read_names(job);
     if (r == 0)
         r = store_read_file(job->stores[BACKUP_SOURCE], BACKUP_LAYOUT_RESTORE_MARKER,
                             handle_restore_marker, job);
-    if (r == 0)
-        r = backup_guard_check(&guard, BACKUP_NAME_PENDING);
+    return r < 0 ? r : backup_guard_check(guard, BACKUP_NAME_PENDING);
+}
+
+int backup_create_measure(struct backup_archive *archive, const struct backup_location *source,
+                          uint64_t *ret_bytes)
+{
+    CLEANUP(backup_guard_fini) struct backup_guard guard = {.job = archive->job};
+    const int r = read_source(archive, source, &guard);
+
+    return r < 0 ? r : backup_copy_measure(archive->job, ret_bytes);
+}
+
+int backup_create_snapshot(struct backup_archive *archive, const struct backup_location *source,
+                           const char *configuration)
+{
+    struct backup_job *job = archive->job;
+    const int64_t start_ns = wall_clock_ns();
+    CLEANUP(backup_guard_fini) struct backup_guard guard = {.job = job};
+    int r = read_source(archive, source, &guard);
+
     if (r == 0)
         r = backup_copy_live_images(job);
     if (r < 0)

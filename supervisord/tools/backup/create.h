@@ -12,4 +12,8 @@
 int backup_create_snapshot(struct backup_archive *archive, const struct backup_location *source,
                            const char *configuration);
 
+/* Only fills the job's inventory, and returns the size of the blobs that the backup lacks. */
+int backup_create_measure(struct backup_archive *archive, const struct backup_location *source,
+                          uint64_t *ret_bytes);
+
 #endif

@@ -6,30 +6,37 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/wall_clock.h"
+#include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/pin.h"
 #include "supervisord/tools/backup/survey.h"
 #include "supervisord/tools/store/multipart.h"
 
 /*
  * An unreadable list counts as complete, because it may be readable again later. A suspect one does not,
- * so that it displaces no other.
+ * so that it displaces no other. `next_ns` is the time of a snapshot to count in advance, or 0.
  */
 static int select_kept_snapshots(struct backup_archive *archive,
-                                 const struct backup_retention_rules *rules)
+                                 const struct backup_retention_rules *rules, int64_t next_ns)
 {
-    struct backup_retention_snapshot *candidates = calloc(archive->count, sizeof(*candidates));
+    struct backup_retention_snapshot *all = calloc(archive->count + 1, sizeof(*all));
 
-    if (!candidates)
+    if (!all)
         return backup_job_fail_no_memory(archive->job);
+    struct backup_retention_snapshot *candidates = all + 1;
+    all[0] = (struct backup_retention_snapshot){.written_ns = next_ns, .is_complete = true};
     for (size_t i = 0; i < archive->count; i++) {
         candidates[i].written_ns = archive->snapshots[i].written_ns;
         candidates[i].is_complete =
             !archive->snapshots[i].is_incomplete && !backup_archive_is_suspect(archive, i);
     }
-    backup_retention_select(rules, candidates, archive->count);
+    if (next_ns != 0)
+        backup_retention_select_ahead(rules, all, archive->count + 1);
+    else
+        backup_retention_select(rules, candidates, archive->count);
     for (size_t i = 0; i < archive->count; i++)
         archive->snapshots[i].is_kept = candidates[i].is_kept;
-    free(candidates);
+    free(all);
     return 0;
 }
 
@@ -152,13 +159,14 @@ static void abort_multipart_uploads(struct backup_job *job)
     store_http_fini(&aborter.http);
 }
 
-int backup_prune_run(struct backup_archive *archive, const struct backup_retention_rules *rules)
+static int prune(struct backup_archive *archive, const struct backup_retention_rules *rules,
+                 int64_t next_ns)
 {
     struct backup_job *job = archive->job;
     const struct store_handlers handlers = {.owner = job, .on_entry = delete_if_unused};
     struct store *store = job->stores[BACKUP_TARGET];
     bool has_unkept_pin = false;
-    int r = select_kept_snapshots(archive, rules);
+    int r = select_kept_snapshots(archive, rules, next_ns);
 
     if (r == 0)
         r = keep_pinned_snapshots(archive);
@@ -179,4 +187,48 @@ int backup_prune_run(struct backup_archive *archive, const struct backup_retenti
     if (r == 0 && store->bucket && !job->is_dry_run)
         abort_multipart_uploads(job);
     return r;
+}
+
+int backup_prune_run(struct backup_archive *archive, const struct backup_retention_rules *rules)
+{
+    return prune(archive, rules, 0);
+}
+
+/* In a damaged backup, an older snapshot may be the newest good one. */
+int backup_prune_measure_displaced(struct backup_archive *archive,
+                                   const struct backup_retention_rules *rules, int64_t next_ns,
+                                   uint64_t *ret_bytes)
+{
+    CLEANUP(backup_check_record_fini) struct backup_check_record record = {.healed_s = 0};
+    const uint64_t used_bytes = backup_survey_get_used_bytes(archive);
+    int r = backup_check_load_record(archive, &record);
+
+    *ret_bytes = 0;
+    if (r < 0 || record.damaged.blobs || has_unreadable_list(archive))
+        return r;
+    r = select_kept_snapshots(archive, rules, next_ns);
+    for (size_t i = 0; i < archive->count && r == 0; i++)
+        if (!archive->snapshots[i].is_kept && !archive->snapshots[i].is_pinned)
+            r = backup_survey_subtract(archive, i);
+    *ret_bytes = used_bytes - backup_survey_get_used_bytes(archive);
+    for (size_t i = 0; i < archive->count && r == 0; i++)
+        if (!archive->snapshots[i].is_kept && !archive->snapshots[i].is_pinned)
+            r = backup_survey_add(archive, i);
+    return r;
+}
+
+int backup_prune_make_room(struct backup_archive *archive,
+                           const struct backup_retention_rules *rules, uint64_t shortfall_bytes)
+{
+    const struct backup_job *job = archive->job;
+    const int64_t now_ns = wall_clock_ns();
+    uint64_t displaced_bytes;
+    int r = backup_prune_run(archive, rules);
+
+    if (r < 0 || job->freed_bytes >= shortfall_bytes)
+        return r;
+    r = backup_prune_measure_displaced(archive, rules, now_ns, &displaced_bytes);
+    if (r < 0 || job->freed_bytes + displaced_bytes < shortfall_bytes)
+        return r;
+    return prune(archive, rules, now_ns);
 }

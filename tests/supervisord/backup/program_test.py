@@ -734,6 +734,84 @@ class Retention(Case):
         self.refuses("has 1 tags", "backup", status=6)
 
 
+class Space(Case):
+    def resize(self, mib):
+        shell(f"mount -o remount,size={int(mib * MIB)} {self.archive.root}")
+
+    def replace_image(self, mib=1):
+        if (self.store.tree / tag_key("latest")).exists():
+            delete(self.store, "latest")
+        push(self.store, "latest", size=mib * MIB)
+
+    def back_up_builds(self, count):
+        results = []
+        for _ in range(count):
+            self.replace_image()
+            results.append(admin("backup"))
+        return results
+
+    def snapshots(self):
+        return sorted(os.listdir(self.list_path("")))
+
+    def fill(self):
+        self.resize(10)
+        shell(f"! cat /dev/zero >{self.archive.root}/other 2>/dev/null")
+
+    def check_backup(self):
+        admin("backup", "check")
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
+
+    def test_displaced_snapshot_makes_room(self):
+        self.keep(3)
+        self.resize(3.5)
+        results = self.back_up_builds(5)
+        self.assertEqual(self.snapshots(), [result["snapshot"] for result in results[2:]])
+        self.check_backup()
+
+    def test_history_stays_if_its_space_would_not_suffice(self):
+        self.keep(3)
+        self.resize(3.5)
+        names = [result["snapshot"] for result in self.back_up_builds(3)]
+        self.replace_image(mib=2)
+        self.refuses("is full", "backup")
+        self.assertEqual(self.snapshots(), names)
+
+    def test_newest_complete_snapshot_stays(self):
+        self.keep(1)
+        self.resize(1.5)
+        self.back_up_builds(1)
+        for is_incomplete in (True, False):
+            self.store.put(tag_key("damaged"), "")
+            self.refuses("damaged" if is_incomplete else "is full", "backup")
+            self.replace_image()
+        self.assertEqual([row["state"] for row in admin("backup", "list")["snapshots"]], ["incomplete", "complete"])
+
+    def test_manuals_settings_free_a_full_disk_and_keep_the_months(self):
+        self.redate(self.back_up_builds(1)[0]["snapshot"], "20200101T000000Z")
+        self.back_up_builds(7)
+        self.fill()
+        self.replace_image()
+        self.assertNotIn("pruned", admin("backup", status=1))
+        self.configure_backup(re.search(r"`(keep = .*?)`", RECOVER.read_text())[1])
+        self.assertGreater(admin("backup")["freed_bytes"], 2 * MIB)
+        self.assertIn("20200101T000000Z", self.snapshots())
+        self.check_backup()
+
+    def test_data_of_a_failed_backup_is_freed(self):
+        self.resize(2.5)
+        self.list_path(self.back_up_builds(2)[1]["snapshot"]).unlink()
+        self.back_up_builds(1)
+        self.check_backup()
+
+    def test_emptied_source_frees_nothing(self):
+        names = [result["snapshot"] for result in self.back_up_builds(3)]
+        self.keep(2)
+        self.fill()
+        shutil.rmtree(self.store.tree / "repositories")
+        self.refuses("has no images", "backup", status=6)
+        self.assertEqual(self.snapshots(), names)
+
+
 class Checks(Case):
     def setUp(self):
         super().setUp()
@@ -1196,20 +1274,48 @@ class MovesFromBuckets:
 class Buckets(MovesFromBuckets, InBuckets):
     test_every_kind_of_image_returns = Copies.test_every_kind_of_image_returns
 
-    def test_prune_frees_a_full_bucket(self):
+    def back_up_to_garage(self):
         self.archive, self.store = self.store, self.new_directory()
         one_node.use_storage(self.store.yaml)
         pathlib.Path("/run/bucket.yml").write_text(one_node.with_version(self.archive.yaml))
         admin("backup", "init", "/run/bucket.yml")
+
+    def set_quota(self, *options):
+        garage = self.archive.minio
+        buckets = json.loads(garage.run("json-api", "ListBuckets").stdout)
+        identity = next(each["id"] for each in buckets if f'"{self.archive.name}"' in json.dumps(each))
+        garage.run("bucket", "set-quotas", identity, *options).check_returncode()
+        return identity
+
+    def test_backup_makes_room_within_a_quota(self):
+        """Garage counts a bucket's size with a delay, so the schedule's next attempt may be needed."""
+
+        def get_used_bytes():
+            reply = self.archive.minio.run("json-api", "GetBucketInfo", json.dumps({"id": identity}))
+            return json.loads(reply.stdout)["bytes"]
+
+        self.back_up_to_garage()
+        identity = self.set_quota("--max-size", "2500KiB")
+        self.keep(2)
+        push(self.store, "latest", size=MIB)
+        for _ in range(2):
+            admin("backup")
+            delete(self.store, "latest")
+            push(self.store, "latest", size=MIB)
+        real.wait_for("a full bucket", lambda: get_used_bytes() > 2 * MIB, 30)
+        command = [BIN / "regha-admin", "backup"]
+        real.wait_for("a backup", lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, 60)
+        self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
+
+    def test_prune_frees_a_full_bucket(self):
+        self.back_up_to_garage()
         old, layer = push(self.store, "latest")
         admin("backup")
         self.store.remove(pretended.revision(old))
         push(self.store, "latest")
         admin("backup")
         garage = self.archive.minio
-        buckets = json.loads(garage.run("json-api", "ListBuckets").stdout)
-        identity = next(each["id"] for each in buckets if f'"{self.archive.name}"' in json.dumps(each))
-        garage.run("bucket", "set-quotas", identity, "--max-objects", "1").check_returncode()
+        self.set_quota("--max-objects", "1")
         paths = (f"/{self.archive.name}/{number}" for number in itertools.count())
         real.wait_for("the quota", lambda: garage.request("PUT", next(paths)).status == 403, 30)
         self.refuses("quota", "backup")

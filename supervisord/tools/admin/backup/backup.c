@@ -25,19 +25,25 @@
 #include "supervisord/tools/backup/survey.h"
 #include "supervisord/world/gc.h"
 
-static int prune_archive(struct admin_backup_task *task, struct backup_archive *archive)
+/* Returns `r`, the result of the prune. */
+static int report_prune(struct admin_backup_task *task, int r)
 {
     const struct backup_job *job = &task->job;
     char size[WORLD_GC_SIZE_BYTES];
-    const int r = backup_prune_run(archive, &task->store.registry->backup.retention);
 
-    task->call->is_changed |=
-        job->freed_bytes > 0 || job->outcome_counts[BACKUP_OUTCOME_PRUNED] > 0;
-    admin_backup_task_add_number(task, "freed_bytes", job->freed_bytes);
+    task->has_pruned |= job->freed_bytes > 0 || job->outcome_counts[BACKUP_OUTCOME_PRUNED] > 0;
+    task->call->is_changed |= task->has_pruned;
+    task->freed_bytes += job->freed_bytes;
+    admin_backup_task_add_number(task, "freed_bytes", task->freed_bytes);
     if (r == 0)
         admin_backup_task_print(task, "%s %s", job->is_dry_run ? "Would free" : "Freed",
                                 world_gc_format_size(job->freed_bytes, size));
     return r;
+}
+
+static int prune_archive(struct admin_backup_task *task, struct backup_archive *archive)
+{
+    return report_prune(task, backup_prune_run(archive, &task->store.registry->backup.retention));
 }
 
 static int prune(struct admin_backup_task *task)
@@ -200,7 +206,7 @@ static bool are_newest_lists_authentic(struct backup_archive *archive)
 static int postpone_prune(struct admin_backup_task *task, struct backup_archive *archive)
 {
     if (archive->count > task->store.registry->backup.retention.newest_count) {
-        admin_backup_task_add_number(task, "freed_bytes", 0);
+        admin_backup_task_add_number(task, "freed_bytes", task->freed_bytes);
         admin_backup_task_print(task,
                                 "A bucket is pruned once a day; reghactl backup prune does it now");
     }
@@ -265,6 +271,45 @@ static int back_up(struct admin_backup_task *task)
     return r;
 }
 
+/* The storage must pass the guard first, so that an emptied one displaces no snapshot. */
+static int make_room(struct admin_backup_task *task)
+{
+    CLEANUP(backup_archive_fini)
+    struct backup_archive archive = {.job = &task->job, .side = BACKUP_TARGET};
+    uint64_t missing_bytes = 0;
+
+    task->job.may_be_full[BACKUP_TARGET] = true;
+    int r = admin_backup_task_lock_archive(task, &archive);
+    if (r < 0 || archive.count == 0)
+        return r;
+    r = admin_backup_task_locate_store(task);
+    if (r == 0)
+        r = backup_create_measure(&archive, &task->store.location, &missing_bytes);
+    if (r == 0)
+        r = backup_survey_run_with_pending(&archive);
+    if (r < 0)
+        return r;
+    const uint64_t shortfall_bytes =
+        backup_space_get_shortfall(admin_backup_space_measure(&task->backup), missing_bytes);
+    /* Without a shortfall, the limit is a quota, of which nothing may be left. */
+    r = backup_prune_make_room(&archive, &task->store.registry->backup.retention,
+                               shortfall_bytes > 0 ? shortfall_bytes : missing_bytes);
+    return report_prune(task, r);
+}
+
+static int back_up_even_if_full(struct admin_backup_task *task)
+{
+    const int r = admin_backup_task_run(task, "backup", back_up);
+    const struct err cause = *task->err;
+
+    if (!store_is_out_of_space(r) || task->has_saved_snapshot || task->call->is_dry_run)
+        return r;
+    if (admin_backup_task_run(task, "backup", make_room) < 0)
+        admin_backup_task_print(task, "Warning: cannot prune the full backup: %s", task->err->text);
+    *task->err = cause;
+    return task->has_pruned ? admin_backup_task_run(task, "backup", back_up) : r;
+}
+
 static int back_up_and_report(struct admin_backup_task *task)
 {
     const struct settings_registry *registry = task->store.registry;
@@ -272,10 +317,10 @@ static int back_up_and_report(struct admin_backup_task *task)
         cluster_state_is(registry, CLI_STATE_SECOND_SITE) || task->begins_following;
 
     task->findings = (struct backup_findings){.is_misdated = false};
-    task->has_saved_snapshot = false;
+    task->has_saved_snapshot = task->has_pruned = false;
+    task->freed_bytes = 0;
     task->awaits_first_image = false;
-    const int r =
-        is_second_site ? admin_site_update(task) : admin_backup_task_run(task, "backup", back_up);
+    const int r = is_second_site ? admin_site_update(task) : back_up_even_if_full(task);
     struct backup_report report = backup_report_load(registry->params.name, is_second_site);
 
     if (task->awaits_first_image)

@@ -16,10 +16,6 @@
 #include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/admin/config/daemon.h"
 
-/* A backup leaves this much to its list, and to the other users of its file system. */
-#define BACKUP_RESERVE_PERCENT   2
-#define BACKUP_RESERVE_BYTES_MAX (UINT64_C(1) << 30)
-
 #define MANAGED_GARAGE_COPIES 3
 
 struct disks {
@@ -161,16 +157,18 @@ int admin_backup_space_check_store(const struct admin_backup_store *store, uint6
     return 0;
 }
 
+struct backup_space admin_backup_space_measure(const struct backup_location *backup)
+{
+    if (!backup_location_is_directory(backup))
+        return (struct backup_space){.total_bytes = 0};
+    const struct probe_disk_amount bytes = predict_usage(backup->storage.directory, 0).bytes;
+    return (struct backup_space){.free_bytes = bytes.free, .total_bytes = bytes.total};
+}
+
 int admin_backup_space_check_backup(const struct backup_location *backup, uint64_t size_bytes,
                                     struct err *err)
 {
-    if (!backup_location_is_directory(backup))
+    if (backup_space_get_shortfall(admin_backup_space_measure(backup), size_bytes) == 0)
         return 0;
-    const struct probe_disk_amount bytes =
-        predict_usage(backup->storage.directory, size_bytes).bytes;
-    if (bytes.free >= MIN(bytes.total / 100 * BACKUP_RESERVE_PERCENT, BACKUP_RESERVE_BYTES_MAX))
-        return 0;
-    return err_set(
-        err, ENOSPC,
-        "the file system is full; enlarge it, or lower backup.keep and run reghactl backup prune");
+    return err_set(err, ENOSPC, "the file system is full; " ADMIN_BACKUP_SPACE_ADVICE);
 }

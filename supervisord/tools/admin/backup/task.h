@@ -44,7 +44,8 @@ struct admin_backup_task {
     int64_t followed_time_ns; /* Of the snapshot that a second site has copied. */
     struct backup_findings findings;
     /* A job that is repeated after an outage continues from these. */
-    bool has_saved_snapshot, is_snapshot_incomplete;
+    bool has_saved_snapshot, is_snapshot_incomplete, has_pruned;
+    uint64_t freed_bytes;
     char restored_snapshot[BACKUP_ARCHIVE_NAME_BYTES];
     bool had_mount_outage;   /* It has made the last job fail. */
     bool awaits_first_image; /* A scheduled run has found neither an image nor a snapshot. */
