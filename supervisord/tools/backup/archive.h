@@ -20,6 +20,7 @@ struct backup_archive_snapshot {
     int64_t written_ns; /* `time_ns`, unless the list has a time. */
     enum backup_snapshot_trust trust;
     bool is_incomplete, is_unreadable;
+    uint64_t added_bytes;    /* Set by backup_survey_run(): the data that no older snapshot has. */
     bool is_damaged;         /* Set by backup_check_assess(). */
     bool is_kept, is_pinned; /* Set by backup_prune_run(). */
 };

@@ -40,13 +40,17 @@ uint64_t backup_survey_get_used_bytes(const struct backup_archive *archive)
 
 int backup_survey_run(struct backup_archive *archive)
 {
+    uint64_t used_bytes = 0;
     size_t index;
     /* Without any list, the blobs are those of an interrupted first backup, or the only copies. */
     int r = backup_archive_find(archive, NULL, &index);
 
     backup_inventory_fini(&archive->job->inventory);
-    for (; index < archive->count && r == 0; index++)
-        r = backup_survey_add(archive, index);
+    for (size_t i = archive->count; i > 0 && r == 0; i--) {
+        r = backup_survey_add(archive, i - 1);
+        archive->snapshots[i - 1].added_bytes = backup_survey_get_used_bytes(archive) - used_bytes;
+        used_bytes += archive->snapshots[i - 1].added_bytes;
+    }
     return r;
 }
 

@@ -761,6 +761,31 @@ class Space(Case):
         admin("backup", "check")
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
+    @staticmethod
+    def warns(result):
+        return "file system has only" in result["output"]
+
+    def test_warning_precedes_the_failure_and_outlasts_a_quiet_day(self):
+        self.resize(5.5)
+        self.assertEqual(list(map(self.warns, self.back_up_builds(5))), [False, False, False, True, True])
+        self.assertTrue(self.warns(admin("backup")))
+        self.replace_image()
+        self.refuses("is full", "backup")
+        self.resize(10)
+        self.assertFalse(self.warns(admin("backup")))
+
+    def test_level_backup_gets_no_warning(self):
+        for count in (1, 2, 3):
+            self.keep(count)
+            self.resize(count + 1.4)
+            self.assertFalse(any(map(self.warns, self.back_up_builds(4))), count)
+
+    def test_large_first_snapshot_gets_no_warning(self):
+        self.resize(5.5)
+        for tag, size in (("base", 5 * MIB), ("v1", 32), ("v2", 32)):
+            push(self.store, tag, size=size)
+            self.assertFalse(self.warns(admin("backup")))
+
     def test_displaced_snapshot_makes_room(self):
         self.keep(3)
         self.resize(3.5)

@@ -153,12 +153,47 @@ static int write_snapshot_if_due(struct admin_backup_task *task, struct backup_a
     return r;
 }
 
+static struct backup_space_demand get_demand(const struct backup_archive *archive)
+{
+    struct backup_space_demand demand = {.snapshot_count = 0};
+
+    for (size_t i = 0; i < archive->count; i++)
+        backup_space_count_snapshot(&demand, wall_clock_ns() - archive->snapshots[i].written_ns,
+                                    archive->snapshots[i].added_bytes);
+    return demand;
+}
+
+/* `demand` is from before the prune, which may leave only one snapshot. */
+static int check_remaining_space(struct admin_backup_task *task, struct backup_archive *archive,
+                                 struct backup_space_demand demand)
+{
+    const struct settings_backup *settings = &task->store.registry->backup;
+    const struct backup_space space = admin_backup_space_measure(&task->backup);
+    char free_size[WORLD_GC_SIZE_BYTES], usual_size[WORLD_GC_SIZE_BYTES];
+
+    demand.freed_bytes = task->freed_bytes;
+    if (!backup_space_is_low(space, &demand))
+        return 0;
+    const int r = backup_prune_measure_displaced(archive, &settings->retention,
+                                                 wall_clock_ns() + settings->interval_ns,
+                                                 &demand.displaced_bytes);
+    task->findings.is_space_low = backup_space_is_low(space, &demand);
+    if (task->findings.is_space_low)
+        admin_backup_task_print(
+            task,
+            "Warning: the backup's file system has only %s free, and a snapshot adds %s; " ADMIN_BACKUP_SPACE_ADVICE,
+            world_gc_format_size(space.free_bytes, free_size),
+            world_gc_format_size(demand.usual_bytes, usual_size));
+    return r;
+}
+
 static int prune_and_check(struct admin_backup_task *task, struct backup_archive *archive)
 {
     int r = backup_survey_run(archive);
 
     if (r < 0)
         return r;
+    const struct backup_space_demand demand = get_demand(archive);
     if (archive->count > task->store.registry->backup.retention.newest_count)
         r = prune_archive(task, archive);
     /* An unreadable list stops the prune, but must not stop the healing of the other snapshots. */
@@ -170,7 +205,7 @@ static int prune_and_check(struct admin_backup_task *task, struct backup_archive
         return err_set(task->err, -check_result, "the snapshot is saved, but the check failed: %s",
                        task->err->text);
     *task->err = prune_err;
-    return r;
+    return r < 0 ? r : check_remaining_space(task, archive, demand);
 }
 
 /* Only a bucket charges for downloads. The read-back and the healing need all lists. */

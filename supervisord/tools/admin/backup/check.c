@@ -149,8 +149,10 @@ static void report_findings(const struct admin_backup_task *task)
 {
     const char *name = task->store.registry->params.name;
     struct backup_report report = backup_report_load(name, false);
+    const bool is_space_low = report.findings.is_space_low; /* Only a backup evaluates it. */
 
     report.findings = task->findings;
+    report.findings.is_space_low = is_space_low;
     (void)backup_report_save(name, &report); /* Else the next backup reports them. */
 }
 
