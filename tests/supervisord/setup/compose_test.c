@@ -5,12 +5,15 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/cleanup.h"
 #include "base/macro.h"
+#include "supervisord/tools/setup/adopt/compose/files.h"
 #include "supervisord/tools/setup/adopt/compose/model.h"
 #include "supervisord/tools/setup/adopt/compose/override.h"
 #include "supervisord/tools/setup/adopt/source/starter.h"
@@ -47,6 +50,39 @@ static void test_the_change_goes_to_a_file_that_compose_loads(void **unused)
 
         assert_string_equal(plan.path, cases[i].path);
     }
+}
+
+static enum setup_compose_file choose_file_with_env(const char *text,
+                                                    int (*install)(const char *, const char *))
+{
+    struct setup_compose_plan plan = {.directory = "/tmp/regha-compose-XXXXXX"};
+    struct setup_compose_facts facts = {.has_file_list_in_env = false};
+    char original[2 * PATH_MAX], env[2 * PATH_MAX];
+
+    assert_non_null(mkdtemp(plan.directory));
+    snprintf(original, sizeof(original), "%s/original", plan.directory);
+    snprintf(env, sizeof(env), "%s/.env", plan.directory);
+    FILE *file = fopen(original, "w");
+    assert_non_null(file);
+    fprintf(file, "%s\nCOMPOSE_FILE=x.yml\n", text);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(install(original, env), 0);
+    setup_compose_files_inspect(&plan, &facts);
+    (void)unlink(original);
+    assert_int_equal(unlink(env), 0);
+    assert_int_equal(rmdir(plan.directory), 0);
+    return decide(facts, "/a/x.yml").file;
+}
+
+static void test_env_with_a_separator_or_a_link_is_not_extended(void **unused)
+{
+    (void)unused;
+    assert_int_equal(choose_file_with_env("# COMPOSE_PATH_SEPARATOR=;", rename),
+                     SETUP_COMPOSE_FILE_LISTED);
+    assert_int_equal(choose_file_with_env("export COMPOSE_PATH_SEPARATOR = ';'\r", rename),
+                     SETUP_COMPOSE_FILE_EDITED);
+    assert_int_equal(choose_file_with_env("", symlink), SETUP_COMPOSE_FILE_EDITED);
+    assert_int_equal(choose_file_with_env("", link), SETUP_COMPOSE_FILE_EDITED);
 }
 
 static void test_a_unit_stops_only_if_it_must(void **unused)
@@ -232,6 +268,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_change_goes_to_a_file_that_compose_loads),
+        cmocka_unit_test(test_env_with_a_separator_or_a_link_is_not_extended),
         cmocka_unit_test(test_a_unit_stops_only_if_it_must),
         cmocka_unit_test(test_a_service_that_inherits_the_change_is_found),
         cmocka_unit_test(test_only_a_unit_that_starts_the_project_counts),

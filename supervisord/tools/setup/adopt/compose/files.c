@@ -62,10 +62,8 @@ static int write_text(const char *path, const char *text, const char *model, str
 }
 
 /* Accepts each form of an assignment that Compose does. */
-static bool assigns_file_list(const char *text)
+static bool assigns(const char *text, const char *name)
 {
-    static const char name[] = "COMPOSE_FILE";
-
     for (text += string_bom_bytes(text); *text != '\0'; text += strcspn(text, "\r\n")) {
         text += strspn(text, BLANKS "\r\n");
         if (string_has_prefix(text, "export ") || string_has_prefix(text, "export\t"))
@@ -77,6 +75,14 @@ static bool assigns_file_list(const char *text)
     return false;
 }
 
+/* Other projects may share such a file, and replacing it would end the link. */
+static bool is_linked(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 && (!S_ISREG(status.st_mode) || status.st_nlink > 1);
+}
+
 void setup_compose_files_inspect(const struct setup_compose_plan *plan,
                                  struct setup_compose_facts *facts)
 {
@@ -84,10 +90,13 @@ void setup_compose_files_inspect(const struct setup_compose_plan *plan,
                                             "/docker-compose.override.yaml",
                                             "/docker-compose.override.yml"};
     CLEANUP(cleanup_free_string) char *text = NULL;
+    const struct path env = join(plan->directory, "/.env");
     struct err ignored_err;
 
-    (void)read_text(join(plan->directory, "/.env").text, &text, &ignored_err);
-    facts->has_file_list_in_env = text && assigns_file_list(text);
+    (void)read_text(env.text, &text, &ignored_err);
+    facts->has_file_list_in_env = text && assigns(text, "COMPOSE_FILE");
+    facts->cannot_extend_env =
+        !text || assigns(text, "COMPOSE_PATH_SEPARATOR") || is_linked(env.text);
     for (size_t i = 0; i < ARRAY_SIZE(overrides); i++)
         facts->has_unused_override |= !strstr(plan->files, overrides[i]) &&
                                       access(join(plan->directory, overrides[i]).text, F_OK) == 0;

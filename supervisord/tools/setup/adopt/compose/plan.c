@@ -76,7 +76,8 @@ int setup_compose_plan_decide(const struct setup_compose_facts *facts,
     plan->driver = choose_driver(facts, plan->relay);
     plan->file = choose_file(facts, plan);
     if (plan->file == SETUP_COMPOSE_FILE_LISTED &&
-        (strpbrk(files, ENV_SPECIAL_CHARS) || strpbrk(plan->directory, ENV_SPECIAL_CHARS)))
+        (facts->cannot_extend_env || strpbrk(files, ENV_SPECIAL_CHARS) ||
+         strpbrk(plan->directory, ENV_SPECIAL_CHARS)))
         plan->file = SETUP_COMPOSE_FILE_EDITED;
     if (plan->file == SETUP_COMPOSE_FILE_OVERRIDE)
         return strbuf_format_exact(plan->path, PATH_MAX, "%.*s.override%s", (int)(suffix - files),

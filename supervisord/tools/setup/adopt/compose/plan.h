@@ -64,7 +64,7 @@ struct setup_compose_plan {
 
 struct setup_compose_facts {
     bool has_other_services, has_neighbors, has_network_mode, keeps_local_proxy;
-    bool has_file_list_in_env, has_unused_override, script_selects_files;
+    bool has_file_list_in_env, cannot_extend_env, has_unused_override, script_selects_files;
     size_t unit_start_count; /* 0 without a unit. */
     bool unit_selects_files, unit_is_in_foreground, unit_ends_with_any_container,
         unit_has_environment;
