@@ -133,6 +133,11 @@ class Upgrades(Case):
         admin("registry", "downgrade")
         self.assertEqual(REGHA_CONF.read_text(), before)
 
+    def test_upgrade_names_the_option_for_build_caches(self):
+        for words in (["--dry-run"], []):
+            self.assertIn("image-manifest=true", upgrade(*words)["output"])
+        self.assertNotIn("BuildKit", admin("registry", "downgrade")["output"])
+
     def test_own_store_keeps_its_memory_per_download(self):
         REGHA_CONF.write_text(
             REGHA_CONF.read_text().replace(" config = ", " store = { download_mib = 14; }; config = ")
@@ -274,6 +279,14 @@ class NewClusters(Case):
         one_node.erase()
         install_only(3)
         self.assertIn("token-2.8.jwks", self.create("adopt", old / "config.yml", "--dry-run")["output"])
+
+    def test_adoption_names_the_option_for_build_caches(self):
+        words = ("adopt", self.root, "--port", "5000", "--open", "--dry-run")
+        one_node.erase()
+        push(self.store, "v1")
+        self.assertIn("image-manifest=true", self.create(*words)["output"])
+        install_only(2)
+        self.assertNotIn("BuildKit", self.create(*words)["output"])
 
     def test_adoption_loses_no_legacy_image(self):
         words = ("adopt", self.root, "--port", "5000", "--open", "--dry-run")

@@ -94,8 +94,10 @@ static int inspect(struct admin_call *call, const char *name, struct request *re
     if (r < 0 || request->version->major != 3 || task.store.registry->is_pull_through_cache)
         return r;
     /* After a restore, a dry run is the way to find legacy images. */
-    if (call->is_dry_run || admin_registry_program_get_version(task.store.registry) != 3)
+    if (call->is_dry_run || admin_registry_program_get_version(task.store.registry) != 3) {
         request->may_lose_images = !can_version_3_serve_all_images(&task);
+        admin_backup_task_print(&task, "Note: " ADMIN_REGISTRY_PROGRAM_BUILD_CACHE_HINT);
+    }
     return 0;
 }
 

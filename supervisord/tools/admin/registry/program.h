@@ -9,6 +9,11 @@
 #define ADMIN_REGISTRY_PROGRAM_LEGACY_HINT                                                         \
     "`reghactl registry upgrade --dry-run` lists the stored images that only 2.8 can serve"
 
+/* That cache is an index of layers, and version 3 accepts only manifests in an index. */
+#define ADMIN_REGISTRY_PROGRAM_BUILD_CACHE_HINT                                                    \
+    "Distribution 3 refuses the build cache of BuildKit before 0.21, unless you append\n"          \
+    "    ,image-manifest=true,oci-mediatypes=true to --cache-to type=registry."
+
 /* The file in which setup gives a token server's keys the IDs of 2.8. */
 #define ADMIN_REGISTRY_PROGRAM_KEY_SET "token-2.8.jwks"
 

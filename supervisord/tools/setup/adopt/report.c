@@ -5,6 +5,7 @@
 
 #include "base/cleanup.h"
 #include "supervisord/distribution/registry_binary.h"
+#include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/setup/adopt/compose/services.h"
 #include "supervisord/tools/setup/adopt/rules.h"
 #include "supervisord/tools/setup/adopt/users.h"
@@ -178,10 +179,13 @@ static void print_differences(const struct setup_facts *facts, FILE *out)
 {
     const struct setup_adoption *adoption = facts->choices->adoption;
     const struct setup_source *source = &adoption->source;
+    const int version =
+        registry_binary_detect_major_version(facts->settings->registries[0].params.argv);
 
-    if (source->storage.config.major_version == 3 &&
-        registry_binary_detect_major_version(facts->settings->registries[0].params.argv) == 2)
+    if (source->storage.config.major_version == 3 && version == 2)
         fputs("  The old registry is Distribution 3, but the nodes run version 2.\n", out);
+    if (source->storage.config.major_version != 3 && version == 3)
+        fputs("  " ADMIN_REGISTRY_PROGRAM_BUILD_CACHE_HINT "\n", out);
     if (adoption->record.stays_readonly)
         fputs(
             "  The cluster stays read-only, as the old registry is (storage.maintenance.readonly).\n",
