@@ -8,6 +8,7 @@ static void check_broken_tags(struct health_report *report, const struct gc_brok
     if (tags->count == 0)
         return;
     health_report_set_hint_detail(report, "%s", tags->image_to_restore);
+    display_sanitize_text(report->hint_detail); /* It can come from another node. */
     report->is_cluster_wide = true;
     health_report_add_issue(
         report, HEALTH_DEGRADED, HEALTH_CODE_TAG_BROKEN,
