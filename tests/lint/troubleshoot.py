@@ -23,7 +23,7 @@ def string_value(token):
 
 def read_codes(root):
     """Returns the table's rows as (constant, code, hint)."""
-    table = (root / TABLE).read_text().replace("\\\n", " ")
+    table = ((root / TABLE).read_text() + (root / SOURCES / "storage_codes.h").read_text()).replace("\\\n", " ")
     rows = re.findall(rf'\bCODE\((\w+),\s*"([^"]*)",((?:\s*{STRING})+)\)', table)
     if not rows or len(rows) != len(re.findall(r"\bCODE\(", table)):
         sys.exit(f'{TABLE}: each row must have the form CODE(SOME_NAME, "some-name", "hint")')
