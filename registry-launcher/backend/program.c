@@ -186,6 +186,7 @@ void registry_program_exec(const struct registry_backend_start_params *start_par
                            struct registry_program_exec_failure *ret_failure)
 {
     struct registry_bundle_dir_command_line program;
+    char name_variable[sizeof(REGISTRY_ENVIRONMENT_NAME_VARIABLE "=") + REGISTRY_NAME_BYTES];
     struct err err;
 
     if (!registry_program_is_allowed(start_params, ret_failure))
@@ -204,6 +205,10 @@ void registry_program_exec(const struct registry_backend_start_params *start_par
                     start_params->allowlist_entry->binary_path, program.argv[0]);
         return;
     }
+    snprintf(name_variable, sizeof(name_variable), REGISTRY_ENVIRONMENT_NAME_VARIABLE "=%s",
+             start_params->params->name);
+    /* The registry serves without it, so a full environment or the operator's value is no error. */
+    (void)registry_environment_add(&program.environment, name_variable);
     const int r = registry_child_execute(program.argv, program.environment.variables);
     set_failure(ret_failure, REGISTRY_EXIT_EXEC_FAILED, "cannot execute %.100s: %s",
                 program.argv[0], strerror(-r));

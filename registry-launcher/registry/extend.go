@@ -7,14 +7,17 @@ import (
 	"io"
 	"slices"
 
+	"github.com/distribution/distribution/v3"
 	"github.com/distribution/distribution/v3/configuration"
+	repositorymiddleware "github.com/distribution/distribution/v3/registry/middleware/repository"
 	"github.com/distribution/distribution/v3/registry/storage/driver"
 	middleware "github.com/distribution/distribution/v3/registry/storage/driver/middleware"
 )
 
 // extend installs everything that differs from upstream: storage middleware with wrapStorage, and HTTP middleware with
 // registry.RegisterHandler. None of it is in config.yml, which the stock program and Distribution 2.8 must accept.
-func extend(config *configuration.Configuration) {
+// Call flush before the program exits.
+func extend(config *configuration.Configuration) (flush func()) {
 	if config.Middleware == nil {
 		config.Middleware = map[string][]configuration.Middleware{}
 	}
@@ -24,6 +27,7 @@ func extend(config *configuration.Configuration) {
 	mergeLookups(config)
 	wrapStorage(config, "lists", newLister)
 	limitUploads(config)
+	return reportAccesses(config)
 }
 
 type storageWrapper func(driver.StorageDriver) driver.StorageDriver
@@ -55,4 +59,15 @@ func registerStorage(name string, wrap storageWrapper) configuration.Middleware 
 // wrapStorage puts a wrapper outside the operator's middleware, because "cloudfront" works only on the bare S3 driver.
 func wrapStorage(config *configuration.Configuration, name string, wrap storageWrapper) {
 	config.Middleware["storage"] = append(config.Middleware["storage"], registerStorage(name, wrap))
+}
+
+func wrapRepositories(config *configuration.Configuration, name string, wrap func(distribution.Repository) distribution.Repository) {
+	create := func(_ context.Context, inner distribution.Repository, _ map[string]any) (distribution.Repository, error) {
+		return wrap(inner), nil
+	}
+	entry := configuration.Middleware{Name: "regha-" + name}
+	if err := repositorymiddleware.Register(entry.Name, create); err != nil {
+		panic(err) // The name is not unique.
+	}
+	config.Middleware["repository"] = append(config.Middleware["repository"], entry)
 }

@@ -72,7 +72,7 @@ func serve(command *cobra.Command, args []string) {
 		_ = command.Usage()
 		os.Exit(1)
 	}
-	extend(config)
+	flush := extend(config)
 	server, err := registry.NewRegistry(dcontext.WithVersion(dcontext.Background(), version.Version()), config)
 	if err != nil {
 		logrus.Fatalln(err)
@@ -80,7 +80,9 @@ func serve(command *cobra.Command, args []string) {
 	if config.HTTP.Debug.Addr != "" {
 		go serveDebug(config.HTTP.Debug)
 	}
-	if err := server.ListenAndServe(); err != nil {
+	err = server.ListenAndServe()
+	flush()
+	if err != nil {
 		logrus.Fatalln(err)
 	}
 }

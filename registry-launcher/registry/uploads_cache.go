@@ -11,7 +11,6 @@ import (
 
 	"github.com/distribution/distribution/v3"
 	"github.com/distribution/distribution/v3/configuration"
-	middleware "github.com/distribution/distribution/v3/registry/middleware/repository"
 	"github.com/opencontainers/go-digest"
 	oci "github.com/opencontainers/image-spec/specs-go/v1"
 )
@@ -19,14 +18,9 @@ import (
 func limitCacheFills(config *configuration.Configuration, queue *uploadQueue) {
 	// Fills wait only for memory, because the client's timeout for the response is already running.
 	queue.storingMax = math.MaxInt
-	create := func(_ context.Context, inner distribution.Repository, _ map[string]any) (distribution.Repository, error) {
-		return cachedRepository{inner}, nil
-	}
-	entry := configuration.Middleware{Name: "regha-cache-fills"}
-	if err := middleware.Register(entry.Name, create); err != nil {
-		panic(err) // The name is not unique.
-	}
-	config.Middleware["repository"] = append(config.Middleware["repository"], entry)
+	wrapRepositories(config, "cache-fills", func(inner distribution.Repository) distribution.Repository {
+		return cachedRepository{inner}
+	})
 }
 
 type cachedRepository struct{ distribution.Repository }

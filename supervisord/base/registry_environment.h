@@ -102,6 +102,8 @@ registry_environment_add_file(struct registry_environment *environment, char *by
  * build of Distribution omit the SHA-256 of uploaded parts. Other registries ignore the variable.
  */
 #define REGISTRY_ENVIRONMENT_CREATED_STORE "REGHA_CREATED_STORE=http://127.0.0.1:3900"
+/* With this variable, regha's build of Distribution reports its requests and logs changed tags. */
+#define REGISTRY_ENVIRONMENT_NAME_VARIABLE "REGHA_REGISTRY_NAME"
 /*
  * Variable that passes the path of the registry's executable to regha-gc, which uses it to find out
  * the registry's version.

@@ -32,6 +32,7 @@ from operate import (
 from procedure_cluster import ProcedureCluster
 from recommended import CLIENT_ADDRESS, NAME
 from registry_client import StatusError, make_image
+from run import ROOT
 from traffic import authorization, in_namespace
 
 CI_LOGIN = ("ci", "a password of one's own")
@@ -119,6 +120,22 @@ class TestRecommendedCluster:
             variables = node.shell("cat /proc/[0-9]*/environ 2>/dev/null | grep -az ^REGHA_CREATED_STORE= | xargs -0")
             endpoint = re.search(r"regionendpoint: \W?([\w:/.]+)", node.read(CONFIG_YML))[1]
             assert f"REGHA_CREATED_STORE={endpoint}" in variables.split()
+
+    def test_journal_names_who_has_changed_a_tag(self, recommended):
+        first, second = make_image("first"), make_image("second")
+        recommended.client.push("team/app", "v1", first)
+        recommended.client.push("team/app", "v1", second)
+        recommended.client.delete("team/app", second.digest)
+        (command,) = blocks("Who has changed a tag", "sh", ROOT / "man/regha-security.7.md")
+
+        def read_entries():
+            entries = [entry for node in recommended.members for entry in node.journal(*command.split()[1:])]
+            fields = ("REGHA_ACTION", "REGHA_DIGEST", "REGHA_USER", "REGHA_ADDRESS")
+            return len(entries) >= 3 and sorted(tuple(map(entry.get, fields)) for entry in entries)
+
+        changes = ("write", first), ("write", second), ("delete", second)
+        expected = sorted((action, image.digest, "admin", CLIENT_ADDRESS) for action, image in changes)
+        assert wait_for("the entries", read_entries, 60) == expected
 
     def test_add_limit_and_remove_a_user(self, cluster):
         add_limit_and_remove_a_user(cluster)

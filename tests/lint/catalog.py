@@ -27,7 +27,7 @@ def literals(tree):
     """{text: what its number is computed from}"""
     found = {}
     for folder in FOLDERS:
-        for path in (tree / folder).rglob("*.[ch]"):
+        for path in [*(tree / folder).rglob("*.[ch]"), *(tree / folder).rglob("*.go")]:
             joined = re.sub(r'"\s*\n\s*"', "", path.read_text())
             for text, _, first in re.findall(r'"((?:\\.|[^"\\\n])*)"(\s*LOG_ID\(\s*"([^"]*)"\s*\))?', joined):
                 found[text] = first or found.get(text, text)
