@@ -19,6 +19,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   tools/admin/revisions/rule tools/admin/revisions/values policy/renewal core/filter/plan
   tools/setup/adopt/netfilter/span tools/setup/plan/plan
   tools/setup/adopt/reply tools/setup/adopt/compose/plan tools/setup/adopt/source/nginx_names
+  policy/access/ledger policy/access/record policy/access/result policy/access/route policy/access/streak
   policy/check/regression policy/check/verdict policy/cache/cache tools/gc/eviction/lru
   policy/gc_schedule tools/store/manifest tools/gc/plan tools/gc/removal/revival settings/check/retention settings/check/garage settings/syntax/toml)
 target_link_libraries(supervisord_pure PUBLIC probes_pure)

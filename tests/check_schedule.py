@@ -44,6 +44,7 @@ LIGHT_S = {
     "lab/config/shared_faults": 165,
     "sanitized lab/robustness/wrong_input": 140,
     "lab/config/bundle": 90,
+    "lab/config/access": 70,
     "lab/share/share": 80,
     "lab/config/roles": 55,
     "lab/gc/failure": 50,

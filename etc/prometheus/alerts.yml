@@ -45,6 +45,16 @@ groups:
           description: "It has worked before. 'reghactl check' on any node names the failing step."
           runbook: "man regha-troubleshoot, entry ReghaClientCheckFails"
           runbook_url: "man/regha-troubleshoot.7.md#reghaclientcheckfails"
+      # Refusals can be intended. To ignore them, silence this alert for code="clients-refused".
+      - alert: ReghaClientsGetErrors
+        expr: max by (cluster, code) (regha_health_issues{code=~"clients-failing|clients-refused"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pulls or pushes of real clients repeatedly get errors{{ with $labels.cluster }} in cluster {{ . }}{{ end }} ({{ $labels.code }})"
+          description: "'reghactl show health' on any node names the step, the status and the latest example."
+          runbook: "man regha-troubleshoot, entry ReghaClientsGetErrors"
+          runbook_url: "man/regha-troubleshoot.7.md#reghaclientsgeterrors"
       - alert: ReghaTwoActive
         expr: sum by (cluster, vrouter, family) (regha_vrrp_state{state="active"}) > 1
         for: 45s

@@ -386,6 +386,44 @@ static void encode_upkeep(struct tlv_writer *writer, const struct peer_status *s
     encode_times(writer, status, TLV_CERTBOT_FAILURES, REGISTRY_OFFSET(certbot_failure_s));
 }
 
+static void encode_access(struct tlv_writer *writer, const struct peer_status_registry *registry)
+{
+    const struct peer_status_access *access = &registry->access;
+    static const uint8_t no_alarms[ACCESS_ALARM_COUNT];
+
+    tlv_put_number(writer, registry->name_hash, 4);
+    tlv_put_number(writer, access->recent.pull_count, 4);
+    tlv_put_number(writer, access->recent.push_count, 4);
+    tlv_put_number(writer, access->recent.refusal_count, 4);
+    tlv_put_number(writer, access->recent.failure_count, 4);
+    tlv_put_number(writer, access->has_counts, 1);
+    tlv_put_bytes(writer, access->levels, sizeof(access->levels));
+    append_tlv_if(writer, TLV_ACCESS,
+                  access->has_counts || memcmp(access->levels, no_alarms, sizeof(no_alarms)) != 0);
+}
+
+static void encode_access_note(struct tlv_writer *writer,
+                               const struct peer_status_access_note *note)
+{
+    tlv_put_number(writer, note->registry_hash, 4);
+    tlv_put_number(writer, note->alarm, 1);
+    tlv_put_text(writer, note->text);
+    append_tlv_if(writer, TLV_ACCESS_NOTE, note->text[0] != '\0');
+}
+
+/* The texts come last, so that they never displace an item that a decision depends on. */
+static void encode_texts(struct tlv_writer *writer, const struct peer_status *status)
+{
+    encode_gaps(writer, &status->requirements, true); /* A missing mount explains the issues. */
+    for (size_t i = 0; i < status->health.issue_count; i++)
+        encode_health_issue(writer, &status->health.issues[i]);
+    encode_requirements(writer, &status->requirements);
+    encode_gaps(writer, &status->requirements, false);
+    for (size_t i = 0; i < status->registry_count; i++)
+        encode_access(writer, &status->registries[i]);
+    encode_access_note(writer, &status->access_note);
+}
+
 size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size_t size_bytes)
 {
     struct tlv_writer writer = {.bytes = bytes, .size_bytes = size_bytes};
@@ -438,12 +476,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_times(&writer, status, TLV_CACHE_SIZES, REGISTRY_OFFSET(cache_size_mib));
     encode_times(&writer, status, TLV_CACHE_TIMES, REGISTRY_OFFSET(cache_measured_s));
     encode_times(&writer, status, TLV_GC_COMPLETIONS, REGISTRY_OFFSET(gc_completed_s));
-    /* The texts come last, so that they never displace an item that a decision depends on. */
-    encode_gaps(&writer, &status->requirements, true); /* A missing mount explains the issues. */
-    for (size_t i = 0; i < status->health.issue_count; i++)
-        encode_health_issue(&writer, &status->health.issues[i]);
-    encode_requirements(&writer, &status->requirements);
-    encode_gaps(&writer, &status->requirements, false);
+    encode_texts(&writer, status);
     return writer.used_bytes;
 }
 
@@ -731,6 +764,34 @@ static void parse_store_disk(struct tlv *tlv, struct peer_status_disk *disk)
     disk->free_bytes = tlv_get_u64(tlv) & INT64_MAX;
 }
 
+static void parse_access(struct tlv *tlv, struct peer_status *status)
+{
+    const uint32_t name_hash = tlv_get_number(tlv, 4);
+    struct peer_status_access access = {0};
+
+    access.recent.pull_count = tlv_get_number(tlv, 4);
+    access.recent.push_count = tlv_get_number(tlv, 4);
+    access.recent.refusal_count = tlv_get_number(tlv, 4);
+    access.recent.failure_count = tlv_get_number(tlv, 4);
+    access.has_counts = tlv_get_number(tlv, 1) != 0;
+    for (size_t i = 0; i < ACCESS_ALARM_COUNT; i++) {
+        const uint32_t level = tlv_get_number(tlv, 1);
+
+        access.levels[i] = (uint8_t)(level < ACCESS_LEVEL_DEGRADED ? level : ACCESS_LEVEL_DEGRADED);
+    }
+    for (size_t i = 0; i < status->registry_count; i++)
+        if (status->registries[i].name_hash == name_hash)
+            status->registries[i].access = access;
+}
+
+static void parse_access_note(struct tlv *tlv, struct peer_status_access_note *note)
+{
+    memset(note, 0, sizeof(*note));
+    note->registry_hash = tlv_get_number(tlv, 4);
+    note->alarm = (uint8_t)tlv_get_number(tlv, 1);
+    tlv_get_text(tlv, note->text, sizeof(note->text));
+}
+
 static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct peer_status *status)
 {
     static const size_t time_offsets[UINT8_MAX + 1] = {
@@ -753,6 +814,10 @@ static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct pee
         parse_flags(tlv, status, REGISTRY_OFFSET(cannot_back_up));
     else if (tag == TLV_FROZEN_REGISTRIES)
         parse_flags(tlv, status, REGISTRY_OFFSET(is_frozen));
+    else if (tag == TLV_ACCESS)
+        parse_access(tlv, status);
+    else if (tag == TLV_ACCESS_NOTE)
+        parse_access_note(tlv, &status->access_note);
     else if (tag == TLV_ALLOWED_NETWORKS)
         status->supports_allowed_networks = true;
 }

@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/net/address.h"
+#include "supervisord/policy/access/ledger.h"
 #include "supervisord/policy/hang.h"
 #include "supervisord/policy/nfs_policy.h"
 #include "supervisord/settings/proxy_report.h"
@@ -63,6 +64,20 @@ enum peer_status_flag {
 /* The two highest bits of a registry's flags are an enum hang_report. */
 #define PEER_STATUS_HANG_REPORT_SHIFT 6
 
+/* The results of a registry's clients on one node, for display. */
+struct peer_status_access {
+    struct access_totals recent;
+    uint8_t levels[ACCESS_ALARM_COUNT]; /* Each is an enum access_level. */
+    bool has_counts;                    /* The registry's program reports its requests. */
+};
+
+/* The description of one of those alarms. */
+struct peer_status_access_note {
+    uint32_t registry_hash;
+    uint8_t alarm;
+    char text[251]; /* Empty if there is none. Untrusted; sanitize it before display. */
+};
+
 struct peer_status_registry {
     uint32_t name_hash;
     /* Digest of the configuration with which the registry would start; empty if unknown. */
@@ -83,6 +98,7 @@ struct peer_status_registry {
     uint32_t backup_success_s; /* Start of the cluster's last successful backup; 0 if unknown. */
     /* When certbot last failed on this node for the current certificate, or 0. */
     uint32_t certbot_failure_s;
+    struct peer_status_access access;
 };
 
 /* A node's result for a probe of a resource that all nodes use, such as the storage. */
@@ -307,6 +323,7 @@ struct peer_status {
     struct peer_status_requirements requirements;
     struct peer_status_health health;
     struct peer_status_disk disk;
+    struct peer_status_access_note access_note;
 };
 
 /* Whether the probe is UP and its last attempt succeeded. */

@@ -101,6 +101,12 @@ enum tag {
     TLV_CACHE_TIMES = 85,       /* Like TLV_GC_TIMES. */
     TLV_GC_COMPLETIONS = 86,    /* Like TLV_GC_TIMES. */
     TLV_ALLOWED_NETWORKS = 81,  /* No value. Present if the node can enforce that key. */
+    /*
+     * The clients of a registry whose TLV_REGISTRY_STATUS comes earlier: hash of its name (4 bytes),
+     * the members of struct access_totals (4 each), has_counts (1), the level of each alarm (1).
+     */
+    TLV_ACCESS = 90,
+    TLV_ACCESS_NOTE = 91, /* Hash of the registry's name (4 bytes), enum access_alarm (1), text. */
 };
 
 #endif

@@ -9,6 +9,8 @@
 #include "supervisord/bundle/publish.h"
 #include "supervisord/bundle/shared.h"
 #include "supervisord/commands/table.h"
+#include "supervisord/console/health/access.h"
+#include "supervisord/console/health/health.h"
 #include "supervisord/core/filter/link.h"
 #include "supervisord/core/inputs/probe_image.h"
 #include "supervisord/core/inputs/proxy_watch.h"
@@ -303,6 +305,32 @@ static int print_writer(struct command_call *call, const char *registry_name)
     return command_call_finish(call, WORLD_COMMAND_DONE, "%s", node ? node->settings.name : "-");
 }
 
+static void write_alarm(void *out, const struct health_issue *line)
+{
+    fprintf(out, "%s %s %s\n", health_level_name(line->level), line->code_name, line->message);
+}
+
+/* For `reghactl check`. An empty name selects the first registry. */
+static int write_client_alarms(struct command_call *call, const char *name)
+{
+    const struct world *world = &call->context->core->world;
+    const struct world_registry *registry = name[0] == '\0' && world->registry_count > 0
+                                                ? world->registries[0]
+                                                : world_find_registry(world, name);
+
+    if (!registry)
+        return command_call_finish(call, WORLD_COMMAND_FAILED, "there is no such registry");
+    struct health_report report = {.world = world,
+                                   .now = call->now,
+                                   .level = HEALTH_DEGRADED,
+                                   .on_issue = write_alarm,
+                                   .owner = call->out};
+    health_access_report_cluster(&report, registry);
+    report.level = HEALTH_NOTICE;
+    health_access_report_cluster(&report, registry);
+    return WORLD_COMMAND_DONE;
+}
+
 static int run_shared_config_action(struct command_call *call, const char *action,
                                     const char *argument)
 {
@@ -358,6 +386,8 @@ int command_shared_run(struct command_call *call)
                                    find_node_without_issuer(call->context->core));
     if (strcmp(action, "writer") == 0)
         return print_writer(call, argument);
+    if (strcmp(action, "clients") == 0)
+        return write_client_alarms(call, argument);
     if (strcmp(action, "closed") == 0)
         return answer(call, requires_login(replication->world, argument));
     if (strcmp(action, "expects-login") == 0)

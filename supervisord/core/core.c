@@ -23,6 +23,7 @@
 #include "supervisord/core/gc/coordinator.h"
 #include "supervisord/core/gc/trimmer.h"
 #include "supervisord/core/host_watch.h"
+#include "supervisord/core/inputs/access_watch.h"
 #include "supervisord/core/inputs/ca_watch.h"
 #include "supervisord/core/inputs/hang_watch.h"
 #include "supervisord/core/inputs/name_watch.h"
@@ -124,6 +125,7 @@ static int apply_settings(struct core *core, struct settings *settings, struct e
     membership_apply_settings(core);
     peers_read_cluster_key(core);
     storage_watch_read_pending_work(&core->world);
+    access_watch_apply_settings(core);
     lb_ports_apply_settings(core, monotime_now());
     breakers_apply_settings(core, monotime_now());
     garage_watch_poll(&core->world.garage, core->world.settings, monotime_now());
@@ -356,6 +358,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     breakers_check_removed_nodes(core, now);
     space_watch_find_disks(core, now);
     replica_watch_poll(&core->world, now);
+    access_watch_poll(core, now);
     health_summarize(&core->world, now, &core->health_summary);
     spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
     /*
@@ -575,6 +578,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     membership_apply_settings(core);
     peers_read_cluster_key(core);
     storage_watch_read_pending_work(&core->world);
+    access_watch_apply_settings(core);
     lb_ports_apply_settings(core, core->probes_started_at);
     breakers_apply_settings(core, core->probes_started_at);
     bundle_replication_apply_settings(core->bundles, core->heartbeat_key_count > 0,
@@ -604,6 +608,7 @@ void core_close(struct core *core)
     host_watch_fini(core);
     name_watch_fini(core);
     check_watch_free(core);
+    access_watch_stop(core);
     oom_watch_fini(core);
     loop_set_iteration_end_callback(core->loop, NULL, NULL);
     bundle_replication_free(core->bundles);

@@ -139,6 +139,7 @@ static void add_registries_to_status(const struct core *core, struct peer_status
         if (world->registries[i]->renewal_failure.needs_other_node)
             registry->certbot_failure_s =
                 (uint32_t)(world->registries[i]->renewal_failure.wall_ns / NS_PER_S);
+        registry->access = world->registries[i]->access.summary;
         registry->is_frozen = freeze_is_registry_frozen(core, world->registries[i]);
         registry->followed_s = (uint32_t)(world->registries[i]->followed_wall_ns / NS_PER_S);
         registry->mount = world_storage_mount_get_report(world, world->registries[i], NULL);
@@ -278,6 +279,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     status->requirements = core->world.requirements;
     status->has_push_tokens = storage_watch_has_push_tokens(core, now);
     status->health = core->health_summary;
+    status->access_note = core->access.note;
 }
 
 /*

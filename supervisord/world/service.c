@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/world/service.h"
 
+#include "supervisord/world/access.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/vip_health.h"
 
@@ -149,17 +150,32 @@ static bool is_cache_unwritable(const struct world *world, const struct world_re
             is_storage_unwritable(world, &world->registries[0]->settings, now));
 }
 
+static enum world_service_clients evaluate_clients(const struct peer_status_access *access,
+                                                   enum access_alarm failing,
+                                                   enum access_alarm refused)
+{
+    if (access->levels[failing] != ACCESS_LEVEL_NONE)
+        return WORLD_SERVICE_CLIENTS_FAILING;
+    return access->levels[refused] != ACCESS_LEVEL_NONE ? WORLD_SERVICE_CLIENTS_REFUSED
+                                                        : WORLD_SERVICE_CLIENTS_SERVED;
+}
+
 struct world_service world_service_evaluate(const struct world *world,
                                             const struct world_registry *registry,
                                             struct monotime now)
 {
     const enum world_service_state outage = find_outage(world, registry, now);
     const struct check_verdict_path *push = check_verdict_get_push(&registry->check);
+    const struct peer_status_access access = world_access_summarize_cluster(world, registry, now);
     struct world_service service = {.pulls = evaluate_path(&registry->check.pull, outage),
                                     .pushes = evaluate_path(push, outage),
                                     .pull_step = get_unsuccessful_step(&registry->check.pull),
                                     .push_step = get_unsuccessful_step(push)};
 
+    service.pull_clients =
+        evaluate_clients(&access, ACCESS_ALARM_PULLS_FAILING, ACCESS_ALARM_PULLS_REFUSED);
+    service.push_clients =
+        evaluate_clients(&access, ACCESS_ALARM_PUSHES_FAILING, ACCESS_ALARM_PUSHES_REFUSED);
     if (service.pulls == WORLD_SERVICE_FAILS) {
         service.pushes = WORLD_SERVICE_FAILS;
         service.push_step = service.pull_step;
@@ -180,15 +196,19 @@ struct world_service world_service_evaluate(const struct world *world,
     return service;
 }
 
-const char *world_service_describe(enum world_service_state state)
+const char *world_service_describe(enum world_service_state state,
+                                   enum world_service_clients clients)
 {
-    static const char *const predicates[] = {
-        [WORLD_SERVICE_UNKNOWN] = "are not verified",
-        [WORLD_SERVICE_WORKS] = "work",
-        [WORLD_SERVICE_UNRELIABLE] = "may fail",
-        [WORLD_SERVICE_REFUSED] = "are refused",
-        [WORLD_SERVICE_FAILS] = "fail",
+    static const char *const predicates[][WORLD_SERVICE_CLIENTS_COUNT] = {
+        [WORLD_SERVICE_UNKNOWN] = {"are not verified", "are not verified, and clients are refused",
+                                   "are not verified, and fail for clients"},
+        [WORLD_SERVICE_WORKS] = {"work", "pass the check, but clients are refused",
+                                 "pass the check, but fail for clients"},
+        [WORLD_SERVICE_UNRELIABLE] = {"may fail", "may fail, and clients are refused",
+                                      "fail for clients"},
+        [WORLD_SERVICE_REFUSED] = {"are refused", "are refused", "are refused"},
+        [WORLD_SERVICE_FAILS] = {"fail", "fail", "fail"},
     };
 
-    return predicates[state];
+    return predicates[state][clients];
 }

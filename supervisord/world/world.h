@@ -27,6 +27,7 @@
 #include "supervisord/settings/node_programs.h"
 #include "supervisord/settings/renewal_report.h"
 #include "supervisord/settings/settings.h"
+#include "supervisord/world/access_state.h"
 #include "supervisord/world/boot_ruleset.h"
 #include "supervisord/world/bundle.h"
 #include "supervisord/world/filter.h"
@@ -179,6 +180,7 @@ struct world_registry {
     struct world_gc gc;
     struct world_cache cache;
     struct check_verdict check;
+    struct world_access access;
     struct backup_schedule backup;
     int64_t followed_wall_ns;  /* Time of the snapshot that a second site serves; 0 if unknown. */
     struct err backup_failure; /* On this node; empty if any node has succeeded since. */

@@ -102,6 +102,7 @@ ROWS = {
     "ReghaCertificateExpiring": (only("regha_certificate_expiry_timestamp_seconds", "n1", f"{2 * 86400}x100", registry="registry"), 1),
     "ReghaCaExpiring": (only("regha_previous_ca_expiry_timestamp_seconds", "n1", f"{89 * 86400}x100"), 1),
     "ReghaRenewalFailed": (only("regha_health_issues", "n1", "1x100", code="renewal-failed"), 1),
+    "ReghaClientsGetErrors": (dict(each("regha_health_issues", "1x100", code="clients-refused")), 1),
     "ReghaTagBroken": (only("regha_health_issues", "n1", "1x100", code="tag-broken"), 1),
     "ReghaGcFailed": (only("regha_health_issues", "n1", "1x100", code="gc-failed"), 1),
     "ReghaGcOverdue": (only("regha_health_issues", "n1", "1x100", code="gc-overdue"), 1),

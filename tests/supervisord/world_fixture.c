@@ -2,6 +2,7 @@
 #include "tests/supervisord/world_fixture.h"
 
 #include "supervisord/commands/command.h"
+#include "supervisord/world/access.h"
 #include "supervisord/world/sync_group.h"
 #include "tests/supervisord/pointers.h"
 #include "tests/supervisord/replace.h"
@@ -346,6 +347,26 @@ static void init_breakers(struct world_fixture *fixture)
     view->peers[1].breaker_open_counts[BREAKER_REASON_HOST_SILENT] = 1;
     view->peers[1].net_status.socket_count = 0;
     view->peers[1].net_status.destroyed_socket_count = 6;
+}
+
+void world_fixture_add_client_errors(struct world_fixture *fixture, unsigned status,
+                                     const char *user)
+{
+    struct world_registry *registry = &fixture->registries[0];
+    const struct access_record record = {.status = status,
+                                         .address = "192.0.2.7",
+                                         .login = ACCESS_LOGIN_VALID,
+                                         .token_suffix = "",
+                                         .user = user,
+                                         .reason = "the reason",
+                                         .method = "PUT",
+                                         .uri = "/v2/team/app/manifests/v1"};
+
+    for (int64_t age_s = 45; age_s >= 0; age_s -= 15)
+        access_ledger_add(&registry->access.ledger, record,
+                          monotime_add(fixture->now, -age_s * NS_PER_S));
+    registry->access.reported_at = fixture->now;
+    world_access_update_summary(registry, fixture->now);
 }
 
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,

@@ -60,6 +60,10 @@ void world_fixture_report_healthy_nodes(struct world_fixture *fixture);
 void world_fixture_add_peer_issue(struct world_fixture *fixture, size_t node_index, uint32_t id,
                                   const char *text);
 
+/* Lets a user's pushes of a manifest get this status from the registry, four times in 45 s. */
+void world_fixture_add_client_errors(struct world_fixture *fixture, unsigned status,
+                                     const char *user);
+
 struct world_event *world_fixture_event(struct world_fixture *fixture, enum world_event_kind kind,
                                         const char *object, const char *text);
 

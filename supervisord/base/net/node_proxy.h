@@ -4,6 +4,7 @@
 #define SUPERVISORD_BASE_NET_NODE_PROXY_H
 
 #define NODE_PROXY_PORT 443
+#define NODE_PROXY_USER "regha-proxy"
 
 /* nginx passes this request to regha-issuer. */
 #define NODE_PROXY_HEALTH_URL "https://127.0.0.1/auth/health"

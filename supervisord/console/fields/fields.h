@@ -18,6 +18,7 @@ extern const struct field_table probe_field_table, registry_field_table, bundle_
     bundle_history_field_table;
 extern const struct field_table breaker_field_table, disk_field_table, gc_field_table,
     lb_port_field_table, health_issue_field_table;
+extern const struct field_table access_field_table;
 extern const struct field_table state_change_field_table, event_field_table,
     error_count_field_table;
 /* Metrics only, compatible with the keepalived exporter. */

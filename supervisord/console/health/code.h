@@ -224,6 +224,10 @@
          "proxy and its rules")                                                                    \
     CODE(PUBLIC_URL_UNCHECKED, "public-url-unchecked",                                             \
          "reghactl check --registry {detail}, then try that URL from a client")                    \
+    CODE(CLIENTS_FAILING, "clients-failing",                                                       \
+         "journalctl -t {detail}, then repair the storage, the image or the proxy's rules")        \
+    CODE(CLIENTS_REFUSED, "clients-refused",                                                       \
+         "journalctl -t {detail}; if this is not intended, correct the rules or config.yml")       \
     CODE(CLIENT_FILTER_MISSING, "client-filter-missing",                                           \
          "journalctl -u regha-net, then fix the logged error or start that unit")                  \
     CODE(CLIENT_FILTER_FLUSHABLE, "client-filter-flushable",                                       \

@@ -6,6 +6,7 @@
 
 #include "base/net/issuer_names.h"
 #include "base/strbuf.h"
+#include "supervisord/console/health/access.h"
 #include "supervisord/console/health/backup.h"
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/outline.h"
@@ -612,6 +613,7 @@ static void run_all_health_checks(struct health_report *report)
     health_replica_report_copy_issues(report);
     health_backup_report_issues(report);
     health_replica_report_server_issues(report);
+    health_access_report_issues(report);
     health_recommended_report_issues(report);
 }
 
@@ -665,6 +667,7 @@ void health_for_each_issue(const struct world *world, struct monotime now,
     find_problems(world, now, list_issue, &listing);
     health_peer_issues_report(&listing.peer_issues, &listing.report);
     listing.report.level = HEALTH_NOTICE;
+    health_access_report_peer_notes(&listing.report);
     run_all_health_checks(&listing.report);
 }
 
@@ -690,6 +693,7 @@ void health_for_each_note(const struct world *world, struct monotime now,
     struct health_report notes = {
         .world = world, .now = now, .level = HEALTH_NOTICE, .on_issue = on_issue, .owner = owner};
 
+    health_access_report_peer_notes(&notes);
     run_all_health_checks(&notes);
 }
 

@@ -192,10 +192,10 @@ static size_t write_wrapped(const char *text, size_t indent, size_t columns, FIL
     return rows;
 }
 
-static void add_service(struct strbuf *line, const char *subject, enum world_service_state state,
+static void add_service(struct strbuf *line, const char *subject, const char *predicate,
                         const char *step)
 {
-    strbuf_format(line, " %s %s", subject, world_service_describe(state));
+    strbuf_format(line, " %s %s", subject, predicate);
     if (step)
         strbuf_format(line, " (%s)", step);
     strbuf_add(line, ".");
@@ -215,9 +215,12 @@ static void write_services(struct screen *screen, struct monotime now)
         if (registry->settings.is_pull_through_cache)
             strbuf_format(&line, " (cache %s)", name);
         strbuf_add(&line, ":");
-        add_service(&line, "Pulls", service.pulls, service.pull_step);
+        add_service(&line, "Pulls", world_service_describe(service.pulls, service.pull_clients),
+                    service.pull_step);
         if (!registry->settings.is_pull_through_cache)
-            add_service(&line, "Pushes", service.pushes, service.push_step);
+            add_service(&line, "Pushes",
+                        world_service_describe(service.pushes, service.push_clients),
+                        service.push_step);
         screen->used_rows += write_wrapped(text, 0, screen->columns, screen->out);
     }
 }

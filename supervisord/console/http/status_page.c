@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/http/status_page.h"
 
+#include <inttypes.h>
+
 #include "base/macro.h"
 #include "base/net/url.h"
 #include "base/os/version.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/console/format/html.h"
+#include "supervisord/console/health/access.h"
 #include "supervisord/console/health/health.h"
 #include "supervisord/console/show.h"
+#include "supervisord/world/access.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/service.h"
 
@@ -68,6 +72,7 @@ static const char page_css[] =
     "td.good,td.fair,td.bad,td.calm{font-weight:600}\n"
     "p{margin:0}\n"
     "dl{display:grid;grid-template-columns:repeat(3,1fr);gap:0 .6rem;margin:0}\n"
+    "#clients dl{grid-template-columns:repeat(4,1fr)}\n"
     "dt{font-size:.72rem;color:var(--dim);font-weight:600}dd{margin:0}\n"
     "h2{font-size:.85rem;margin:.2rem 0 0;overflow-wrap:anywhere}\n"
     "footer,.dim{color:var(--dim);font-size:.85rem}\n"
@@ -152,16 +157,19 @@ static void write_head(const struct world *world, enum health_level level, FILE 
     fprintf(out, "}\n%s</style>\n</head>\n", phone_css);
 }
 
-static void write_service_state(const char *subject, enum world_service_state state, FILE *out)
+static void write_service_state(const char *subject, enum world_service_state state,
+                                enum world_service_clients clients, FILE *out)
 {
     static const char *const css_classes[] = {
         [WORLD_SERVICE_UNKNOWN] = "calm",    [WORLD_SERVICE_WORKS] = "good",
         [WORLD_SERVICE_UNRELIABLE] = "fair", [WORLD_SERVICE_REFUSED] = "fair",
         [WORLD_SERVICE_FAILS] = "bad",
     };
+    const bool is_contradicted =
+        clients != WORLD_SERVICE_CLIENTS_SERVED && state != WORLD_SERVICE_FAILS;
 
-    fprintf(out, " <span class=\"%s\">%s %s</span>", css_classes[state], subject,
-            world_service_describe(state));
+    fprintf(out, " <span class=\"%s\">%s %s</span>", is_contradicted ? "fair" : css_classes[state],
+            subject, world_service_describe(state, clients));
 }
 
 static void write_services(const struct world *world, struct monotime now, FILE *out)
@@ -176,11 +184,11 @@ static void write_services(const struct world *world, struct monotime now, FILE 
         fputs("<p><b>", out);
         html_write_escaped(address[0] != '\0' ? address : settings->params.name, out);
         fputs("</b>", out);
-        write_service_state("Pulls", service.pulls, out);
+        write_service_state("Pulls", service.pulls, service.pull_clients, out);
         if (settings->cache.is_auxiliary)
             fputs(" <span class=\"calm\">Cache</span>", out);
         else
-            write_service_state("Pushes", service.pushes, out);
+            write_service_state("Pushes", service.pushes, service.push_clients, out);
         fputs("</p>\n", out);
     }
     fputs("</section>\n", out);
@@ -304,6 +312,41 @@ static size_t write_issues(const struct show_request *request, bool lists_notes,
     return list.count;
 }
 
+static void write_count(const char *title, uint32_t count, const char *css_class, FILE *out)
+{
+    fprintf(out, "<div><dt>%s</dt><dd class=\"%s\">%" PRIu32 "</dd></div>\n", title,
+            count > 0 ? css_class : "", count);
+}
+
+/* The notes are repeated here, because their own list is folded. */
+static void write_clients(const struct world *world, const struct world_registry *registry,
+                          struct monotime now, FILE *out)
+{
+    const struct peer_status_access access = world_access_summarize_cluster(world, registry, now);
+    struct issue_list notes = {.out = out, .lists_notes = true};
+    struct health_report report = {.world = world,
+                                   .now = now,
+                                   .level = HEALTH_NOTICE,
+                                   .on_issue = write_issue,
+                                   .owner = &notes};
+
+    if (access.has_counts) {
+        fputs("<h2>Clients", out);
+        if (world->registry_count > 1) {
+            fputs(" of ", out);
+            html_write_escaped(registry->settings.params.name, out);
+        }
+        fprintf(out, " in the last %d minutes</h2>\n<dl>\n", ACCESS_LEDGER_RECENT_MINUTES);
+        write_count("Pulls", access.recent.pull_count, "", out);
+        write_count("Pushes", access.recent.push_count, "", out);
+        write_count("Failures", access.recent.failure_count, "bad", out);
+        write_count("Refusals", access.recent.refusal_count, "fair", out);
+        fputs("</dl>\n", out);
+    }
+    health_access_report_cluster(&report, registry);
+    fputs(notes.count > 0 ? "</ul>\n" : "", out);
+}
+
 static void count_note(void *owner, const struct health_issue *issue)
 {
     *(size_t *)owner += issue->level == HEALTH_NOTICE;
@@ -376,6 +419,9 @@ int status_page_write(const struct world *world, struct monotime now, int64_t wa
         return r;
     fputs("</section>\n<section id=\"problems\" class=\"live\" aria-label=\"Problems\">", out);
     (void)write_issues(&request, false, out);
+    fputs("</section>\n<section id=\"clients\" class=\"live\" aria-label=\"Clients\">", out);
+    for (size_t i = 0; i < world->registry_count; i++)
+        write_clients(world, world->registries[i], now, out);
     fputs("</section>\n<section id=\"upkeep\" class=\"live\" aria-label=\"Upkeep\">", out);
     for (size_t i = 0; i < world->registry_count; i++)
         write_upkeep(world, world->registries[i], wall_ns, out);

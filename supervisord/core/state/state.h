@@ -12,6 +12,7 @@
 #define SUPERVISORD_CORE_STATE_STATE_H
 
 #include "base/ipc/channel.h"
+#include "base/log.h"
 #include "base/monotime.h"
 #include "base/os/child_job.h"
 #include "base/os/systemd_notify.h"
@@ -108,7 +109,13 @@ struct core {
     uint32_t vip_ping_targets_hash;
     struct port_checks *port_checks;
     struct check_watch *check_watch;
-    struct probe_set *liveness_probes; /* See hang_watch.h; NULL while none is needed. */
+    struct {
+        struct loop_io io;
+        struct log_limit log_limit;
+        uid_t proxy_uid;
+        struct peer_status_access_note note; /* For the heartbeats; updated once per second. */
+    } access;                                /* See inputs/access_watch.h. */
+    struct probe_set *liveness_probes;       /* See hang_watch.h; NULL while none is needed. */
     struct inspection minio_inspection;
     struct probe_set *space_probes; /* See inputs/space_watch.h; NULL until one is needed. */
     /* This node's health for the heartbeats; updated once per second. */

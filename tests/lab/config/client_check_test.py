@@ -6,64 +6,20 @@ tests/boot/mistakes_test.py has the production cluster.
 
 import re
 import shutil
-import socket
 
 import pytest
 
 import guide
-import node_proxy
 import registry
 from lab import CLIENT, VIP
 from machine import wait_for
-from shared_config import ADMIN, COMMAND_S, SharedCluster, edit, path_of, run
-from token_client import TokenClient
+from node_proxy import HOSTS, NAME, OneNode, wait_for_verdict
+from shared_config import edit, path_of, run
 from upstream import Upstream
 
-NAME, PASSWORD = "registry.example.org", "chosen password"
-HOSTS = f"127.0.0.1 localhost\n{VIP} {NAME}\n"
 ROOT_DIRECTORY = "rootdirectory: /media/registry"
 
-
-class OneNode(SharedCluster):
-    def __init__(self, **options):
-        super().__init__(nodes=("n1",), registry_version=3, **options)
-
-    def start_and_wait(self):
-        (node,) = self.nodes
-        node.write("/etc/hosts", HOSTS)
-        node.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n")
-        run(node, "certificate", "install", "--own-ca", "--public-name", NAME)
-        node.run(ADMIN, "user", "add", "admin", "--password-stdin", text_in=PASSWORD, seconds=COMMAND_S)
-        run(node, "user", "enable-roles", "--node-proxy", "--force")
-        node.run(ADMIN, "init")
-        self.start()
-        node_proxy.install(self)
-        node_proxy.start(node)
-        self.wait_in_sync()
-        self.admin = TokenClient(self.client, f"https://{VIP}:443", f"admin:{PASSWORD}", node.etc / "regha/ca.crt")
-        self.admin.realm = f"{self.admin.url}/auth/token"
-        wait_for_verdict(node, "no image", "works")
-        assert self.admin.push("regha/any") == 201
-        return node
-
-    def listen(self, address):
-        with self.client.inside_network():
-            return socket.create_server(address)
-
-    def set_rules(self, text, *options, status=0):
-        (self.shared / "rules.conf").write_text(text)
-        return run(self.nodes[0], "proxy", "rules", "/media/rules.conf", *options, status=status)
-
-
 pytestmark = pytest.mark.cluster(make=OneNode)
-
-
-def wait_for_verdict(node, pulls, pushes, index=0):
-    def matches():
-        row = node.ctl_json("show", "registries")[index]
-        return pulls in row["pull_check"] and pushes in row["push_check"]
-
-    wait_for(f"the verdicts {pulls!r} and {pushes!r}", matches, 90, 1)
 
 
 def is_well(node):

@@ -86,6 +86,11 @@ static void all_fields_round_trip(void **unused)
     status.registries[2].gc_completed_s = 1700000001;
     status.registries[1].followed_s = 1700000000;
     status.registries[1].is_frozen = true;
+    status.registries[1].access.recent = (struct access_totals){UINT32_MAX, 2, 3, 4};
+    status.registries[1].access.has_counts = true;
+    status.registries[2].access.levels[ACCESS_ALARM_PUSHES_FAILING] = ACCESS_LEVEL_DEGRADED;
+    status.access_note =
+        (struct peer_status_access_note){0xe0000002, ACCESS_ALARM_PUSHES_FAILING, "fail"};
     status.registries[2].cannot_back_up = true;
     status.registries[2].certbot_failure_s = 1800000000;
     status.registries[1].mount = (struct nfs_policy_report){true, false, 0, false};

@@ -517,6 +517,11 @@ static bool inject_probe_fault(int code)
                                          ? CHECK_VERDICT_FAILS
                                          : CHECK_VERDICT_OUT_OF_REACH;
         return true;
+    case HEALTH_CODE_CLIENTS_FAILING:
+    case HEALTH_CODE_CLIENTS_REFUSED:
+        world_fixture_add_client_errors(&fixture, code == HEALTH_CODE_CLIENTS_FAILING ? 500 : 403,
+                                        "alice");
+        return true;
     case HEALTH_CODE_PROXY_DOWN:
         SET_TEXT(registry->settings.proxy_probe_name, "minio-read");
         storage_probe->health = PROBE_HEALTH_DOWN;

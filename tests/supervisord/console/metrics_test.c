@@ -41,6 +41,7 @@ static void test_output_matches_golden_files(void **state)
     reset_fixture();
     world_fixture_set_vip_probe(&fixture, 0, PROBE_HEALTH_DOWN);
     fixture.settings.metrics.compat_mode = 0;
+    fixture.registries[0].access.reported_at = fixture.now;
     fixture.probes.states[3].certificate_expiry_s = 4000000000;
     fixture.world.previous_ca_expiry_s = 4000000000;
     fixture.probes.states[3].certificate_lifetime_s = 7776000;
@@ -102,6 +103,11 @@ static void test_promtool_accepts_output(void **state)
 DEFINE_CHANGE(space, fixture.registries[0].space.level = FREE_SPACE_FULL)
 DEFINE_CHANGE(disk, fixture.registries[0].space.disks[0].usage = ((struct probe_disk_usage){
                         {5, 2000}, {3, 80}}))
+DEFINE_CHANGE(client_errors, world_fixture_add_client_errors(&fixture, 500, "alice"))
+DEFINE_CHANGE(client_transfer, REGISTRY.access.reported_at = fixture.now;
+              REGISTRY.access.ledger.bytes[ACCESS_OPERATION_PULL_BLOB] = 7;
+              histogram_add(&REGISTRY.access.ledger.durations[ACCESS_OPERATION_PULL_BLOB],
+                            NS_PER_S))
 DEFINE_CHANGE(mode, fixture.world.overrides.mode = OPERATOR_MODE_DRAINED)
 DEFINE_CHANGE(pause, fixture.world.overrides.paused_until_wall_ns = OPERATOR_PAUSE_FOREVER)
 DEFINE_CHANGE(state, ROUTER.status.state = VRRP_BACKUP)
@@ -408,6 +414,12 @@ static const struct {
      "regha_store_writable{probe=\"minio-write\"} 1"},
     {"regha_store_space", change_space, "regha_store_space{registry=\"registry\",state=\"full\"} 0",
      "regha_store_space{registry=\"registry\",state=\"full\"} 1"},
+    {"regha_client_requests_total", change_client_errors, NULL,
+     "regha_client_requests_total{registry=\"registry\",operation=\"push-manifest\",source=\"registry\",result=\"failed\"} 4"},
+    {"regha_client_bytes_total", change_client_transfer, NULL,
+     "regha_client_bytes_total{registry=\"registry\",operation=\"pull-blob\"} 7"},
+    {"regha_client_request_duration_seconds", change_client_transfer, NULL,
+     "regha_client_request_duration_seconds_count{registry=\"registry\",operation=\"pull-blob\"} 1"},
     {"regha_store_free_bytes", change_disk, "regha_store_free_bytes" DISK_LABELS "600",
      "regha_store_free_bytes" DISK_LABELS "5"},
     {"regha_store_size_bytes", change_disk, "regha_store_size_bytes" DISK_LABELS "1000",

@@ -6,10 +6,22 @@
 
 #include <json.h>
 
+#include "base/cleanup.h"
 #include "base/strbuf.h"
+#include "supervisord/policy/access/ledger.h"
 #include "supervisord/tools/admin/check/check.h"
+#include "supervisord/tools/admin/config/daemon.h"
 
 #define PASSWORD_BYTES 8192 /* An external token server may take a whole key as the password. */
+
+struct alarms {
+    char *text; /* reghad's reply, into which the items point. */
+    size_t count;
+    struct alarm {
+        const char *level, *code, *message;
+    } items[ACCESS_ALARM_COUNT];
+    bool is_degraded;
+};
 
 static int read_password(const struct admin_call *call, char password[PASSWORD_BYTES],
                          struct err *err)
@@ -70,20 +82,79 @@ static void print_steps(const struct probe_check_result *result, FILE *out)
     }
 }
 
+/* What real clients get on any node. Without an answer of reghad, the check stands alone. */
+static void read_alarms(const char *registry, struct alarms *ret_alarms)
+{
+    struct err ignored_err;
+
+    (void)admin_daemon_command(NULL, &ret_alarms->text, &ignored_err, "bundle admin clients%s%s",
+                               registry ? " " : "", registry ? registry : "");
+    for (char *rest = ret_alarms->text; rest && ret_alarms->count < ACCESS_ALARM_COUNT;) {
+        char *line = strsep(&rest, "\n");
+        const char *level = strsep(&line, " "), *code = strsep(&line, " ");
+
+        if (!line)
+            continue;
+        ret_alarms->items[ret_alarms->count++] = (struct alarm){level, code, line};
+        ret_alarms->is_degraded |= strcmp(level, "degraded") == 0;
+    }
+}
+
+static void free_alarms(struct alarms *alarms)
+{
+    free(alarms->text);
+}
+
+static void add_json_alarms(struct json_object *json, const struct alarms *alarms)
+{
+    struct json_object *rows = json_object_new_array();
+
+    for (size_t i = 0; rows && i < alarms->count; i++) {
+        struct json_object *row = json_object_new_object();
+
+        if (!row)
+            break;
+        add_string(row, "level", alarms->items[i].level);
+        add_string(row, "code", alarms->items[i].code);
+        add_string(row, "what", alarms->items[i].message);
+        json_object_array_add(rows, row);
+    }
+    json_object_object_add(json, "clients", rows);
+}
+
+static void print_alarms(const struct alarms *alarms, FILE *out)
+{
+    for (size_t i = 0; i < alarms->count; i++)
+        fprintf(out, "%s: %s [%s]\n", alarms->items[i].level, alarms->items[i].message,
+                alarms->items[i].code);
+}
+
 static int report(const struct admin_call *call, const struct probe_check_result *result,
                   struct err *err)
 {
     const struct probe_check_summary summary = probe_check_result_summarize(result);
+    CLEANUP(free_alarms) struct alarms alarms = {.text = NULL};
 
-    if (call->json)
+    read_alarms(cli_line_get(call->line, "--registry"), &alarms);
+    if (call->json) {
         add_json(call->json, result, &summary);
-    else
+        add_json_alarms(call->json, &alarms);
+    } else {
         print_steps(result, call->out);
+        print_alarms(&alarms, call->out);
+    }
     if (summary.pulls == PROBE_CHECK_FAILS || summary.pushes == PROBE_CHECK_FAILS)
         return err_set(err, EIO, "%s", summary.text);
+    if (alarms.is_degraded)
+        return err_set(err, EIO, "No step of the check fails at %s, but most clients get errors",
+                       result->url);
     if (call->json)
         return 0;
-    fprintf(call->out, "%s\n", summary.text);
+    if (alarms.count > 0)
+        fprintf(call->out, "No step of the check fails at %s, but some clients get errors\n",
+                result->url);
+    else
+        fprintf(call->out, "%s\n", summary.text);
     if (!cli_line_has(call->line, "--registry"))
         admin_check_advise_on_missing_image(result, call->out);
     return 0;

@@ -23,7 +23,6 @@
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 
-#define PROXY_USER        "regha-proxy"
 #define RULES_HEADER      "Regha-Rules"
 #define CHECK_TIMEOUT_S   10L
 #define FILTER_TIMEOUT_NS (10 * NS_PER_S)
@@ -37,7 +36,7 @@ static int update_file(const struct admin_call *call, const char *path, const ch
     struct file_replace_params params = {
         .path = path, .mode = 0640, .flags = FILE_REPLACE_SET_OWNER | FILE_REPLACE_IGNORE_UMASK};
     uid_t uid;
-    int r = privileges_lookup_user(PROXY_USER, &uid, &params.group, err);
+    int r = privileges_lookup_user(NODE_PROXY_USER, &uid, &params.group, err);
 
     if (r < 0 || admin_disk_has_file(&file))
         return r;
