@@ -9,6 +9,7 @@ import json
 import random
 import re
 import ssl
+import types
 import urllib.parse
 
 from traffic import MANIFEST_TYPE, authorization, descriptor, in_namespace
@@ -91,6 +92,7 @@ class RegistryClient:
     source: str = ""
     reuses_connection: bool = True
     hang_up: tuple = ()  # A pattern for "METHOD PATH", and the seconds for which such a request waits for its answer.
+    observe: object = contextlib.nullcontext  # Encloses each request, and gets an object with its method and path.
 
     def using(self, **changes):
         return dataclasses.replace(self, **changes)
@@ -176,13 +178,15 @@ class Command:
 
     def _exchange(self, method, path, body, media_type):
         self._reconnect_if_closed()
-        self._connection.request(method, path, body, self._headers | {"Content-Type": media_type})
-        pattern, delay_s = self._client.hang_up or (None, None)
-        if pattern and "Authorization" in self._headers and re.match(pattern, f"{method} {path}"):
-            response = self._get_response_or_hang_up(delay_s, f"{method} {path[:70]}")
-        else:
-            response = self._connection.getresponse()
-        response.body = response.read()
+        with self._client.observe(types.SimpleNamespace(method=method, path=path, status=None)) as exchange:
+            self._connection.request(method, path, body, self._headers | {"Content-Type": media_type})
+            pattern, delay_s = self._client.hang_up or (None, None)
+            if pattern and "Authorization" in self._headers and re.match(pattern, f"{method} {path}"):
+                response = self._get_response_or_hang_up(delay_s, f"{method} {path[:70]}")
+            else:
+                response = self._connection.getresponse()
+            response.body = response.read()
+            exchange.status = response.status
         return response
 
     def request(self, method, path, *statuses, body=None, media_type="application/octet-stream"):

@@ -8,7 +8,7 @@ import pytest
 
 import garage
 from run import BUILD, ROOT, say
-from system import backups, checker, report
+from system import backups, checker, counts, report
 from system.model import RETAINED_PREFIX
 from system.rounds import Round
 from system.runner import SERVICE_TIMEOUT_S, Runner
@@ -77,6 +77,7 @@ def test_power_off_of_the_active_node(cluster):
     assert succeeded >= {"user-add", "user-remove", "gc", "backup"}
     assert any(read.value for read in runner.history.select("read", "snapshot"))
     assert runner.history.select("hang-up") or not garage.survives_cancellation(), "no client has cancelled a request"
+    assert any(row.least > 0 for row in counts.compare(runner.history)), "no count was compared"
     expired = report.expired_tags(runner.history)
     assert expired, "retention has removed nothing"
     return f"{pushed_count(runner.history)} images pushed, {len(expired)} expired"

@@ -1,34 +1,40 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Finds the violations in a history. Pure.
 
-    lost           An acknowledged image or user is absent, although nothing removed it.
-    returned       A deleted image or a removed user is back.
-    wrong-value    A tag has an older image, or a blob has the wrong content.
-    denied         The administrator's valid login was refused.
-    damaged        `verify --deep` fails, or finds damage to a tag that must exist.
-    not-restored   A snapshot that reported success cannot be restored and pulled.
-    command        An operator's command failed without a fault, or again after the recovery.
-    not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
-    disk-unnamed   Health took too long to name a failed disk.
-    leak           A daemon's descriptors or memory grew.
-    outage         No client was served for too long.
-    health-silent  All nodes reported good health throughout such an outage.
-    false-works    A node's client check reported that pulls work, although none had for a minute.
-    false-alarm    The check of a node without a fault failed, although all pulls had worked for a minute.
-    no-verdict     No node's check ever had a result.
-    few-hang-ups   Nearly all clients that were to cancel a write have waited for its answer.
+lost           An acknowledged image or user is absent, although nothing removed it.
+returned       A deleted image or a removed user is back.
+wrong-value    A tag has an older image, or a blob has the wrong content.
+denied         The administrator's valid login was refused.
+damaged        `verify --deep` fails, or finds damage to a tag that must exist.
+not-restored   A snapshot that reported success cannot be restored and pulled.
+command        An operator's command failed without a fault, or again after the recovery.
+not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
+disk-unnamed   Health took too long to name a failed disk.
+leak           A daemon's descriptors or memory grew.
+outage         No client was served for too long.
+health-silent  All nodes reported good health throughout such an outage.
+false-works    A node's client check reported that pulls work, although none had for a minute.
+false-alarm    The check of a node without a fault failed, although all pulls had worked for a minute.
+               Or health named errors of real clients, which the clients had not had.
+miscounted     The nodes' counts of manifest requests differ from the clients' history.
+no-verdict     No node's check ever had a result.
+few-hang-ups   Nearly all clients that were to cancel a write have waited for its answer.
 """
 
 import collections
 import itertools
+import re
 import typing
 
+from system import counts
 from system.history import CORRUPT, Event
 from system.model import Model
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30
 VERDICT_LIMIT_S = 60
+CLIENT_KINDS, CLIENT_ERROR = ("read", "write", "cache"), r"status [45]|IncompleteRead"
+ALARM_WINDOW_S, ALARM_ERRORS_MIN, ALARM_DURATION_MIN_S = 330, 3, 20
 CANCELLED_WRITES_MIN, HANG_UP_SHARE_MIN = 100, 0.05
 OUTAGE_LIMIT_S = 15  # on an idle machine
 LOAD_FACTOR = 5  # The takeover, the probe's connection, its login and its two requests can each meet a pause.
@@ -185,6 +191,18 @@ def check_verdicts(history, periods):
         yield Violation("no-verdict", verdicts[-1], f"{len(verdicts)} samples are not verified")
 
 
+def check_alarms(history):
+    errors = [event for event in history.events if re.search(CLIENT_ERROR, event.error) and event.kind in CLIENT_KINDS]
+    for alarm in history.select("alarm"):
+        times = [error.end for error in errors if alarm.start - ALARM_WINDOW_S < error.end and error.start < alarm.end]
+        if len(times) < ALARM_ERRORS_MIN or max(times) - min(times) < ALARM_DURATION_MIN_S:
+            yield Violation("false-alarm", alarm, f"{alarm.key}: {alarm.value}")
+
+
+def check_counts(history):
+    return (Violation("miscounted", sample, text) for sample, text in counts.find_differences(history))
+
+
 def find_violations(history, gap_limit_s):
     model, periods = Model(history), list(fault_periods(history))
     return [
@@ -196,6 +214,8 @@ def find_violations(history, gap_limit_s):
         *check_verification(history, model),
         *check_hang_ups(history),
         *check_verdicts(history, periods),
+        *check_alarms(history),
+        *check_counts(history),
         *check_usage(history),
         *check_service(history, gap_limit_s),
     ]

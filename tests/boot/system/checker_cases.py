@@ -25,7 +25,31 @@ def rules(*events, gap_limit_s=1000):
     return [violation.rule for violation in find_violations(History(events), gap_limit_s)]
 
 
+def counted(second, count, name="sample", start="1"):
+    return Event("counts", name, "", {"n1": {"start": start, "pull-manifest success": count}}, second, second)
+
+
+def requests(*seconds, status=200):
+    return [Event("request", "pull-manifest", "", status, second, second + 1) for second in seconds]
+
+
 class CheckerTest(unittest.TestCase):
+    def test_counts_must_match_the_requests(self):
+        for count, expected in (1, ["miscounted"]), (2, []), (4, []), (5, ["miscounted"]):
+            answered, unanswered = requests(110, 120, 195), requests(130, status=None)
+            assert rules(counted(100, 7), *answered, *unanswered, counted(200, 7 + count)) == expected
+        assert rules(counted(100, 0), *requests(195), counted(200, 0, "settled")) == ["miscounted"]
+
+    def test_a_restart_or_a_fault_may_lose_counts(self):
+        assert rules(counted(100, 7), *requests(110), counted(200, 0, start="2")) == []
+        assert rules(counted(100, 7), *requests(110), *fault(112, 150), counted(200, 7)) == []
+        assert rules(counted(100, 7), *requests(160), *fault(112, 150), counted(200, 7)) == ["miscounted"]
+
+    def test_an_alarm_needs_repeated_errors_of_clients(self):
+        alarm = Event("alarm", start=100, end=100)
+        for seconds, expected in ((10, 30, 50), []), ((10, 11, 12), ["false-alarm"]), ((), ["false-alarm"]):
+            assert rules(alarm, *(read(second, "a:1", None, error="status 500") for second in seconds)) == expected
+
     def test_only_an_acknowledged_push_must_stay(self):
         assert rules(write(0, "a:1", "x"), read(5, "a:1", None)) == ["lost"]
         assert rules(write(0, "a:1", "x", error="timeout"), read(5, "a:1", None), read(500, "a:1", "x")) == []

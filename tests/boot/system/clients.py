@@ -15,14 +15,23 @@ PASSWORD = "password-of-every-user"
 LOGIN_ADDRESS = "10.0.0.201"  # The issuer limits failed logins by address.
 VERSIONS = ("1", "1.2", "1.2.1", "1.2.10", "2", "2-dev")  # Most are a prefix of another.
 IDLE_CONNECTION_COUNT, RECYCLED_IMAGE_COUNT = 30, 3
+MANIFEST_OPERATIONS = {"GET": "pull-manifest", "PUT": "push-manifest"}
 PUSH_STEPS = ("POST", "PUT .*/blobs/", "PUT .*/manifests/")
 
 
 class Clients:
     def __init__(self, client, history):
-        self.client, self.history = client, history
+        self.client, self.history = client.using(observe=self._record_manifest_request), history
         self.images = {}  # the latest one of each tag
         self.users = []
+
+    @contextlib.contextmanager
+    def _record_manifest_request(self, exchange):
+        operation = MANIFEST_OPERATIONS.get(exchange.method) if "/manifests/" in exchange.path else None
+        with self.history.record("request", operation) if operation else contextlib.nullcontext() as event:
+            yield exchange
+            if event:
+                event.value = exchange.status
 
     @contextlib.contextmanager
     def _request(self, *fields, absent_status=None):

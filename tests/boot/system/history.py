@@ -21,6 +21,9 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     removal                                           a period in which gc had unfinished deletions
     health                                            whether every node reported good health
     verdict   pull                       node         whether its client check works; None if that is not verified
+    request   pull-manifest, push-manifest            the status of one request; None if it got no answer
+    counts    sample, settled                         for each node, reghad's start and its counts of those requests
+    alarm                                node         the line of its health that has a code for real clients
     usage     descriptors, KiB           process      the amount
     verify                                            the damaged tags
 """

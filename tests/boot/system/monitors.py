@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Records what the nodes report and use. Like the clients, a monitor is a generator that takes one sample per step."""
 
+import collections
 import contextlib
 import pathlib
 import random
@@ -12,6 +13,9 @@ from nspawn_machine import wait_for
 from operate import CONFIG_YML
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
+COUNT_SERIES = (
+    r'^regha_client_requests_total{registry="registry",operation="(\w+-manifest)",source="\w+",result="(.*)"} (\d+)$'
+)
 
 
 def is_removing(cluster):
@@ -56,15 +60,18 @@ def make_deletion_check(cluster):
     return is_deleted
 
 
-def reports_good_health(node):
+def reports_good_health(node, history):
     status, text = node.http_get("/health", timeout_s=2)
+    for line in re.findall(r"^.*\[clients-(?:failing|refused)\]", text, re.M):
+        with history.record("alarm", key=node.node_name, value=line):
+            pass
     return status == 200 and not re.search(r"^(down|degraded)", text, re.M)
 
 
 def watch_health(cluster, history):
     while True:
         with history.record("health") as event:
-            event.value = all(cluster.on_all(reports_good_health))
+            event.value = all(cluster.on_all(lambda node: reports_good_health(node, history)))
         yield
 
 
@@ -77,6 +84,21 @@ def watch_verdicts(cluster, history):
             if event.value is False:
                 event.detail = node.http_get("/health")[1]
             yield
+
+
+def read_counts(node):
+    """Returns None if reghad or its registry's figures are absent."""
+    text, counts = node.http_get("/metrics")[1], collections.Counter()
+    for operation, result, count in re.findall(COUNT_SERIES, text, re.M):
+        counts[f"{operation} {result}"] += int(count)
+    start = re.search(r"^process_start_time_seconds (\S+)$", text, re.M)
+    return {"start": start[1], **counts} if start and "pull-manifest success" in counts else None
+
+
+def sample_counts(cluster, history, name="sample"):
+    with history.record("counts", name) as event:
+        event.value = {node.node_name: read_counts(node) for node in cluster.members}
+    return event
 
 
 def find_processes(node, *programs):

@@ -4,6 +4,7 @@
 import collections
 import time
 
+from system import counts
 from system.checker import longest_gap
 from system.model import Model
 
@@ -33,6 +34,10 @@ def operation_counts(history):
         answered = collections.Counter(event.name for event in events if not event.error)
         yield f"{kind}: " + ", ".join(f"{name} {answered[name]} of {totals[name]}" for name in sorted(totals))
     yield f"gc: {len(history.select('removal'))} runs with deletions, {len(expired_tags(history))} tags expired"
+    compared = list(counts.compare(history))
+    least, counted, most = (sum(getattr(row, name) for row in compared) for name in ("least", "counted", "most"))
+    yield f"counts: {counted} manifest requests, where the clients' history allows {least} to {most}"
+    yield f"alarms: {len(history.select('alarm'))} samples of health have named errors of clients"
     if delays := [notice.end - notice.start for notice in history.select("notice")]:
         yield f"disks: {len(delays)} failures, each named within {max(delays):.0f} s"
 

@@ -12,7 +12,7 @@ import garage
 from nspawn_machine import MachineError, run, wait_for
 from registry_client import make_image
 from run import say
-from system import backups, commands, monitors
+from system import backups, commands, counts, monitors
 from system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
 from system.history import History
 from system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
@@ -131,7 +131,19 @@ class Runner:
                 commands.COMMANDS[step.command](self.clients, console)
         for node in self.cluster.members:
             monitors.measure_daemons(node, self.history)
+        monitors.sample_counts(self.cluster, self.history)
         return has_recovered
+
+    def _sample_settled_counts(self):
+        """No client is active, so the counts must soon include every request. The checker reports a timeout."""
+
+        def have_settled():
+            sample = monitors.sample_counts(self.cluster, trial := History(self.history.events), "settled")
+            return all(sample.value.values()) and not list(counts.find_differences(trial))
+
+        with contextlib.suppress(MachineError):
+            wait_for("the counts of all requests", have_settled, SERVICE_TIMEOUT_S, 1)
+        monitors.sample_counts(self.cluster, self.history, "settled")
 
     def _finish(self):
         """Without the schedule, the store is at rest after one more collection."""
@@ -139,7 +151,9 @@ class Runner:
         script = f"sed -i 's/{SCHEDULE}//' /etc/regha/regha.conf; reghactl apply"
         commands.run_script(self.clients, node, "end-schedule", script)
         wait_for("a complete collection", lambda: commands.collect(self.clients, node), RECOVERY_TIMEOUT_S, 5)
+        self._sample_settled_counts()
         self.clients.read_everything()
+        self._sample_settled_counts()
         if self.cache:
             self.cache.read_everything(self.history)
         commands.verify(self.clients, node)
@@ -153,6 +167,7 @@ class Runner:
         if self.cache:
             self.cache.add()
         with self._in_background((monitors.watch_removals(self.cluster, self.history), 0.2)):
+            monitors.sample_counts(self.cluster, self.history)
             with self._load():
                 has_recovered = all(self._play(step) for step in rounds)
             if has_recovered:
