@@ -2,16 +2,28 @@
 """Runs pytest as a step of tests/check, and adds the results of its JUnit report to the summary."""
 import contextlib
 import pathlib
+import re
 import sys
 import tempfile
 from xml.etree import ElementTree
 
 from check_run import last, run
-from vrrp.stalls import Stalls
+from vrrp.stalls import Stalls, describe_repeat
 
 PYTEST = (sys.executable, "-m", "pytest")
 TESTS_FAILED, ALL_SKIPPED = 1, 77  # pytest's exit statuses
 FAILOVER_STALL_S = 0.2  # two advertisement intervals
+# A stall can move the VIP and cut a request, but it cannot remove or change an image. Clients run in other threads and
+# processes, so their failures arrive as text.
+IMAGE_FAULT = re.compile(
+    r"""
+      (lost|wrong)[ ]image | wrong[ -]content | \bcorrupt\b     # the checks of the tests
+    | 'sha256:\S+[ ]==[ ]'sha256:                              # an assertion on two digests
+    | (manifest|blob|name)[ _]unknown                          # the registry's error codes
+    | (?<![\w.:/])404(?![\w.]|[ ]ms)                           # their status, but no figure
+    | digest[ ](did|does)[ ]not[ ]match | verification[ ]failed    # skopeo and docker
+    | not[ ]match[ ]its[ ]digest | sha256:\w+[ ]is[ ]missing   # reghactl verify
+    """, re.IGNORECASE | re.VERBOSE)
 
 
 class CollectionError(Exception):
@@ -25,12 +37,26 @@ def files_with_short_tests(directory):
     return sorted({line.partition("::")[0] for line in output.splitlines() if "::" in line})
 
 
+def failure_messages(case):
+    return [problem.get("message", "") for problem in (*case.findall("failure"), *case.findall("error"))]
+
+
+def reports_image_fault(case):
+    """The traceback's lines with an E also have the exceptions that were being handled, as in a failed cleanup."""
+    tracebacks = "\n".join(problem.text or "" for problem in case if problem.tag in ("failure", "error"))
+    return any(map(IMAGE_FAULT.search, [*failure_messages(case), *re.findall(r"^E .*", tracebacks, re.MULTILINE)]))
+
+
+def describe_failures(cases):
+    return "; ".join(f"{case.get('name')}: {message}" for case in cases for message in failure_messages(case))
+
+
 def add_case(summary, name, case):
     """Returns whether the case failed."""
-    problems = [*case.findall("failure"), *case.findall("error")]
+    problems = failure_messages(case)
     skipped, figure = case.find("skipped"), case.find("properties/property[@name='figure']")
     if problems:
-        summary.fail(name, "; ".join(problem.get("message", "") for problem in problems)[:2000])
+        summary.fail(name, "; ".join(problems)[:2000])
     elif skipped is not None:
         summary.skip(name, skipped.get("message", ""))
     else:
@@ -59,8 +85,10 @@ def job(path, seconds, *options, label="", **environment):
     def steps(summary):
         with summary.timed(name), contextlib.closing(Stalls()) as stalls:
             status, output, cases = run_once()
-            if status == TESTS_FAILED and (stall_s := stalls.longest()) >= FAILOVER_STALL_S:
-                summary.say(f"  REPEATED {name} after a stall of {stall_s:.2f} s{last(output, 60)}")
+            is_repeatable = status == TESTS_FAILED and not any(map(reports_image_fault, cases))
+            if is_repeatable and (stall_s := stalls.longest()) >= FAILOVER_STALL_S:
+                summary.repeat(describe_repeat(name, stall_s, describe_failures(cases)))
+                summary.say(last(output, 60))
                 status, output, cases = run_once()
         failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
         if failures:

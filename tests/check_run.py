@@ -43,6 +43,7 @@ class Summary:
         self.passed = 0
         self.failures: list[tuple[str, str]] = []
         self.skips: list[tuple[str, str]] = []
+        self.repeats: list[str] = []
         self.spans: list[tuple[float, str]] = []
         self.say, self.begun = say, time.monotonic()
 
@@ -71,10 +72,16 @@ class Summary:
         self.skips.append((name, reason))
         self.say(f"  skipped {name}: {reason}")
 
+    def repeat(self, text: str) -> None:
+        """A failed run that counts as no result, because the test runs again."""
+        self.repeats.append(text)
+        self.say(f"  REPEATED {text}")
+
     def add(self, other: Summary) -> None:
         self.passed += other.passed
         self.failures += other.failures
         self.skips += other.skips
+        self.repeats += other.repeats
         self.spans += other.spans
 
     def finish(self, stall_s: float) -> int:
@@ -83,6 +90,9 @@ class Summary:
         print("longest: " + ", ".join(f"{name} {span:.0f} s" for span, name in sorted(self.spans)[:-LONGEST - 1:-1]))
         if stall_s:
             print(f"this machine stalled for up to {stall_s:.2f} s")
+        print(f"repeats after a stall: {len(self.repeats)}")
+        for text in self.repeats:
+            print(f"REPEATED {text}")
         for name, reason in self.skips:
             print(f"skipped {name}: {reason}")
         for name, text in self.failures:

@@ -93,9 +93,11 @@ def complaints(said):
 
 
 def unit_tests(summary, folder, label, *selection, jobs=JOBS, ctest="ctest", **environment):
-    with summary.timed(f"ctest {label}"):
+    with summary.timed(f"ctest {label}"), tempfile.NamedTemporaryFile("r", prefix="regha-repeats-") as repeats:
         status, output = run([ctest, "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
-                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", **environment)
+                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", REGHA_REPEATS=repeats.name, **environment)
+        for line in repeats.read().splitlines():
+            summary.repeat(f"{label} {line}")
     found = CTEST_LINE.findall(output)
     failed_before = len(summary.failures)
     summary.spans += [(float(seconds), f"{label} {name}") for name, _, seconds in found]
@@ -374,4 +376,5 @@ def main():
     sys.exit(summary.finish(stall_s))
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -184,4 +184,4 @@ class DockerMachine(ClientMachine):
         """Pulls the tag `first`, and a new image after its push."""
         self.pull("first")
         tag = f"v{next(NUMBERS)}"
-        expect(self.push_new(tag) == self.pull(tag), f"docker has pulled another image as {tag}")
+        expect(self.push_new(tag) == self.pull(tag), f"docker has pulled a wrong image as {tag}")

@@ -78,7 +78,7 @@ def under_load(cluster):
         yield traffic
         cluster.wait_healthy()
         failures = traffic.take_failures()
-    expect(not failures, f"{len(failures)} transfers failed: {failures[:4]}")
+    expect(not failures, f"{len(failures)} transfers failed: {failures}")
     expect(not (paths := differing_files(cluster)), f"the nodes differ in {paths}")
 
 

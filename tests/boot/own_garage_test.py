@@ -150,7 +150,7 @@ def change_under_load(cluster, change, members):
     for index, node in enumerate(cluster.members):
         node.cut_power()
         other = cluster.members[index - 1]
-        wait_for("a verification", lambda other=other: other.try_shell("reghactl verify --deep")[0] == 0, 120, 1)
+        wait_for("no lost images", lambda other=other: other.try_shell("reghactl verify --deep")[0] == 0, 120, 1)
         pull_all(cluster)
         node.power_on()
         cluster.wait_healthy()
@@ -209,7 +209,7 @@ def test_replace_a_dead_node(cluster):
     n1, n3 = cluster.nodes["n1"], cluster.nodes["n3"]
     n3.cut_power()
     n3.reinstall()
-    wait_for("a verification", lambda: n1.try_shell("reghactl verify")[0] == 0, 120, 1)
+    wait_for("no lost images", lambda: n1.try_shell("reghactl verify")[0] == 0, 120, 1)
     for number in range(5):
         cluster.push(REPOSITORY, f"v{number}")
     n3.power_on()

@@ -29,7 +29,7 @@ class Ledger:
         self._check_image(self.cluster.client, random.choice(list(self.digests)))
 
     def _check_image(self, client, tag):
-        assert client.pull(REPOSITORY, tag) == self.digests[tag], f"{tag} has changed"
+        assert client.pull(REPOSITORY, tag) == self.digests[tag], f"wrong image: {tag} has changed"
 
     def _transfer_until(self, has_ended):
         failures, transfers = [], itertools.cycle([self.push] + [self._pull] * PULLS_PER_PUSH)
@@ -59,6 +59,6 @@ class Ledger:
         tags = set(tags or self.digests)
         for client in clients:
             missing = tags.difference(client.tags(REPOSITORY))
-            assert not missing, f"{client.address} lacks {missing}"
+            assert not missing, f"lost images: {client.address} lacks {missing}"
         for client, tag in zip(itertools.cycle(clients), tags):
             self._check_image(client, tag)

@@ -237,7 +237,7 @@ class Command:
     def read(self, kind, reference):
         data = self.request("GET", f"{kind}/{reference}", 200).body
         if reference.startswith("sha256:") and digest(data) != reference:
-            raise ContentError(f"{self._base}{kind}/{reference} has the digest {digest(data)}")
+            raise ContentError(f"wrong image: {self._base}{kind}/{reference} has the digest {digest(data)}")
         return data
 
     def read_ranges(self, blob_digest, starts, length):

@@ -13,6 +13,8 @@ from system.model import RETAINED_PREFIX
 from system.rounds import Round
 from system.runner import SERVICE_TIMEOUT_S, Runner
 
+IMAGE_RULES = ("lost", "returned", "wrong-value", "damaged", "not-restored")
+
 # Name: the installed program, its source file, the right text, the wrong text, the rule that must be violated
 BUGS = {
     "retention-keeps-too-few": (
@@ -71,8 +73,11 @@ def test_power_off_of_the_active_node(cluster):
             if pushed_count(runner.history) >= 18:
                 break
 
+    violations = play(runner, rounds())
+    image_faults = [violation for violation in violations if violation.rule in IMAGE_RULES]
+    assert not image_faults, "lost or wrong images"
     # A stall of the test machine is a fault too, so a command may need a second attempt.
-    assert not [violation for violation in play(runner, rounds()) if violation.rule != "command"]
+    assert not [violation for violation in violations if violation.rule != "command"]
     succeeded = {command.name for command in runner.history.select("command") if not command.error}
     assert succeeded >= {"user-add", "user-remove", "gc", "backup"}
     assert any(read.value for read in runner.history.select("read", "snapshot"))

@@ -17,7 +17,7 @@ import decode
 from cases import STALL_S, TRIES
 from column import CELLS, Column, Spec, all_specs
 from peers import FRR
-from stalls import Stalls
+from stalls import Stalls, report_repeat
 
 AT_ONCE = 6
 COLUMN_S = 240
@@ -70,7 +70,7 @@ def run_all(programs, words, folder):
             path.unlink(missing_ok=True)
             tries[word] -= 1
             if (stall_s := longest_stall_s.pop(word)) >= STALL_S and results[word]["faults"] and tries[word]:
-                print(f"{word}: repeated after a stall of {stall_s:.2f} s: {results[word]['faults']}", flush=True)
+                report_repeat(f"interop {word}", stall_s, "; ".join(results[word]["faults"]))
                 waiting.append(word)
     finally:
         stalls.close()

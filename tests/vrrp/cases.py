@@ -6,7 +6,7 @@ A case is a function of a Lan, named by what it shows; it raises if that is not 
 import os, pathlib, shutil, signal, socket, subprocess, sys, time
 
 from lan import MS, Lan, die_with_parent
-from stalls import Stalls
+from stalls import Stalls, report_repeat
 
 PROBER = pathlib.Path(__file__).parent / "prober.py"
 # Adverts come each 100 ms, and an Active gives up 300 ms after its last one. After such a stall the address may move.
@@ -163,7 +163,7 @@ def run_one(lan, case, stalls, tries=TRIES):
         lan.check_logs()
     except Exception as error:  # the next cases are worth running
         if tries > 1 and (stall_s := stalls.longest()) >= STALL_S and not lan.complaining_logs():
-            print(f"{case.__name__}: once more, for the machine stalled for {stall_s:.2f} s: {error!r}", flush=True)
+            report_repeat(f"vrrp/{os.path.basename(sys.argv[0])} {case.__name__}", stall_s, repr(error))
             return run_one(lan, case, stalls, tries - 1)
         print(f"{case.__name__}: FAILED: {error!r}\n{lan.describe()}\n{lan.logs()}", flush=True)
         return False

@@ -56,5 +56,18 @@ class Stalls:
             watcher.communicate()
 
 
+def describe_repeat(name: str, stall_s: float, failure: str) -> str:
+    return f"{name} after a stall of {stall_s:.2f} s: {' '.join(failure.split())[:2000]}"
+
+
+def report_repeat(name: str, stall_s: float, failure: str) -> None:
+    """ctest hides the output of a test that passes, so tests/check reads the file that it names in REGHA_REPEATS."""
+    line = describe_repeat(name, stall_s, failure)
+    print(f"REPEATED {line}", flush=True)
+    if path := os.environ.get("REGHA_REPEATS"):
+        with open(path, "a") as file:
+            file.write(line + "\n")
+
+
 if __name__ == "__main__":
     watch(int(sys.argv[1]))

@@ -148,6 +148,6 @@ def test_chunked_upload(cluster):
     status, _, _ = upload(cluster, "PUT", f"{location}{'&' if '?' in location else '?'}digest=sha256:{whole}", b"")
     require(status == "201", f"PUT on the successor: {status}")
     cluster.client.run("curl", "-s", "-m", "60", "-o", f"{cluster.shared}/blob", f"{base}/sha256:{whole}")
-    require(hashlib.sha256((cluster.shared / "blob").read_bytes()).hexdigest() == whole, "another blob came back")
+    require(hashlib.sha256((cluster.shared / "blob").read_bytes()).hexdigest() == whole, "wrong image: another blob")
     cluster.revive(primary)
     return f"begun on {primary.name}, ended on {successor.name}, 12 MiB, digest right, {cuts} cut"

@@ -111,7 +111,7 @@ def under_load(cluster):
         load.wait_flowing()
     finally:
         load.stop()
-    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients failed: {load.failed[:3]} {load.results()}")
+    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients failed: {load.failed} {load.results()}")
 
 
 def figures(load, started):

@@ -51,7 +51,7 @@ def test_changes_under_load(cluster, repeat):
         require(pids == [node.registry_pid() for node in cluster.nodes], "the rotation restarted a registry")
     finally:
         load.stop()
-    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients saw failures: {load.failed[:3]} {load.results()}")
+    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients saw failures: {load.failed} {load.results()}")
     return f"apply {apply_s:.1f} s, key rotate {rotate_s:.1f} s, {load.pulls} pulls and {load.pushes} pushes without a failure"
 
 

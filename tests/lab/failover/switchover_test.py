@@ -126,7 +126,7 @@ def test_switchover(cluster, repeat):
                f"{after} cut after; command {spread([1000 * each for each in seconds])}; images compared by sha256")
     # A slow answer widens the gap, so only the long run on an idle machine judges the gap.
     require(repeat <= 2 or max(gaps) < GAP_LIMIT_MS, f"the address was gone for {spread(gaps)}; {figures}")
-    require(after == 0 and not lost and len(load.failed) == len(excused), f"{every}; {lost}; {load.failed[:3]}; {figures}")
+    require(after == 0 and not lost and len(load.failed) == len(excused), f"{every}; {lost}; {load.failed}; {figures}")
     return figures
 
 

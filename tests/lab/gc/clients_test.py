@@ -71,7 +71,7 @@ def collect_beside(clients, cluster, repeat, every_s):
 def test_load(cluster, repeat):
     clients = Clients(cluster, 2)
     done, deleted, text = collect_beside(clients, cluster, repeat, EVERY_S)
-    require(done == repeat and deleted and not clients.failed and clients.longest_s <= 4, f"{text} {clients.failed[:3]}")
+    require(done == repeat and deleted and not clients.failed and clients.longest_s <= 4, f"{text} {clients.failed}")
     return text
 
 

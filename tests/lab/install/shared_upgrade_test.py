@@ -76,7 +76,7 @@ def upgrade_under_load(cluster, nodes):
     finally:
         load.stop()
     wait_healthy(cluster, nodes)
-    assert not load.failed and set(load.results()) <= {"ok", "idle"}, (load.failed[:3], load.results())
+    assert not load.failed and set(load.results()) <= {"ok", "idle"}, (load.failed, load.results())
     return f"6 changes and 3 key rotations; {load.pulls} pulls and {load.pushes} pushes without a failure"
 
 

@@ -89,7 +89,7 @@ class Client:
     def pull(self, image):
         for path, digest in ((f"manifests/{image.tag}", image.digest), *((f"blobs/{each}", each) for each in map(digest_of, image.blobs))):
             if digest_of(self.ask("GET", f"/v2/{image.repository}/{path}", (200,)).body) != digest:
-                raise LabError(f"{image.repository}/{path} has other bytes")
+                raise LabError(f"wrong image: {image.repository}/{path} has other bytes")
         self.counts["pulled"] += 1
 
     def verify(self, image):

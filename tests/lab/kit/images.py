@@ -101,7 +101,8 @@ def push(machine, image, registry, tries=8):
 def pull(machine, image, registry, target, tries=8):
     """Pull by digest into the empty folder `target`, compare every byte, remove it. Returns the cuts."""
     shutil.rmtree(target, ignore_errors=True)
-    cuts = repeat(machine, pull_words(image, registry, target), f"pull of {image.name}", tries)
+    what = f"pull of the possibly lost image {image.name}" if tries > 1 else f"pull of {image.name}"
+    cuts = repeat(machine, pull_words(image, registry, target), what, tries)
     verify(image, target)
     shutil.rmtree(target)
     return cuts
@@ -112,8 +113,8 @@ def verify(image, target):
     for digest in (*image.blobs, image.digest):
         path = pathlib.Path(target) / ("manifest.json" if digest == image.digest else digest)
         if not path.exists():
-            raise LabError(f"{image.name}: {path.name} is missing in what was pulled")
+            raise LabError(f"lost image {image.name}: {path.name} is missing in what was pulled")
         with open(path, "rb") as file:
             found = hashlib.file_digest(file, "sha256").hexdigest()
         if found != digest:
-            raise LabError(f"{image.name}: {path.name} has sha256 {found}, pushed was {digest}")
+            raise LabError(f"wrong image {image.name}: {path.name} has sha256 {found}, pushed was {digest}")

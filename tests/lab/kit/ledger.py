@@ -74,5 +74,5 @@ class Client:
             found = [self.read_manifest(image.repository, image.tag)]
             found += [self.request("GET", f"/v2/{image.repository}/blobs/{digest_of(blob)}").data for blob in blobs]
         except FAILURES as error:
-            return f"{image}: {error!r}"
-        return None if found == [manifest, *blobs] else f"{image}: other bytes"
+            return f"lost image {image}: {error!r}"
+        return None if found == [manifest, *blobs] else f"wrong image {image}: other bytes"

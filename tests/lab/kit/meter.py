@@ -60,7 +60,8 @@ class Meter:
         failed = [f"{result} at {(start - since_ns) / 1e9:.2f} s" for start, _, result in self.records(since_ns)
                   if result not in GOOD and start >= since_ns]
         if failed:
-            raise LabError(f"{len(failed)} requests failed: {', '.join(failed[:5])}")
+            raise LabError(f"{len(failed)} requests failed: {', '.join(failed[:5])}; "
+                           f"all kinds: {sorted(set(self.failures(since_ns)))}")
 
     def slowest_ms(self, since_ns):
         return max((end - start for start, end, _ in self.records(since_ns)), default=0) / 1e6

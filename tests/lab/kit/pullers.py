@@ -85,7 +85,9 @@ class Pullers(contextlib.AbstractContextManager):
                 return "ok"
             pull.last_s = time.monotonic()
         pull.last_s = time.monotonic()
-        return "ok" if found.hexdigest() == digest else "FIN" if answer.status == 200 else f"status {answer.status}"
+        if answer.status != 200:
+            return f"status {answer.status}"
+        return "ok" if found.hexdigest() == digest else "FIN" if pull.got < image.blobs[digest] else "wrong image"
 
     def receiving(self):
         return [pull for pull in self.pulls if pull.got and not pull.end]

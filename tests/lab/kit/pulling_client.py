@@ -77,7 +77,7 @@ class PullingClient:
         self.request("GET", f"/v2/lab/{image.name}/manifests/latest", 200)
         for digest in image.blobs:
             body = self.request("GET", f"/v2/lab/{image.name}/blobs/sha256:{digest}", 200).body
-            assert hashlib.sha256(body).hexdigest() == digest
+            assert hashlib.sha256(body).hexdigest() == digest, f"wrong image {image.name}"
 
     def upload(self, repository, data):
         location = self.request("POST", f"/v2/{repository}/blobs/uploads/", 202).getheader("Location")

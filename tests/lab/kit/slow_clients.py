@@ -63,7 +63,7 @@ class Pull:
     def finish(self):
         self._hash.update(self._response.read())
         if f"sha256:{self._hash.hexdigest()}" != self._digest:
-            raise AssertionError("the pulled layer is incomplete")
+            raise AssertionError("wrong image: the pulled layer is incomplete")
 
 
 class Push:
@@ -89,7 +89,7 @@ class Push:
         location = expect(self._connection.getresponse(), 202).getheader("Location")
         expect(request(self._cluster, "PUT", f"{location}&digest={digest}"), 201)
         if digest_of(expect(request(self._cluster, "GET", f"/v2/app/blobs/{digest}"), 200).body) != digest:
-            raise AssertionError("the pushed layer differs")
+            raise AssertionError("wrong image: the pushed layer differs")
 
 
 def begin(cluster, kind, digest, nodes):

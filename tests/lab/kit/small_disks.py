@@ -170,10 +170,10 @@ class Client:
         return self._put(path, manifest, path, digest_of([manifest]), **{"Content-Type": MANIFEST_TYPE})
 
     def lost(self, repository=""):
-        """The acknowledged paths that cannot be pulled whole. A restart may cut one attempt."""
+        """A message for each acknowledged path that cannot be pulled whole. A restart may cut one attempt."""
         def is_whole(path, digest):
             response = self._send("GET", path)
             return response and response.status == 200 and digest_of([response.content]) == digest
 
-        return [path for path, digest in self.acknowledged.items()
+        return [f"lost image: {path}" for path, digest in self.acknowledged.items()
                 if path.startswith(f"/v2/{repository}") and not any(is_whole(path, digest) for _ in range(3))]

@@ -140,7 +140,7 @@ class Upstream(contextlib.ExitStack):
         def read(kind, name):
             data = get(f"/v2/library/app/{kind}/{name}", {"Accept": f"{INDEX}, {MANIFEST}"})
             is_correct = data == self.contents[name if ":" in name else self.publish(name)][1]
-            assert is_correct, f"{reference}: {kind}/{name}: {data[:200]}"
+            assert is_correct, f"wrong image {reference}: {kind}/{name}: {data[:200]}"
             return data
 
         index = json.loads(read("manifests", reference))

@@ -6,10 +6,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from unittest import mock
 
 import pytest
 
+import images
+import ledger
 from lab import ROOT
+from machine import LabError
 
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
           "tests/vrrp/stalls.py", "tests/python")
@@ -23,6 +27,14 @@ def test_figure(repeat):
 @pytest.mark.long
 def test_long():
     assert "BROKEN" not in os.environ, "as intended"
+
+def test_fails_once():
+    if not os.path.exists("failed"):
+        open("failed", "w").close()
+        try:
+            raise OSError(os.environ["FAILURE"])
+        finally:
+            assert "CLEANUP_FAILS" not in os.environ
 
 def test_returns_false():
     return False
@@ -138,8 +150,94 @@ def test_ci_skips_nothing(tree):
 @pytest.mark.parametrize(("stall_s", "repeats"), [("0.1", 0), ("0.5", 1)])
 def test_check_repeats_a_failure_only_after_a_stall(tree, stall_s, repeats):
     status, output = check(tree, "returns_false", STALL_S=stall_s)
-    assert output.count("REPEATED") == repeats, output
+    assert f"repeats after a stall: {repeats}\n" in output, output
     assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+
+
+def test_summary_names_a_repeat_that_passed(tree):
+    status, output = check(tree, "fails_once", STALL_S="0.5", FAILURE="the VIP\nmoved")
+    assert status == 0 and output.endswith(
+        "repeats after a stall: 1\n"
+        "REPEATED lab/toy/toy after a stall of 0.50 s: test_fails_once: OSError: the VIP moved\n"
+        "1 passed, 0 failed, 0 skipped\n"), output
+
+
+@pytest.mark.parametrize("environment", [{}, {"CLEANUP_FAILS": "1"}], ids=["alone", "before another error"])
+def test_check_never_repeats_a_lost_image(tree, environment):
+    status, output = check(tree, "fails_once", STALL_S="0.5", FAILURE="lost image app:1", **environment)
+    assert status == 1 and "REPEATED" not in output and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+
+
+IMAGE_FAULTS = """
+reading manifest v1 in 192.0.2.100:5000/app: manifest unknown
+GET /v2/app/blobs/sha256:ab: {"errors":[{"code":"BLOB_UNKNOWN"}]}
+status 404 for GET /v2/app/manifests/v1
+readers: Counter({'ok': 900, 'wrong-404': 1})
+readers: Counter({'ok': 900, 'wrong-content': 1})
+2 requests failed: timeout, corrupt
+Digest did not match, expected sha256:ab, got sha256:cd
+assert 'sha256:ab...12' == 'sha256:cd...34'
+app:v1: blob sha256:ab is missing
+""".strip().splitlines()
+OTHER_FAULTS = """
+waited 30 s for the registry to answer at the VIP
+the address was gone for 404 ms; 0.404 s; port 40412; 192.0.2.1:404
+n1 lost the sockets [4]
+GET /v2/app/blobs/sha256:404ab: ConnectionResetError(104, 'Connection reset by peer')
+readers: Counter({'ok': 900, 'cut-TimeoutError-body-3': 1})
+""".strip().splitlines()
+CLASSIFY = "import sys, check_pytest; print(*filter(check_pytest.IMAGE_FAULT.search, sys.argv[1:]), sep='\\n')"
+
+
+def select_image_faults(messages):
+    return run(ROOT / "tests", sys.executable, "-c", CLASSIFY, *messages)[1].splitlines()
+
+
+def test_only_lost_and_wrong_images_forbid_a_repeat():
+    assert select_image_faults(IMAGE_FAULTS + OTHER_FAULTS) == IMAGE_FAULTS
+
+
+def test_checks_of_the_kit_forbid_a_repeat(tmp_path):
+    image, client = images.make(tmp_path, "app", [1]), ledger.Client(None)
+    with pytest.raises(LabError) as missing:
+        images.verify(image, tmp_path)
+    (tmp_path / next(iter(image.blobs))).touch()
+    with pytest.raises(LabError) as changed:
+        images.verify(image, tmp_path)
+    client.request = mock.Mock(side_effect=[TimeoutError, *[mock.Mock(data=b"other")] * 3])
+    messages = [str(missing.value), str(changed.value), *(client.find_damage(ledger.Image("app", tag)) for tag in "12")]
+    assert select_image_faults(messages) == messages
+
+
+VRRP_CASE = """
+import sys, cases
+from unittest import mock
+lan, stalls = mock.Mock(complaining_logs=list), mock.Mock(longest=lambda: float(sys.argv[1]))
+sys.exit(not cases.run_one(lan, mock.Mock(__name__="toy", side_effect=[OSError("moved"), None]), stalls))
+"""
+CTEST = """
+import sys, check_run, check_steps
+summary = check_run.Summary()
+check_run.Aside("aside", lambda aside: check_steps.unit_tests(aside, sys.argv[1], "unit", *sys.argv[2:])).join(summary)
+sys.exit(summary.finish(0))
+"""
+
+
+def check_ctest(directory, stall_s, *selection):
+    (directory / "case.py").write_text(VRRP_CASE)
+    (directory / "CTestTestfile.cmake").write_text(
+        f"add_test(toy env PYTHONPATH={ROOT}/tests/vrrp {sys.executable} case.py {stall_s})")
+    return run(ROOT / "tests", "./python", "-c", CTEST, directory, *selection)
+
+
+def test_summary_names_a_repeat_inside_ctest(tmp_path):
+    status, output = check_ctest(tmp_path, 0.5)
+    assert status == 0 and output.endswith(
+        "repeats after a stall: 1\n"
+        "REPEATED unit vrrp/case.py toy after a stall of 0.50 s: OSError('moved')\n"
+        "1 passed, 0 failed, 0 skipped\n"), output
+    status, output = check_ctest(tmp_path, 0)
+    assert status == 1 and "repeats after a stall: 0\n" in output, output
 
 
 def test_check_fails_without_a_match(tree):

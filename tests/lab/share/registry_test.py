@@ -61,7 +61,7 @@ def test_switchovers(cluster, repeat, is_favoured=False):
     finally:
         load.stop()
         api.stop()
-    require(not load.failed and set(load.results()) == {"ok"}, f"{load.failed[:2]}, readers: {load.results()}")
+    require(not load.failed and set(load.results()) == {"ok"}, f"{load.failed}, readers: {load.results()}")
     api.require_no_failure()
     require(not any("to=empties" in node.log_text() for node in cluster.nodes), "connections were held")
     return (f"{load.pulls} pulls, {load.pushes} pushes, none cut; longest gap of /v2/ in a move {spread(gaps)}, "

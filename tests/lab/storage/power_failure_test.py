@@ -78,9 +78,9 @@ class Pusher(threading.Thread):
         try:
             if self.client.read_manifest(self.repository, "latest") not in (
                     self.latest.content()[0], self.current.content()[0]):
-                found.append(f"{self.repository}:latest has moved back")
+                found.append(f"wrong image: {self.repository}:latest has moved back")
         except FAILURES as error:
-            found.append(f"{self.repository}:latest: {error!r}")
+            found.append(f"lost image {self.repository}:latest: {error!r}")
         return [damage for damage in found if damage]
 
     def repeat_interrupted_push(self):

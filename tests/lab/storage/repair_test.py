@@ -107,5 +107,5 @@ def test_the_last_copy_on_a_node_that_is_down_survives(cluster, number):
     server.wait(30)
     cluster.minio.start(last)
     cluster.wait_whole()
-    wait_for("the image", lambda: can_pull(cluster, image), 60, every=1)
+    wait_for("the lost image", lambda: can_pull(cluster, image), 60, every=1)
     cluster.pull(image)
