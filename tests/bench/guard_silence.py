@@ -274,6 +274,8 @@ def tell(interval_ms, who, how, done):
 def table(options):
     kinds = [(interval_ms, who, how) for interval_ms in options.interval for who in WHO for how in HOW
              if not options.only or options.only in f"{interval_ms} {who} {how.name}"]
+    if not kinds:
+        sys.exit(f"no case is named *{options.only}*")
     def work(kind):
         interval_ms, who, how = kind
         command = [sys.executable, __file__, options.programs, "--kind", str(interval_ms), who, str(int(how)),

@@ -17,6 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab/kit"))
 import images
+import selection
 import upgrade
 from lab import ADDRESSES, VIP
 from machine import wait_for
@@ -121,6 +122,5 @@ def forwarding():
 
 
 if __name__ == "__main__":
-    for measure in (pulls, forwarding, former):
-        if len(sys.argv) == 1 and measure is not former or measure.__name__ in sys.argv:
-            measure()
+    for measure in selection.by_names((pulls, forwarding, former), sys.argv[1:], (pulls, forwarding)):
+        measure()

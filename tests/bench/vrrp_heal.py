@@ -143,6 +143,8 @@ def measure(lan, kind, fault, seconds):
 def main():
     from lan import Lan
     count = int(sys.argv[2]) if len(sys.argv) > 2 else 20
+    if unknown := set(sys.argv[3:]).difference(dict(FAULTS)):
+        sys.exit(f"no case is named {min(unknown)}; the cases are: {' '.join(dict(FAULTS))}")
     faults = [one for one in FAULTS if one[0] in sys.argv[3:] or not sys.argv[3:]]
     with_lan = Lan(sys.argv[1], ASKER + 1)
     results = {}

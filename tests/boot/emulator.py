@@ -171,8 +171,9 @@ class Files:
 
 def copy_tests(files):
     """Compiled: that would take seconds there."""
-    for path in (ROOT / "tests/vrrp").rglob("*.py"):
-        name = f"tests/{path.relative_to(ROOT / 'tests/vrrp')}"
+    names = {path: f"tests/{path.relative_to(ROOT / 'tests/vrrp')}" for path in (ROOT / "tests/vrrp").rglob("*.py")}
+    names[ROOT / "tests/lab/kit/selection.py"] = "tests/selection.py"
+    for path, name in names.items():
         if path.name == "prober.py":  # named by its path
             files.copy(path, name)
             continue

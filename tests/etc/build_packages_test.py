@@ -11,6 +11,8 @@ import sys
 import tempfile
 import unittest
 
+import suite
+
 SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/build-packages")
 STAND_INS = {
     "apt-get": "exit 100",
@@ -103,4 +105,4 @@ class BuildPackages(unittest.TestCase):
         self.assertEqual(self.build("--garage", "newest", status=2), set())
 
 
-unittest.main()
+suite.main()

@@ -9,6 +9,8 @@ import tarfile
 import tempfile
 import unittest
 
+import suite
+
 SOURCE = pathlib.Path(sys.argv.pop(1))
 BUILD_PACKAGES = """#!/bin/sh -e
 cd "$(dirname "$0")/.."
@@ -110,4 +112,4 @@ class BuildRelease(unittest.TestCase):
         self.assertIn("usage:", self.build("--garage", status=2))
 
 
-unittest.main()
+suite.main()

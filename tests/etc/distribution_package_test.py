@@ -10,6 +10,8 @@ import sys
 import tempfile
 import unittest
 
+import suite
+
 SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/distribution-package").resolve()
 GO = """#!/bin/sh
 case $1:$2 in
@@ -45,4 +47,4 @@ class DistributionPackage(unittest.TestCase):
         self.assertRegex(self.refusal(ERROR="no such host"), "cannot download .*: no such host")
 
 
-unittest.main()
+suite.main()

@@ -19,6 +19,8 @@ import tempfile
 import threading
 import unittest
 
+import suite
+
 SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/garage-package").resolve()
 GARAGE = """#!/bin/sh
 touch "$HAS_RUN"
@@ -309,4 +311,4 @@ class GaragePackage(unittest.TestCase):
         self.assert_refused([self.program, sha256("#!/bin/sh\n")], "not Garage 2")
 
 
-unittest.main()
+suite.main()

@@ -10,6 +10,8 @@ import tarfile
 import tempfile
 import unittest
 
+import suite
+
 SOURCE = pathlib.Path(sys.argv.pop(1))
 UNIT, CONFIG = "etc/systemd/system/garage.service", "etc/regha/regha.conf"
 PATHS = ("/usr/bin/garage", "/var/lib/garage")
@@ -91,4 +93,4 @@ class GarageUnit(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

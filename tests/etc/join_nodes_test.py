@@ -13,6 +13,8 @@ import sys
 import tempfile
 import unittest
 
+import suite
+
 ETC = pathlib.Path(sys.argv.pop(1), "etc")
 # The only real programs in PATH; a minimal system has no tar.
 TOOLS = ("cat", "dirname", "mkdir", "mktemp", "realpath", "rm", "sh", "stat", "tail", "uname")
@@ -193,4 +195,4 @@ class JoinNodes(unittest.TestCase):
         self.assertIn("must hold the join line", self.join("n2", status=1, line="regha1-cut\n"))
 
 
-unittest.main()
+suite.main()

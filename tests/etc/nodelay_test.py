@@ -7,6 +7,8 @@ import socket
 import subprocess
 import unittest
 
+import suite
+
 CLONE_NEWNET = 0x40000000
 NEARBY_RECEIVE_BYTES = 2 * 128 * 1024  # The kernel doubles the option's value.
 
@@ -51,4 +53,4 @@ class NoDelay(unittest.TestCase):
         self.assertEqual(caught.exception.errno, errno.EPROTONOSUPPORT)
 
 
-unittest.main()
+suite.main()

@@ -10,6 +10,8 @@ import sys
 import tempfile
 import unittest
 
+import suite
+
 TREE, BUILD = sys.argv.pop(1), sys.argv.pop(1)
 CHROMIUM = [
     *("chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking"),
@@ -53,4 +55,4 @@ class Site(unittest.TestCase):
 if not all((*map(shutil.which, ("chromium", "lowdown")), *map(importlib.util.find_spec, ("myst_parser", "furo")))):
     print("skipped: needs chromium, lowdown, python3-myst-parser and furo")
     sys.exit(77)
-unittest.main()
+suite.main()

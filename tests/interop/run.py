@@ -14,6 +14,7 @@ import json, os, pathlib, shutil, signal, subprocess, sys, tempfile, time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "vrrp"))
 
 import decode
+import selection
 from cases import STALL_S, TRIES
 from column import CELLS, Column, Spec, all_specs
 from peers import FRR
@@ -102,7 +103,8 @@ def absent_columns():
 
 def main(programs, *words):
     absent = absent_columns()
-    specs = [word for word in all_specs() if word not in absent and (not words or any(part in word for part in words))]
+    selected = {spec for word in words or [""] for spec in selection.by_word(list(all_specs()), word)}
+    specs = [word for word in all_specs() if word in selected and word not in absent]
     if os.geteuid() != 0 or not specs:
         print("skipped: needs root, and keepalived or FRR")
         return 77

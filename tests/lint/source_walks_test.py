@@ -11,6 +11,8 @@ import tempfile
 import unittest
 from unittest import mock
 
+import suite
+
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(TESTS / "kept"), str(TESTS / "lab/kit")]
 import changing_tree  # noqa: E402
@@ -66,4 +68,4 @@ class DisappearingDirectory(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

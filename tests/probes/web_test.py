@@ -10,6 +10,7 @@ import base64, hashlib, hmac, http.server, json, os, re, signal, socket, ssl, su
 import urllib.parse, warnings
 
 import real_test
+import selection
 from real_test import ACCOUNT, SKIPPED, Failed, Printer
 
 warnings.filterwarnings("ignore", category=DeprecationWarning)
@@ -549,14 +550,19 @@ def harbor_image(stage, *_):
     return result
 
 
-def inside(minio, only):
+CHAPTERS = (pages, harbor_image, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store)
+
+
+def inside(minio, names):
     subprocess.run(["/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    for chapter in (pages, harbor_image, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store):
-        if only in chapter.__name__:
+    for chapter in CHAPTERS:
+        if chapter.__name__ in names:
             real_test.chapter(chapter, minio)
 
 
 def main():
+    word = sys.argv[sys.argv.index("--only") + 1] if "--only" in sys.argv else ""
+    names = selection.by_word([chapter.__name__ for chapter in CHAPTERS], word)
     if os.geteuid() != 0:
         print("skipped: needs root for namespaces of its own")
         return SKIPPED
@@ -569,7 +575,7 @@ def main():
         os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     try:
-        inside(found, sys.argv[sys.argv.index("--only") + 1] if "--only" in sys.argv else "")
+        inside(found, names)
     except Failed as failed:
         print(f"FAILED {failed}")
         return 1

@@ -207,22 +207,22 @@ def test_wanted_again(stage, want):
     check("the upload succeeds", status == 202, status)
 
 
-def run():
+def run(tests):
     """Each test has a launcher of its own, whose counters begin at 0."""
     folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
     real.prepare(folder)
     stage = real.Stage(folder)
-    for name, test in list(globals().items()):
-        if name.startswith("test_") and (len(sys.argv) < 4 or sys.argv[3].startswith("--") or sys.argv[3] in name):
-            stage.start()
-            want = real.Want()
-            test(stage, want)
-            want.send()
-            wait_for("all is stopped", lambda: not is_listening(real.PORT))
-            wait_for("and forgotten", lambda: not list((real.RUNTIME / "launcher").glob("*.state")))
-            want.close()
-            check("the launcher ends well", stage.end(signal.SIGTERM) == 0)
+    for test in tests:
+        stage.start()
+        want = real.Want()
+        test(stage, want)
+        want.send()
+        wait_for("all is stopped", lambda: not is_listening(real.PORT))
+        wait_for("and forgotten", lambda: not list((real.RUNTIME / "launcher").glob("*.state")))
+        want.close()
+        check("the launcher ends well", stage.end(signal.SIGTERM) == 0)
 
 
 if __name__ == "__main__":
-    sys.exit(real.main(run))
+    tests = real.select_tests(globals())
+    sys.exit(real.main(lambda: run(tests)))

@@ -252,17 +252,17 @@ def test_stop(stage, want):
     check("is told before it ends", notes()[1:] == ["INSTANCE registry stop 150"], notes())
 
 
-def run():
+def run(tests):
     folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
     real.prepare(folder)
     os.chmod(folder, 0o755)
     stage = real.Stage(folder)
     stage.start()
     want = real.Want()
-    for name, test in list(globals().items()):
-        if name.startswith("test_") and (len(sys.argv) < 4 or sys.argv[3].startswith("--") or sys.argv[3] in name):
-            test(stage, want)
+    for test in tests:
+        test(stage, want)
 
 
 if __name__ == "__main__":
-    sys.exit(real.main(run))
+    tests = real.select_tests(globals())
+    sys.exit(real.main(lambda: run(tests)))

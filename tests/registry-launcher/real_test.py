@@ -7,6 +7,8 @@ claim. Exit status 1: a claim failed; 77: skipped, with the reason.
 """
 import contextlib, hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, threading, time
 
+import selection
+
 SKIPPED = 77
 REGISTRY, PYTHON = "/usr/bin/docker-registry", "/usr/bin/python3"
 RUNTIME = pathlib.Path("/run/regha")
@@ -684,6 +686,12 @@ def clean_up():
             for folder in (each for each in folders if each.match(f"regha-*-test-regha-{os.environ['REGHA_TEST_TAG']}")):
                 for path in (*folder.glob("*/"), folder):
                     path.rmdir()
+
+
+def select_tests(namespace):
+    """The functions `test_*` whose name contains the optional third argument."""
+    word = sys.argv[3] if sys.argv[3:] and not sys.argv[3].startswith("--") else ""
+    return [namespace[name] for name in selection.by_word([name for name in namespace if name.startswith("test_")], word)]
 
 
 def main(run):

@@ -168,7 +168,7 @@ def test_variants(stage, want):
     want.status.clear()
 
 
-def run():
+def run(tests):
     folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
     real.prepare(folder)
     (folder / "other").mkdir()
@@ -176,12 +176,12 @@ def run():
     stage = real.Stage(folder)
     stage.start()
     want = real.Want()
-    for name, test in list(globals().items()):
-        if name.startswith("test_") and (len(sys.argv) < 4 or sys.argv[3].startswith("--") or sys.argv[3] in name):
-            stage.write_config()
-            test(stage, want)
+    for test in tests:
+        stage.write_config()
+        test(stage, want)
     stage.end(signal.SIGTERM)
 
 
 if __name__ == "__main__":
-    sys.exit(real.main(run))
+    tests = real.select_tests(globals())
+    sys.exit(real.main(lambda: run(tests)))

@@ -8,6 +8,7 @@ import contextlib, os, pathlib, shutil, signal, statistics, subprocess, sys, thr
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "boot"))
+import selection
 from nspawn_machine import Machine, MachineError, wait_for
 
 SKIPPED = 77
@@ -380,6 +381,10 @@ def write_policy(machine, line=f"registry docker-registry {REGISTRY}"):
     machine.run("sh", "-c", f"echo '{line}' >/run/regha/policy")
 
 
+TESTS = selection.by_names((test_start, test_killed, test_launcher, test_starting, test_failures, test_bus, test_hand_over,
+                            test_exec, test_container, test_permission, test_stop), ONLY)
+
+
 def run():
     machine = Machine(lambda text: print("  ", text, flush=True))
     want = None
@@ -396,10 +401,7 @@ def run():
         write_policy(machine)
         machine.run("systemctl", "start", "regha-launcher")
         want = Want(machine)
-        for test in (test_start, test_killed, test_launcher, test_starting, test_failures, test_bus, test_hand_over, test_exec,
-                     test_container, test_permission, test_stop):
-            if ONLY and test.__name__.removeprefix("test_") not in ONLY:
-                continue
+        for test in TESTS:
             print(test.__name__.replace("test_", "").replace("_", " "))
             test(machine, want)
         return 0

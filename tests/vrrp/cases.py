@@ -5,6 +5,7 @@ A case is a function of a Lan, named by what it shows; it raises if that is not 
 """
 import os, pathlib, shutil, signal, socket, subprocess, sys, time
 
+import selection
 from lan import MS, Lan, die_with_parent
 from stalls import Stalls, report_repeat
 
@@ -176,8 +177,8 @@ def with_keepalived(case):
     return case
 
 
-def chosen(cases, only_named, names):
-    for case in [case for case in (*cases, *only_named) if case.__name__ in names] if names else cases:
+def runnable(cases):
+    for case in cases:
         if hasattr(case, "needs_keepalived") and not shutil.which("keepalived"):
             print(f"{case.__name__}: skipped, there is no keepalived here")
         else:
@@ -187,6 +188,9 @@ def chosen(cases, only_named, names):
 def main(nodes, cases, only_named=(), prepare=lambda lan: None):
     """PROGRAMS [NAME...]: all cases, or those named. The exit status; 77: nothing could be tried here."""
     programs, *names = sys.argv[1:]
+    cases = list(runnable(selection.by_names((*cases, *only_named), names, cases)))
+    if not cases:
+        return 77
     if os.geteuid() != 0:
         print("skipped: needs root to make namespaces")
         return 77
@@ -194,7 +198,7 @@ def main(nodes, cases, only_named=(), prepare=lambda lan: None):
     lan, stalls = Lan(programs, nodes), Stalls()
     try:
         prepare(lan)
-        failed = [case.__name__ for case in chosen(cases, only_named, names) if not run_one(lan, case, stalls)]
+        failed = [case.__name__ for case in cases if not run_one(lan, case, stalls)]
     finally:
         lan.close()
         stalls.close()

@@ -41,14 +41,16 @@ class Runner(unittest.TextTestRunner):
 
 
 def main(argv=None, long=()):
-    """`long` has wildcard patterns for CLASS or CLASS.METHOD. Exits with SKIPPED if no case has passed or failed."""
+    """`long` has wildcard patterns for CLASS or CLASS.METHOD. Exits with SKIPPED if all cases were skipped."""
     argv = argv or sys.argv
     loader = ShortLoader(long) if "--short" in argv else unittest.TestLoader()
     argv = [word for word in argv if word != "--short"]
     result = unittest.main(argv=argv, testLoader=loader, testRunner=Runner, exit=False).result
     if not result.wasSuccessful():
         sys.exit(1)
+    if not result.has_passed_case and not result.skipped:
+        sys.exit("no case was selected")
     if not result.has_passed_case:
-        print("skipped:", "; ".join(sorted({reason for _, reason in result.skipped})) or "no case was selected")
+        print("skipped:", "; ".join(sorted({reason for _, reason in result.skipped})))
         sys.exit(SKIPPED)
     sys.exit(0)

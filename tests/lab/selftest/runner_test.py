@@ -119,7 +119,7 @@ def test_file_with_only_skipped_scenarios_has_not_passed(tree):
     assert check(tree, "figure")[1].endswith("0 passed, 0 failed, 1 skipped\n")
 
 
-@pytest.mark.parametrize(("words", "expected"), [([], 1), (["--short"], 0), (["Absent"], 77), (["-k", "typo"], 77)])
+@pytest.mark.parametrize(("words", "expected"), [([], 1), (["--short"], 0), (["Absent"], 77), (["-k", "typo"], 1)])
 def test_script_discovers_its_cases(words, expected):
     status, output = run("/", ROOT / "tests/python", "-c", SCRIPT, *words)
     assert status == expected, output
@@ -226,7 +226,7 @@ sys.exit(summary.finish(0))
 def check_ctest(directory, stall_s, *selection):
     (directory / "case.py").write_text(VRRP_CASE)
     (directory / "CTestTestfile.cmake").write_text(
-        f"add_test(toy env PYTHONPATH={ROOT}/tests/vrrp {sys.executable} case.py {stall_s})")
+        f"add_test(toy env PYTHONPATH={ROOT}/tests/vrrp {ROOT}/tests/python case.py {stall_s})")
     return run(ROOT / "tests", "./python", "-c", CTEST, directory, *selection)
 
 
@@ -238,6 +238,11 @@ def test_summary_names_a_repeat_inside_ctest(tmp_path):
         "1 passed, 0 failed, 0 skipped\n"), output
     status, output = check_ctest(tmp_path, 0)
     assert status == 1 and "repeats after a stall: 0\n" in output, output
+
+
+def test_check_fails_if_ctest_selects_nothing(tmp_path):
+    status, output = check_ctest(tmp_path, 0, "-R", "typo")
+    assert status == 1 and "no test was found" in output, output
 
 
 def test_check_fails_without_a_match(tree):

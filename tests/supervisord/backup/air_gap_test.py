@@ -18,6 +18,7 @@ import real
 # isort: split
 import guide
 import images
+import suite
 
 ADMIN = pathlib.Path(sys.argv[1]).resolve() / "regha-admin"
 SECTION = '"Air gaps" in regha-install(7)'
@@ -129,4 +130,4 @@ if __name__ == "__main__":
         print("skipped: needs root and skopeo")
         sys.exit(77)
     one_node.enter()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    suite.main(argv=[sys.argv[0], *sys.argv[2:]])

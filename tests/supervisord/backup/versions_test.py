@@ -15,6 +15,7 @@ from one_node import CONFIG_YML, REGHA_CONF, shell
 import pretended
 import real
 import registry
+import suite
 import token_signer
 
 BIN = pathlib.Path(sys.argv[1]).resolve()
@@ -370,4 +371,4 @@ if __name__ == "__main__":
     real.is_installed("garage")
     one_node.enter()
     make_programs_removable()
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    suite.main(argv=[sys.argv[0], *sys.argv[2:]])

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 from pretended import Bucket, Folder, Reghad, data
+import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 EXAMPLE = (pathlib.Path(__file__).resolve().parents[3] / "etc/regha-container.conf").read_text()
@@ -108,4 +109,4 @@ class Container(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

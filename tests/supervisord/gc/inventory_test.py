@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 
+import suite
 from pretended import Bucket, Folder, Reghad, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -138,4 +139,4 @@ class WithCache(Case):
         self.assertEqual((self.run_job("gc").report.deleted, self.read_keys(CACHE)), (0, []))
 
 
-unittest.main()
+suite.main()

@@ -4,6 +4,7 @@
 
 import unittest
 
+import suite
 from model import PUSHES, SAFEGUARDS, Scenario, explore
 
 # For each safeguard, a scenario that loses something without it.
@@ -41,4 +42,4 @@ class Model(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

@@ -8,6 +8,7 @@ import sys
 import tempfile
 import unittest
 
+import suite
 from pretended import DAY, Bucket, Reghad, Rule, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
@@ -268,4 +269,4 @@ class Races(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    suite.main()

@@ -11,6 +11,7 @@ import time
 import unittest
 
 from pretended import DAY, IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, named, revision
+import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 LAST_2 = [Rule("ci/*", 2)]
@@ -681,4 +682,4 @@ class Rules(Fixture, unittest.TestCase):
         self.assertEqual(self.expired(*LAST_2), {"t1"})
 
 
-unittest.main()
+suite.main()

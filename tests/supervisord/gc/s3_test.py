@@ -17,6 +17,7 @@ import unittest
 
 import real
 from pretended import Reghad, data
+import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 LIBRARY = {"LD_PRELOAD": os.environ["REGHA_LIBCURL"]} if "REGHA_LIBCURL" in os.environ else {}
@@ -95,4 +96,4 @@ if __name__ == "__main__":
     if not real.find_minio():
         print("skipped: no MinIO")
         sys.exit(77)
-    unittest.main()
+    suite.main()

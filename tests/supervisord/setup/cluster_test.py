@@ -17,6 +17,7 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
+import selection
 from program_test import ADDRESS, FILES, KEY, NODE, PATH, ROOT, Stage, minio, node, wait_for
 
 OTHER, GATEWAY, SECRET = "192.0.2.12", "192.0.2.1", "pass wörd 12"
@@ -258,13 +259,13 @@ def with_ansible(programs):
 
 
 def main():
+    cases = selection.by_names((with_a_join_file, with_ansible), [word for word in sys.argv[2:] if word != "-v"])
     missing = [name for name in ("docker-registry", "ufw", "firewall-offline-cmd", "socat", "ansible-playbook") if not shutil.which(name, path=PATH)]
     if os.geteuid() != 0 or missing or not minio.find():
         print("skipped: needs root, MinIO", *missing)
         return 77
-    for case in (with_a_join_file, with_ansible):
-        if sys.argv[2:3] in ([], [case.__name__]):
-            case(pathlib.Path(sys.argv[1]).resolve())
+    for case in cases:
+        case(pathlib.Path(sys.argv[1]).resolve())
     return 0
 
 

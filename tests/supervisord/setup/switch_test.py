@@ -13,6 +13,7 @@ from program_test import ADDRESS, NODE, images, wait_for
 # isort: split
 import conda_forge
 import registry
+import selection
 from machine import LabError
 
 NAME, TREE = "registry.example.org", f"{OLD}/docker/registry/v2"
@@ -793,11 +794,12 @@ LONG_CASES = (
 
 
 def main():
+    names = [word for word in sys.argv[2:] if word not in ("--all", "-v")]
+    cases = selection.by_names(CASES + LONG_CASES, names, None if "--all" in sys.argv else CASES)
     if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("skopeo"):
         print("skipped: needs root, docker-registry and skopeo")
         return 77
-    selected = [case for case in CASES + LONG_CASES if case.__name__ in sys.argv[2:] or "--all" in sys.argv]
-    run_cases(SwitchingNode, selected if sys.argv[2:] else CASES)
+    run_cases(SwitchingNode, cases)
     return 0
 
 

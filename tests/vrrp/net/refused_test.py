@@ -6,6 +6,7 @@ refused_test.py REGHA_NET LIBRARY [TEST...]. LIBRARY is refusing.c. Needs root; 
 """
 import collections, errno, os, pathlib, re, signal, socket, subprocess, sys
 sys.path.insert(0, str(pathlib.Path(__file__).parent))
+import selection
 import stage
 from stage import Client, Net, breaker_goal, find, goal, in_peer, ours, run, wait_for
 
@@ -127,11 +128,11 @@ def test_destroy():
     stop(net, client, reghad)
 
 
+tests = selection.by_names([test for name, test in globals().items() if name.startswith("test_")], sys.argv[3:])
 stage.enter_namespaces()
-for name, test in list(globals().items()):
-    if name.startswith("test_") and (name[5:] in sys.argv[3:] or not sys.argv[3:]):
-        print(name[5:], flush=True)
-        test()
+for test in tests:
+    print(test.__name__.removeprefix("test_"), flush=True)
+    test()
 if failures:
     print(LOG.read_text()[-6000:], f"{len(failures)} failed: {failures}")
 sys.exit(bool(failures))

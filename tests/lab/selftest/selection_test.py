@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A misspelt name of a case is an error, in each script that selects its cases itself."""
+
+import subprocess
+
+import pytest
+
+import selection
+from lab import ROOT
+
+# Each script rejects the name before it uses its other arguments.
+COMMANDS = """
+bench/guard_silence.py BIN --only typo
+bench/share.py typo
+bench/vrrp_heal.py BIN 1 cut typo
+interop/run.py BIN frr typo
+probes/web_test.py PRINT --only typo
+registry-launcher/handover_test.py LAUNCHER WANT typo
+registry-launcher/programs_test.py LAUNCHER WANT typo
+registry-launcher/start_test.py LAUNCHER WANT typo
+registry-launcher/systemd_test.py BUILD WANT start typo
+supervisord/gc/model_test.py -k typo
+supervisord/setup/cluster_test.py BIN typo
+supervisord/setup/switch_test.py BIN typo
+vrrp/guard_test.py BIN by_hand typo
+vrrp/net/refused_test.py NET LIBRARY typo
+""".strip().splitlines()
+
+
+@pytest.mark.parametrize("command", COMMANDS, ids=lambda command: command.split()[0])
+def test_script_rejects_an_unknown_name(command):
+    argv = ["./python", *command.split()]
+    done = subprocess.run(argv, cwd=ROOT / "tests", capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 1 and "no case " in done.stderr, done
+
+
+def test_known_names_select_their_cases():
+    cases = (min, max, test_known_names_select_their_cases)
+    assert selection.by_names(cases, ["known_names_select_their_cases", "min"]) == [min, cases[2]]
+    assert selection.by_names(cases, []) == list(cases)
+    assert selection.by_names(cases, [], default=[max]) == [max]
+    assert selection.by_word(["min", "max", "sum"], "a") == ["max"]
+
+
+def test_no_script_calls_the_main_function_of_unittest():
+    """It exits with 0 if -k selects nothing, unlike suite.main()."""
+    paths = [path for path in (ROOT / "tests").rglob("*.py") if path.name not in ("suite.py", "selection_test.py")]
+    assert not [path for path in paths if "unittest.main(" in path.read_text()]
+
+
+def test_ctest_presets_reject_an_empty_selection(tmp_path):
+    (tmp_path / "CMakePresets.json").symlink_to(ROOT / "CMakePresets.json")
+    (tmp_path / "build").mkdir()
+    (tmp_path / "build/CTestTestfile.cmake").write_text("add_test(toy true)")
+    for name, is_accepted in (("toy", True), ("typo", False)):
+        done = subprocess.run(["ctest", "--preset", "gcc", "-R", name], cwd=tmp_path, capture_output=True, check=False)
+        assert (done.returncode == 0) == is_accepted, done
