@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Each night, another part of the long scenarios and benchmarks.
+# Each night, another part of the long tests.
 # This workflow has not run yet; see "Hosted CI" in CONTRIBUTING.md.
 name: long
 on:

@@ -16,7 +16,7 @@ from lab import ROOT
 from machine import LabError
 
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
-          "tests/vrrp/stalls.py", "tests/python")
+          "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all")
 TOY = """
 import os, signal, time
 import pytest
@@ -86,8 +86,8 @@ def tree():
         for name in ("tests/lab/toy", "tests/boot"):
             (tree / name).mkdir(parents=True)
             (tree / name / "toy_test.py").write_text(TOY)
-        (tree / "tests/vrrp").mkdir()
         for name in RUNNER:
+            (tree / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, tree / name)
         yield tree
 
@@ -127,6 +127,14 @@ def test_script_discovers_its_cases(words, expected):
 
 def test_long_fails_without_a_match(tree):
     assert run(tree, "tests/lab/long", "no such text") == (1, "no command contains no such text\n")
+
+
+def test_benchmarks_have_their_own_command(tree):
+    (tree / "tests/bench/catalog.py").touch()
+    status, output = run(tree, "tests/bench/all", "catalog")
+    assert status == 0 and output.endswith("\n1 passed, 0 failed\n"), output
+    assert run(tree, "tests/bench/all", "catalog", "typo")[0] == 2
+    assert run(tree, "tests/lab/long", "tests/bench") == (1, "no command contains tests/bench\n")
 
 
 def test_long_divides_its_commands_into_parts(tree):
