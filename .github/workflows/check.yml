@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The full check. Without a cache, it also compiles Garage, MinIO and Distribution 3.
+# The unit tests without root, and the full check.
 # This workflow has not run yet; see "Hosted CI" in CONTRIBUTING.md.
 name: check
 on:
@@ -10,17 +10,27 @@ on:
 permissions:
   contents: read
 jobs:
-  check:
+  quick:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 30
     container:
       image: debian:12
-      # The tests create namespaces, cgroups and loop devices.
-      options: --privileged --init --cgroupns=host --volume /dev:/dev
+      options: --init
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The upgrade tests build earlier releases.
-      - run: git config --system safe.directory "$PWD"
-      - run: .ci/run
+          fetch-depth: 0 # The version depends on the history.
+      - run: tests/bootstrap --unit
+      - run: useradd --create-home tester && chown -R tester .
+      - name: Build and test as an ordinary user
+        run: |
+          runuser -u tester -- sh -e <<'END'
+          cmake --preset gcc
+          cmake --build --preset gcc
+          ctest --preset gcc -j"$(nproc)" -L unit
+          END
+  full:
+    uses: ./.github/workflows/lab.yml
+    with:
+      commands: .ci/run
