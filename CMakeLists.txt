@@ -83,7 +83,7 @@ if(REGHA_FUZZ)
 endif()
 
 # regha_pure() in each folder's CMakeLists.txt is the one list of pure files; the style linter reads
-# it there. lint/purity judges the objects of these libraries.
+# it there. tests/lint/purity.py checks the objects of these libraries.
 function(regha_pure folder)
   list(TRANSFORM ARGN REPLACE "(.+)" "${CMAKE_SOURCE_DIR}/${folder}/\\1.c" OUTPUT_VARIABLE sources)
   string(MAKE_C_IDENTIFIER ${folder}_pure name)

@@ -3,11 +3,12 @@
 import contextlib
 import pathlib
 import re
+import shutil
 import sys
 import tempfile
 from xml.etree import ElementTree
 
-from check_run import last, run
+from check_run import ROOT, last, run
 from vrrp.stalls import Stalls, describe_repeat
 
 PYTEST = (sys.executable, "-m", "pytest")
@@ -72,15 +73,44 @@ def read_cases(report):
         return []
 
 
+def run_pytest(arguments, seconds, as_nobody=False, **environment):
+    """Returns the status, the output and the cases."""
+    with tempfile.TemporaryDirectory(prefix="regha-report-", dir="/tmp" if as_nobody else None) as directory:
+        report = pathlib.Path(directory, "junit.xml")
+        argv = [*PYTEST, f"--junitxml={report}", *arguments]
+        if as_nobody:
+            shutil.chown(directory, "nobody")
+            argv = ["tests/as-nobody", *argv, f"--basetemp={directory}/tmp"]
+        status, output = run(argv, seconds, **environment)
+        return status, output, read_cases(report)
+
+
+def add_run(summary, name, status, output, cases, failure_count):
+    """Shows the details of the failures, and fails a run whose status the cases do not explain."""
+    if failure_count:
+        summary.say(last(output, 150))
+    if not cases or status not in ((TESTS_FAILED,) if failure_count else (0, ALL_SKIPPED)):
+        summary.fail(name, f"status {status}{last(output, 30)}")
+
+
+def other_tests(summary, build, label, markers, seconds, *options, as_nobody=False):
+    """Runs the tests that are no scenarios, in one process. Names only those that do not pass, and repeats none."""
+    with summary.timed(f"pytest {label}"):
+        status, output, cases = run_pytest(["tests", "--ignore=tests/lab", "-m", markers, *options], seconds, as_nobody,
+                                           REGHA_BUILD=str(ROOT / build), UBSAN_OPTIONS="print_stacktrace=1")
+    others = [case for case in cases if failure_messages(case) or case.find("skipped") is not None]
+    summary.passed += len(cases) - len(others)
+    failure_count = sum(add_case(summary, f"{label} {case.get('file')} {case.get('name')}", case) for case in others)
+    add_run(summary, f"pytest {label}", status, output, cases, failure_count)
+    summary.say(f"  {len(cases)} Python tests with {build}")
+
+
 def job(path, seconds, *options, label="", **environment):
     """The name and the steps of one pytest process."""
     name = label + path.removeprefix("tests/").removesuffix("_test.py")
 
     def run_once():
-        with tempfile.TemporaryDirectory(prefix="regha-report-") as directory:
-            report = pathlib.Path(directory, "junit.xml")
-            status, output = run([*PYTEST, f"--junitxml={report}", path, *options], seconds, **environment)
-            return status, output, read_cases(report)
+        return run_pytest([path, *options], seconds, **environment)
 
     def steps(summary):
         with summary.timed(name), contextlib.closing(Stalls()) as stalls:
@@ -91,9 +121,6 @@ def job(path, seconds, *options, label="", **environment):
                 summary.say(last(output, 60))
                 status, output, cases = run_once()
         failures = sum(add_case(summary, f"{name} {case.get('name').removeprefix('test_')}", case) for case in cases)
-        if failures:
-            summary.say(last(output, 150))
-        if not cases or status not in ((TESTS_FAILED,) if failures else (0, ALL_SKIPPED)):
-            summary.fail(name, f"status {status}{last(output, 30)}")
+        add_run(summary, name, status, output, cases, failures)
 
     return name, steps

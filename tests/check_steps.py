@@ -118,6 +118,15 @@ def unit_tests(summary, folder, label, *selection, jobs=JOBS, ctest="ctest", **e
     summary.say(f"  {len(found)} tests of {folder}")
 
 
+@contextlib.contextmanager
+def python_tests_aside(summary, directory, label, markers, *options, as_nobody=False):
+    """pytest uses one processor, so it runs beside the steps of the block."""
+    aside = Aside(f"pytest {label}", lambda own: check_pytest.other_tests(own, directory, label, markers, GIVES_WAY_S,
+                                                                          *options, as_nobody=as_nobody))
+    yield
+    aside.join(summary)
+
+
 def files(*patterns):
     return sorted({path for pattern in patterns for path in glob.glob(str(ROOT / pattern), recursive=True)
                    if not path.startswith(str(ROOT / "build"))})
@@ -276,8 +285,9 @@ def whole(summary, package):
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
     if os.geteuid() == 0:  # The excluded tests must own the tree or the build.
-        unit_tests(summary, "build", "without root", "-L", "^unit$", "-E", "^(lint/|etc/prefix$)",
-                   ctest="tests/ctest-as-nobody")
+        with python_tests_aside(summary, "build", "without root", "unit", "--ignore=tests/lint", as_nobody=True):
+            unit_tests(summary, "build", "without root", "-L", "^unit$", "-E", "^etc/prefix$",
+                       ctest="tests/ctest-as-nobody")
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
@@ -290,7 +300,8 @@ def whole(summary, package):
         is_built = with_sanitizers.result()
     if is_built:
         print("== under sanitizers", flush=True)
-        unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
+        with python_tests_aside(summary, "build-asan", "sanitized", "not long and not plain"):
+            unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
     with summary.timed("wait for what runs beside the lab"):
         for steps_aside in beside:
             steps_aside.join(summary)
@@ -339,7 +350,9 @@ def steps(summary, options):
         print("== unit tests", flush=True)
         unit_tests(summary, "build", "unit", "-E", "^(lab|boot|long)/", "-LE", "^computes$")
     print("== lint", flush=True)
-    lint(summary)
+    markers = "not long" if options.quick else "not long and not sanitized" if options.full else "unit"
+    with python_tests_aside(summary, directory, "unit", markers) if built and not options.only else contextlib.nullcontext():
+        lint(summary)
     for preparation in preparations:
         preparation.join(summary)
     if options.only and built:

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What all scenarios share: --repeat, figures in the report, steps, and cleanup after a signal."""
+"""What all tests share: markers, the build, --repeat, figures in the report, steps, and cleanup after a signal."""
 import argparse
 import inspect
 import os
+import pathlib
+import shutil
 import signal
 
 import pytest
@@ -10,9 +12,22 @@ import pytest
 FAILED_STEP = pytest.StashKey[str]()
 SKIPPED = 77
 END_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+TESTS = pathlib.Path(__file__).parent
+SCENARIO_DIRECTORIES = (TESTS / "lab", TESTS / "boot")
 
-# The other directories have programs for ctest. tests/boot is collected only if it is named.
-collect_ignore = [name for name in os.listdir(os.path.dirname(__file__)) if name != "lab"]
+
+def pytest_ignore_collect(collection_path, config):
+    """Ignores the neighbours of testpaths. They have scripts for ctest, which would run when they are imported."""
+    paths = [config.rootpath / path for path in config.getini("testpaths")]
+    parents = {parent for path in paths for parent in path.parents}
+    return (collection_path.parent in parents and collection_path not in (*parents, *paths)) or None
+
+
+def pytest_itemcollected(item):
+    if any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)):
+        item.add_marker("root")
+    if not any(map(item.get_closest_marker, ("root", "slow", "long"))):
+        item.add_marker("unit")
 
 
 def positive(text):
@@ -57,8 +72,10 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_runtest_setup(item):
-    if os.geteuid() != 0:
+    if item.get_closest_marker("root") and os.geteuid() != 0:
         pytest.skip("needs root")
+    if missing := [name for marker in item.iter_markers("needs") for name in marker.args if not shutil.which(name)]:
+        pytest.skip(f"needs {', '.join(missing)}")
     if item.get_closest_marker("steps") and FAILED_STEP in item.parent.stash:
         pytest.skip(f"needs {item.parent.stash[FAILED_STEP]}, which failed")
 
@@ -66,6 +83,15 @@ def pytest_runtest_setup(item):
 def pytest_exception_interact(node):
     if isinstance(node, pytest.Item) and node.get_closest_marker("steps"):
         node.parent.stash[FAILED_STEP] = node.name
+
+
+@pytest.fixture(scope="session")
+def build():
+    """The directory REGHA_BUILD, or else build."""
+    directory = pathlib.Path(os.environ.get("REGHA_BUILD") or TESTS.parent / "build").resolve()
+    if not (directory / "CTestTestfile.cmake").exists():
+        pytest.skip(f"needs a build with the tests in {directory}")
+    return directory
 
 
 @pytest.fixture

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The unit tests without root, and the full check.
+# The unit tests and linters without root, and the full check.
 # This workflow has not run yet; see "Hosted CI" in CONTRIBUTING.md.
 name: check
 on:
@@ -29,6 +29,7 @@ jobs:
           cmake --preset gcc
           cmake --build --preset gcc
           ctest --preset gcc -j"$(nproc)" -L unit
+          /usr/bin/python3 -m pytest -m "not root and not long"
           END
   full:
     uses: ./.github/workflows/lab.yml

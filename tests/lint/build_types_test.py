@@ -6,8 +6,11 @@ tests/boot/other_debians_test.py builds all of it, on other releases of Debian, 
 """
 import pathlib
 import subprocess
-import sys
 import tempfile
+
+import pytest
+
+from lab import ROOT
 
 # None is what Debian's packages say; RPM's macros define NDEBUG for Release.
 TYPES = {"": (), "Release": ("-DCMAKE_C_FLAGS_RELEASE=-DNDEBUG",), "RelWithDebInfo": (), "Debug": (), "None": ()}
@@ -17,7 +20,7 @@ def run(*argv):
     done = subprocess.run([str(word) for word in argv], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           check=False)
     if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, argv))}\n{done.stdout[-4000:]}")
+        pytest.fail(f"{' '.join(map(str, argv))}\n{done.stdout[-4000:]}")
     return done.stdout
 
 
@@ -35,11 +38,8 @@ def check(root, compiler, kind, options):
     return [f"{kind or 'no type'}: {problem}" for problem in problems]
 
 
-def main(root, compiler):
-    problems = [problem for kind, options in TYPES.items() for problem in check(root, compiler, kind, options)]
-    print("\n".join(problems) or "ok")
-    return 1 if problems else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+@pytest.mark.long
+@pytest.mark.needs("cmake", "ninja", "gcc")
+@pytest.mark.parametrize("kind", TYPES)
+def test_build_type(kind):
+    assert not check(ROOT, "gcc", kind, TYPES[kind])

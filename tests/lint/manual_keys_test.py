@@ -1,8 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""manual_keys.py refuses what it must: manual_keys_test.py KEYS PAGE, which agree."""
+"""manual_keys.py refuses what it must."""
 import pathlib, subprocess, sys, tempfile
 
+import pytest
+
+from lab import ROOT
+
+pytestmark = pytest.mark.plain
 SCRIPT = pathlib.Path(__file__).with_name("manual_keys.py")
 
 def run(keys, page):
@@ -13,8 +17,8 @@ def run(keys, page):
                               capture_output=True, text=True)
         return done.returncode, done.stdout
 
-def main(keys_path, page_path):
-    keys, page = (pathlib.Path(path).read_text() for path in (keys_path, page_path))
+def test_each_difference_is_reported():
+    keys, page = ((ROOT / path).read_text() for path in ("tests/golden/settings/keys.expected", "man/regha.conf.5.md"))
     gone = page.replace("#### `virtual_routers.vrid`\n", "#### `virtual_routers.vird`\n")
     rows = [
         ("as they are", keys, page, ""),
@@ -33,12 +37,6 @@ def main(keys_path, page_path):
          "virtual_routers.vrid: is in the manual twice"),
         ("no manual", keys, "", "nothing to compare"),
     ]
-    wrong = 0
     for rule, these_keys, this_page, said in rows:
         code, out = run(these_keys, this_page)
-        if code != (1 if said else 0) or said not in out:
-            print(f"{rule}: exit status {code}, said\n{out}")
-            wrong += 1
-    return 1 if wrong else 0
-
-sys.exit(main(sys.argv[1], sys.argv[2]))
+        assert code == (1 if said else 0) and said in out, rule

@@ -1,12 +1,15 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests that option_names.py finds a misspelt name in each kind of use."""
 
 import pathlib
 import unittest
 
-import option_names
-import suite
+import pytest
+
+import scripts
+
+pytestmark = pytest.mark.plain
+option_names = scripts.load("tests/lint/option_names.py")
 
 USES = (
     'cli_line_has(&call->line, "NAME")',
@@ -49,7 +52,3 @@ class Names(unittest.TestCase):
         self.assertEqual(len(errors), len(edits), errors)
         for error, (path, (_, wrong)) in zip(errors, edits.items(), strict=True):
             self.assertRegex(error, f'{path}:.*"{wrong}"')
-
-
-if __name__ == "__main__":
-    suite.main()

@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Show that purity.py can fail: it must refuse each impure file for its own reason alone.
-
-purity_test.py COMPILER prints what it missed; exit status 1 if anything.
-"""
+"""Show that purity.py can fail: it must refuse each impure file for its own reason alone."""
 import pathlib, subprocess, sys, tempfile
 
+import pytest
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.needs("gcc", "nm")]
 PURITY = pathlib.Path(__file__).with_name("purity.py")
 ROWS = [  # file, its code, the only finding (None: it is pure)
     ("static_variable", "int f(void) { static int calls; return ++calls; }",
@@ -32,15 +31,7 @@ def findings(compiler, folder, name, code):
     run = subprocess.run([sys.executable, PURITY, *objects], capture_output=True, text=True)
     return run.returncode, run.stdout.splitlines()
 
-def main(compiler):
-    missed = 0
+@pytest.mark.parametrize(("name", "code", "finding"), ROWS, ids=[row[0] for row in ROWS])
+def test_finding(name, code, finding):
     with tempfile.TemporaryDirectory() as folder:
-        for name, code, finding in ROWS:
-            want = (1, [f"{folder}/{name}.o: {finding}"]) if finding else (0, [])
-            got = findings(compiler, folder, name, code)
-            if got != want:
-                print(f"{name}: got {got}, want {want}")
-                missed += 1
-    return 1 if missed else 0
-
-sys.exit(main(sys.argv[1]))
+        assert findings("gcc", folder, name, code) == ((1, [f"{folder}/{name}.o: {finding}"]) if finding else (0, []))

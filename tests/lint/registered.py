@@ -1,13 +1,20 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Fails if neither ctest nor tests/lab/long runs a test file, or its long cases. Usage: registered.py ROOT BUILD"""
+"""Fails if nothing runs a test file, or its long cases. Usage: registered.py ROOT BUILD"""
 
+import configparser
 import pathlib
 import re
 import sys
 
-# pytest discovers the first two, and the third needs another preset.
-OTHER_DIRECTORIES = ("tests/lab/", "tests/boot/", "tests/fuzz/")
+# pytest discovers the first, and the second needs another preset.
+OTHER_DIRECTORIES = ("tests/boot/", "tests/fuzz/")
+
+
+def read_pytest_directories(root):
+    settings = configparser.ConfigParser()
+    settings.read(root / "pytest.ini")
+    return tuple(f"{path}/" for path in settings["pytest"]["testpaths"].split())
 
 
 def read_ctest_files(directory):
@@ -18,9 +25,12 @@ def read_ctest_files(directory):
 def check(root, build):
     ctest, long = read_ctest_files(build / "tests"), (root / "tests/lab/long").read_text()
     registrations = {".py": ctest + long, ".c": (build / "compile_commands.json").read_text()}
+    pytest_directories = read_pytest_directories(root)
     for path in sorted((root / "tests").rglob("*_test.*")):
         name = str(path.relative_to(root))
         if path.suffix not in registrations or name.startswith(OTHER_DIRECTORIES):
+            continue
+        if path.suffix == ".py" and name.startswith(pytest_directories):
             continue
         if name not in registrations[path.suffix]:
             yield f"{name}: nothing runs this file; add it to CMakeLists.txt or tests/lab/long"

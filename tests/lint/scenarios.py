@@ -10,7 +10,6 @@ import subprocess
 import sys
 
 PYTEST = ("/usr/bin/python3", "-B", "-m", "pytest")  # Debian's Python has pytest
-SKIPPED = 77
 
 
 def misplaced_or_imported(tests):
@@ -23,9 +22,6 @@ def misplaced_or_imported(tests):
 
 def main(root):
     findings = list(misplaced_or_imported(pathlib.Path(root, "tests")))
-    if subprocess.run([*PYTEST, "--version"], capture_output=True, check=False).returncode != 0:
-        print("skipped: pytest is not installed")
-        return SKIPPED
     for directory in ("tests/lab", "tests/boot"):
         # --setup-plan also resolves the fixtures, without running them.
         done = subprocess.run([*PYTEST, "--setup-plan", "--assert=plain", "-qq", directory], cwd=root,

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The tests that walk a directory tree pass although a directory disappears during the walk."""
 
@@ -6,18 +5,19 @@ import os
 import pathlib
 import runpy
 import shutil
-import sys
 import tempfile
 import unittest
 from unittest import mock
 
-import suite
+import pytest
+
+import changing_tree
+import scripts
+
+pytestmark = pytest.mark.plain
+journal = scripts.load("tests/kept/journal.py")
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "kept"), str(TESTS / "lab/kit")]
-import changing_tree  # noqa: E402
-import journal  # noqa: E402
-
 SCRATCH = "build-clang/CMakeFiles/CMakeScratch"
 
 
@@ -46,6 +46,7 @@ class DisappearingDirectory(unittest.TestCase):
     def test_journal_events_are_read(self):
         self.assertEqual(journal.Events(self.root).named, {journal.number("started"): {"REGHA_PORT"}})
 
+    @pytest.mark.needs("ctags")
     def test_style_lint_passes(self):
         with mock.patch("sys.argv", ["style_lint.py", str(self.root)]), self.assertRaises(SystemExit) as end:
             runpy.run_path(str(TESTS / "lint/style_lint.py"))
@@ -65,7 +66,3 @@ class DisappearingDirectory(unittest.TestCase):
 
         contents = changing_tree.read_files(self.root, rename_before_reading)
         self.assertEqual(contents, {self.source: self.source.read_bytes()})
-
-
-if __name__ == "__main__":
-    suite.main()

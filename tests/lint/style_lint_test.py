@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Show that style_lint.py can fail: it must refuse each file for its own reason alone.
-
-Prints what it missed; exit status 1 if anything.
-"""
+"""Show that style_lint.py can fail: it must refuse each file for its own reason alone."""
 import pathlib, subprocess, sys, tempfile
 
+import pytest
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.needs("ctags")]
 STYLE_LINT = pathlib.Path(__file__).with_name("style_lint.py")
 PURE = "is Pure by its head or by regha_pure() in CMakeLists.txt, must be by both"
 CALLBACK = "int vrrp_socket_f(struct MHD_Connection *a, int b, int c, int d, int e, int f) { }\n"
@@ -74,27 +73,16 @@ def findings(root, name, text):
     run = subprocess.run([sys.executable, STYLE_LINT, root], capture_output=True, text=True)
     return run.returncode, run.stdout.splitlines()
 
-def main():
-    missed = 0
-    for name, text, finding in ROWS:
-        with tempfile.TemporaryDirectory() as folder:
-            want = (1, [f"{name}:1: {finding}"]) if finding else (0, [])
-            got = findings(pathlib.Path(folder), name, text)
-            if got != want:
-                print(f"{text}: got {got}, want {want}")
-                missed += 1
-    return 1 if missed or not circle_is_refused() else 0
+@pytest.mark.parametrize(("name", "text", "finding"), ROWS, ids=[row[0] for row in ROWS])
+def test_finding(name, text, finding):
+    with tempfile.TemporaryDirectory() as folder:
+        assert findings(pathlib.Path(folder), name, text) == ((1, [f"{name}:1: {finding}"]) if finding else (0, []))
 
-def circle_is_refused():
+def test_circle_is_refused():
     """Three files, each of which needs the next one."""
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder)
         for one, other in (("a", "b"), ("b", "c")):
             findings(root, f"vrrp/{one}.c", f'#include "vrrp/{other}.h"')
         got = findings(root, "vrrp/c.h", '#include "vrrp/a.h"')[1]
-        if len(got) == 3 and all("include each other" in finding for finding in got):
-            return True
-        print(f"a circle of three files: got {got}")
-        return False
-
-sys.exit(main())
+        assert len(got) == 3 and all("include each other" in finding for finding in got)

@@ -50,9 +50,6 @@ set_tests_properties(lab/registry_forms PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE
 add_test(NAME lab/registry_storage COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/settings/storage_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(lab/registry_storage PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 30)
-add_test(NAME supervisord/import/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/import/program_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR}/tests/golden/import)
-set_tests_properties(supervisord/import/program PROPERTIES LABELS unit)
 regha_test(supervisord/admin/ca admin)
 regha_test(supervisord/admin/cache admin)
 regha_test(supervisord/admin/certbot admin)

@@ -16,7 +16,7 @@ from lab import ROOT
 from machine import LabError
 
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
-          "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all")
+          "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all", "tests/as-nobody")
 TOY = """
 import os, signal, time
 import pytest
@@ -256,6 +256,54 @@ def test_check_fails_if_ctest_selects_nothing(tmp_path):
 def test_check_fails_without_a_match(tree):
     status, output = check(tree, "no_such_test")
     assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+
+
+UNIT_TOY = """
+import os, pytest
+
+def test_passes(tmp_path):
+    assert os.geteuid() == int(os.environ["USER_ID"]) and "BROKEN" not in os.environ
+
+@pytest.mark.root
+def test_root(): pass
+
+@pytest.mark.needs("sh", "no-such-program")
+def test_program(): pass
+
+def test_build(build): pass
+
+@pytest.mark.slow
+def test_slow(): pass
+"""
+OTHER_TESTS = """
+import sys, check_pytest, check_run
+summary = check_run.Summary()
+check_pytest.other_tests(summary, "build", "toy", sys.argv[1], 60, as_nobody="nobody" in sys.argv)
+sys.exit(summary.finish(0))
+"""
+
+
+def check_other_tests(tree, *words, **environment):
+    for name, text in (("lint", UNIT_TOY), ("etc", "raise SystemExit('a script for ctest')")):
+        (tree / "tests" / name).mkdir(exist_ok=True)
+        (tree / "tests" / name / "toy_test.py").write_text(text)
+    return run(tree / "tests", sys.executable, "-c", OTHER_TESTS, *words, **environment)
+
+
+def test_check_counts_the_tests_that_are_no_scenarios(tree):
+    status, output = check_other_tests(tree, "unit", USER_ID="0", BROKEN="1")
+    assert "FAILED toy tests/lint/toy_test.py test_passes" in output, output
+    assert status == 1 and output.endswith("0 passed, 1 failed, 2 skipped\n"), output
+    status, output = check_other_tests(tree, "typo")
+    assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+
+
+def test_ordinary_user_gets_the_reason_for_each_skip(tree):
+    tree.chmod(0o755)
+    status, output = check_other_tests(tree, "not long", "nobody", USER_ID="65534")
+    assert status == 0 and output.endswith("2 passed, 0 failed, 3 skipped\n"), output
+    for reason in ("test_root: needs root", "test_program: needs no-such-program", "test_build: needs a build"):
+        assert reason in output
 
 
 def test_a_signal_ends_the_run_after_the_cleanup(tree):

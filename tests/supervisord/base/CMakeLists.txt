@@ -30,6 +30,3 @@ regha_test(supervisord/base/cli base)
 add_executable(http_client_driver http_client_driver.c)
 target_link_libraries(http_client_driver PRIVATE s3 strict)
 set_target_properties(http_client_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME supervisord/base/http_client COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/http_client_test.py $<TARGET_FILE:http_client_driver>)
-set_tests_properties(supervisord/base/http_client PROPERTIES TIMEOUT 300 LABELS "slow;sanitized")

@@ -1,20 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Tests the tools' HTTP client against servers on loopback. Usage: http_client_test.py DRIVER"""
+"""Tests the tools' HTTP client against servers on loopback."""
 
 import collections
 import http.server
 import os
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 
-import suite
+import pytest
 
-DRIVER = sys.argv.pop(1)
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized]
+
 OK, WRITE_ERROR, TOO_MANY_REDIRECTS, UNVERIFIED = 0, 23, 47, 60  # libcurl's results
 VERIFY_ISSUER, VERIFY_NOTHING = 1, 2
 Response = collections.namedtuple("Response", "result status header body")
@@ -38,6 +37,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Client(unittest.TestCase):
+    @pytest.fixture(autouse=True)
+    def find_driver(self, build):
+        self.driver = build / "tests/http_client_driver"
+
     def serve(self, headers=(), host="127.0.0.1", tls=None):
         server = http.server.HTTPServer((host, 0), Handler)
         server.headers, server.requests = dict(headers), []
@@ -51,7 +54,7 @@ class Client(unittest.TestCase):
 
     def send(self, server, **request):
         environment = {**os.environ, "url": server.url, **{name: str(value) for name, value in request.items()}}
-        run = subprocess.run([DRIVER], env=environment, stdout=subprocess.PIPE, text=True, check=False)
+        run = subprocess.run([self.driver], env=environment, stdout=subprocess.PIPE, text=True, timeout=60, check=False)
         result, status, header, body = run.stdout.splitlines()
         self.assertEqual(run.returncode, int(result) != OK)
         return Response(int(result), int(status), header, body)
@@ -100,6 +103,7 @@ class Client(unittest.TestCase):
         ):
             self.assertEqual(self.send(self.serve(headers)), (OK, 200, expected, "hello"))
 
+    @pytest.mark.needs("openssl")
     def test_verifies_as_much_as_requested(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())
         ca, key = f"{directory}/ca", f"{directory}/key"
@@ -115,7 +119,3 @@ class Client(unittest.TestCase):
         self.assertEqual(self.send(unnamed, verification=VERIFY_ISSUER).result, UNVERIFIED)
         self.assertEqual(self.send(unnamed, verification=VERIFY_ISSUER, ca_path=ca).result, OK)
         self.assertEqual(self.send(unnamed, verification=VERIFY_NOTHING).result, OK)
-
-
-if __name__ == "__main__":
-    suite.main()

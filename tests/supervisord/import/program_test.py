@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghad --import hands all it is given to regha-import, and says so if that is not installed.
+"""reghad --import hands all it is given to regha-import, and says so if that is not installed."""
+import shutil, subprocess, tempfile
 
-usage: program_test.py PROGRAMS GOLDEN
-"""
-import pathlib, shutil, subprocess, sys, tempfile
+from lab import ROOT
 
 
 def run(program, *words):
@@ -11,7 +10,8 @@ def run(program, *words):
     return done.returncode, done.stdout, done.stderr
 
 
-def main(programs, golden):
+def test_reghad_runs_regha_import(build):
+    programs, golden = build / "bin", ROOT / "tests/golden/import"
     files = [golden / "web" / f"{name}.conf" for name in ("n1", "n2", "n3")]
     asked = run(programs / "reghad", *(word for file in files for word in ("--import", file)))
     assert asked == run(programs / "regha-import", *files), asked
@@ -21,6 +21,3 @@ def main(programs, golden):
     with tempfile.TemporaryDirectory() as folder:
         alone = shutil.copy(programs / "reghad", folder)
         assert run(alone, "--import", files[0]) == (78, "", f"reghad: there is no program regha-import in {folder}\n")
-
-
-main(*map(pathlib.Path, sys.argv[1:]))
