@@ -310,13 +310,11 @@ static void write_alarm(void *out, const struct health_issue *line)
     fprintf(out, "%s %s %s\n", health_level_name(line->level), line->code_name, line->message);
 }
 
-/* For `reghactl check`. An empty name selects the first registry. */
+/* For `reghactl check`. */
 static int write_client_alarms(struct command_call *call, const char *name)
 {
     const struct world *world = &call->context->core->world;
-    const struct world_registry *registry = name[0] == '\0' && world->registry_count > 0
-                                                ? world->registries[0]
-                                                : world_find_registry(world, name);
+    const struct world_registry *registry = world_find_registry(world, name);
 
     if (!registry)
         return command_call_finish(call, WORLD_COMMAND_FAILED, "there is no such registry");

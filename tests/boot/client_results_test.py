@@ -28,7 +28,7 @@ FAILING, REFUSED = "clients-failing", "clients-refused"
 DETECTION_LIMIT_S = 120
 RECOVERY_LIMIT_S = 120  # Shorter than EXPIRY_LIMIT_S, so that only successful requests can end an issue in time.
 EXPIRY_LIMIT_S = 360
-OBSERVATION_S = 30
+OBSERVATION_S = 45  # An issue needs errors over 30 s.
 SLOW_PAUSE_S = 12
 LARGE_BYTES = 12_000_000
 PORTS = (443, 5000)
@@ -88,6 +88,7 @@ class Fault:
     status: int
     pause_s: float = 1
     message: str = ""  # What the client prints, if it omits the status.
+    is_policy: bool = False  # The registry refuses the manifest with status 500.
 
 
 def quota(free_bytes):
@@ -146,6 +147,7 @@ INDEPENDENT_FAULTS = {
         ),
         push(port=5000, foreign_url=f"https://{CLIENT_ADDRESS}/layer"),
         500,
+        is_policy=True,
     ),
     "damaged_tag_link": Fault(
         f"repositories/{REPOSITORY}/_manifests/tags/v1/current/link", pull(port=5000), 500, SLOW_PAUSE_S
@@ -245,7 +247,7 @@ def wait_for_error(client, fault):
 
 
 def wait_for_issue(cluster, fault, ends_at):
-    code = FAILING if fault.status >= 500 else REFUSED
+    code = FAILING if fault.status >= 500 and not fault.is_policy else REFUSED
     while True:
         issues = find_issues(cluster)
         assert time.monotonic() < ends_at, f"no {code} with status {fault.status}: {read_health(cluster)}"

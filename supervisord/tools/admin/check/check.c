@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/model/client_check.h"
+#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/state.h"
@@ -64,6 +65,16 @@ int admin_check_run_with_files(const struct admin_check_request *request,
     return probe_check_run(&params, ret_result, err);
 }
 
+static void query_client_errors(const struct admin_check_request *request,
+                                const struct settings *settings)
+{
+    struct err ignored_err;
+
+    (void)admin_daemon_command(
+        settings, request->ret_client_errors, &ignored_err, "bundle admin clients %s",
+        request->registry ? request->registry : settings->registries[0].params.name);
+}
+
 int admin_check_run(const struct admin_check_request *request,
                     struct probe_check_result *ret_result, struct err *err)
 {
@@ -82,7 +93,11 @@ int admin_check_run(const struct admin_check_request *request,
         return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist: run `reghactl setup` first");
     if (r == 0)
         r = admin_stage_validate(&files, stderr, &settings, err);
-    return r < 0 ? r : admin_check_run_with_files(request, &files, settings, ret_result, err);
+    if (r >= 0)
+        r = admin_check_run_with_files(request, &files, settings, ret_result, err);
+    if (r == 0 && request->ret_client_errors)
+        query_client_errors(request, settings);
+    return r;
 }
 
 void admin_check_advise_on_missing_image(const struct probe_check_result *result, FILE *out)

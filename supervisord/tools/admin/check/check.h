@@ -14,6 +14,8 @@ struct admin_check_request {
     const char *user, *password; /* Replace the probes' login. */
     bool connects_to_vip;        /* Do not resolve the name, unless it is a reverse proxy's. */
     bool skips_upload;
+    /* Receives reghad's lines about the errors of real clients, if it answers. The caller frees them. */
+    char **ret_client_errors;
 };
 
 /* Blocks for one run with this node's active files. It needs neither the lock nor reghad. */

@@ -10,7 +10,6 @@
 #include "base/strbuf.h"
 #include "supervisord/policy/access/ledger.h"
 #include "supervisord/tools/admin/check/check.h"
-#include "supervisord/tools/admin/config/daemon.h"
 
 #define PASSWORD_BYTES 8192 /* An external token server may take a whole key as the password. */
 
@@ -82,21 +81,17 @@ static void print_steps(const struct probe_check_result *result, FILE *out)
     }
 }
 
-/* What real clients get on any node. Without an answer of reghad, the check stands alone. */
-static void read_alarms(const char *registry, struct alarms *ret_alarms)
+/* Each line has the level, the code and the message. */
+static void parse_alarms(struct alarms *alarms)
 {
-    struct err ignored_err;
-
-    (void)admin_daemon_command(NULL, &ret_alarms->text, &ignored_err, "bundle admin clients%s%s",
-                               registry ? " " : "", registry ? registry : "");
-    for (char *rest = ret_alarms->text; rest && ret_alarms->count < ACCESS_ALARM_COUNT;) {
+    for (char *rest = alarms->text; rest && alarms->count < ACCESS_ALARM_COUNT;) {
         char *line = strsep(&rest, "\n");
         const char *level = strsep(&line, " "), *code = strsep(&line, " ");
 
         if (!line)
             continue;
-        ret_alarms->items[ret_alarms->count++] = (struct alarm){level, code, line};
-        ret_alarms->is_degraded |= strcmp(level, "degraded") == 0;
+        alarms->items[alarms->count++] = (struct alarm){level, code, line};
+        alarms->is_degraded |= strcmp(level, "degraded") == 0;
     }
 }
 
@@ -130,27 +125,26 @@ static void print_alarms(const struct alarms *alarms, FILE *out)
 }
 
 static int report(const struct admin_call *call, const struct probe_check_result *result,
-                  struct err *err)
+                  struct alarms *alarms, struct err *err)
 {
     const struct probe_check_summary summary = probe_check_result_summarize(result);
-    CLEANUP(free_alarms) struct alarms alarms = {.text = NULL};
 
-    read_alarms(cli_line_get(call->line, "--registry"), &alarms);
+    parse_alarms(alarms);
     if (call->json) {
         add_json(call->json, result, &summary);
-        add_json_alarms(call->json, &alarms);
+        add_json_alarms(call->json, alarms);
     } else {
         print_steps(result, call->out);
-        print_alarms(&alarms, call->out);
+        print_alarms(alarms, call->out);
     }
     if (summary.pulls == PROBE_CHECK_FAILS || summary.pushes == PROBE_CHECK_FAILS)
         return err_set(err, EIO, "%s", summary.text);
-    if (alarms.is_degraded)
+    if (alarms->is_degraded)
         return err_set(err, EIO, "No step of the check fails at %s, but most clients get errors",
                        result->url);
     if (call->json)
         return 0;
-    if (alarms.count > 0)
+    if (alarms->count > 0)
         fprintf(call->out, "No step of the check fails at %s, but some clients get errors\n",
                 result->url);
     else
@@ -163,10 +157,12 @@ static int report(const struct admin_call *call, const struct probe_check_result
 int admin_check_command_run(struct admin_call *call, struct err *err)
 {
     char password[PASSWORD_BYTES] = "";
+    CLEANUP(free_alarms) struct alarms alarms = {.text = NULL};
     struct admin_check_request request = {.registry = cli_line_get(call->line, "--registry"),
                                           .image = call->line->arguments[0],
                                           .user = cli_line_get(call->line, "--user"),
-                                          .skips_upload = call->is_dry_run};
+                                          .skips_upload = call->is_dry_run,
+                                          .ret_client_errors = &alarms.text};
     struct probe_check_result result;
     int r = request.user ? read_password(call, password, err) : 0;
 
@@ -174,5 +170,5 @@ int admin_check_command_run(struct admin_call *call, struct err *err)
     if (r == 0)
         r = admin_check_run(&request, &result, err);
     explicit_bzero(password, sizeof(password));
-    return r != 0 ? r : report(call, &result, err);
+    return r != 0 ? r : report(call, &result, &alarms, err);
 }
