@@ -15,7 +15,7 @@ const (
 	datagramBytesMax = 32 << 10
 
 	// A datagram for each request would cost more CPU time than everything else here.
-	batchDelay = 200 * time.Millisecond
+	batchDelay = time.Second
 	// An empty datagram shows reghad that no records means no requests.
 	presenceInterval = 5 * time.Second
 	pendingBytesMax  = 4 << 20
