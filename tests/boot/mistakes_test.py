@@ -168,6 +168,7 @@ def test_working_cluster_raises_no_alarm(cluster, client, name):
             assert client.find_failure() is None
             for node in cluster.members:
                 assert 0 not in node.metric_values("regha_client_check_success"), read_screen(node)
+                assert not node.read_client_errors()
 
 
 @pytest.fixture(scope="module")

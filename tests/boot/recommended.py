@@ -29,6 +29,7 @@ ADDRESSES = {f"n{number}": f"10.0.0.{10 + number}" for number in range(1, 5)}
 FIRST_NODES = ("n1", "n2", "n3")
 DIRECTORY = "/var/lib/garage"
 COMMAND_TIMEOUT_S = 900
+CLIENT_ERROR = re.compile(r"^.*\[clients-(?:failing|refused)\]", re.M)
 
 
 def garage_package(program=None):
@@ -155,6 +156,10 @@ class Node(BootedNode):
         """The values of the metric's series whose labels contain that text."""
         pattern = rf"^{name}\{{.*{re.escape(label)}.*\}} (\S+)$"
         return [float(value) for value in re.findall(pattern, self.http_get("/metrics")[1], re.M)]
+
+    def read_client_errors(self):
+        """The lines of its health that name errors of real clients."""
+        return CLIENT_ERROR.findall(self.http_get("/health")[1])
 
     def cut_power(self):
         """No connection is closed, and the storage disk loses its unflushed writes."""

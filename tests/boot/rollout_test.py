@@ -21,10 +21,11 @@ import distribution
 from client_machine import ClientMachine, find_basic_programs
 from containerd import Containerd
 from docker_burst import DockerBurst
+from faults import repeated
 from lab_kit import upstream
 from nspawn_machine import run, wait_for
 from operate import use_node_proxy
-from recommended import CLIENT_ADDRESS, VIP
+from recommended import CLIENT_ADDRESS, VIP, Node
 from registry_client import Command
 from resources import count_memory_kills, count_tcp_refusals, server_mib, socket_mib
 from traffic import in_namespace
@@ -71,6 +72,14 @@ def cluster(open_cluster, request):
             run("ip", "netns", "exec", sender.name, "sysctl", f"net.ipv4.tcp_rmem={DEBIAN_TCP_RMEM}")
         push_layers(cluster)
         yield cluster
+
+
+@pytest.fixture(autouse=True)
+def names_no_errors_of_clients(cluster):
+    lines = []
+    with repeated(lambda _: lines.extend(filter(None, map(Node.read_client_errors, cluster.members))), 3):
+        yield
+    assert not lines
 
 
 def push_layers(cluster):

@@ -11,6 +11,7 @@ import subprocess
 from faults import process_ids
 from nspawn_machine import wait_for
 from operate import CONFIG_YML
+from recommended import CLIENT_ERROR
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
 COUNT_SERIES = (
@@ -62,7 +63,7 @@ def make_deletion_check(cluster):
 
 def reports_good_health(node, history):
     status, text = node.http_get("/health", timeout_s=2)
-    for line in re.findall(r"^.*\[clients-(?:failing|refused)\]", text, re.M):
+    for line in CLIENT_ERROR.findall(text):
         with history.record("alarm", key=node.node_name, value=line):
             pass
     return status == 200 and not re.search(r"^(down|degraded)", text, re.M)
