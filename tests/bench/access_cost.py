@@ -26,7 +26,7 @@ from node import Sampler
 from node_proxy import OneNode
 from token_client import MANIFEST
 
-REQUESTS_PER_ROUND = {"directly": 2000, "through nginx": 500}
+REQUESTS_PER_ROUND = {"directly": 2000, "through nginx": 200}
 START = """process=/proc/$pid
 mapfile -d '' variables <$process/environ
 mapfile -d '' words <$process/cmdline
