@@ -222,7 +222,7 @@ def test_start(stage, want):
     check("every capability set is empty", all(int(value, 16) == 0 for value in sets.values()), sets)
     check("no new privileges", proc_status(pid, "NoNewPrivs") == ["1"])
     check("nothing but its own environment", sorted(proc(pid, "environ").rstrip("\0").split("\0")) ==
-          ["HOME=/nonexistent", "OTEL_TRACES_EXPORTER=none", "REGISTRY_HTTP_SECRET=lab"])
+          ["HOME=/nonexistent", "OTEL_TRACES_EXPORTER=none", "REGHA_REGISTRY_NAME=registry", "REGISTRY_HTTP_SECRET=lab"])
     check("no signal is blocked", int(proc_status(pid, "SigBlk")[0], 16) == 0)
     check("in a session of its own", os.getsid(pid) == pid)
     check("spared from nothing", proc(pid, "oom_score_adj").strip() == "0")

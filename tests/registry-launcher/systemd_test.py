@@ -128,7 +128,7 @@ def test_start(machine, want):
     check("every capability set is empty", all(int(value, 16) == 0 for value in sets.values()), sets)
     names = sorted(machine.run("cat", f"/proc/{pid}/environ").rstrip("\0").split("\0"))
     check("nothing but its own environment, and no traces are sent",
-          names == ["HOME=/nonexistent", "OTEL_TRACES_EXPORTER=none", "REGISTRY_HTTP_SECRET=lab"], names)
+          names == ["HOME=/nonexistent", "OTEL_TRACES_EXPORTER=none", "REGHA_REGISTRY_NAME=registry", "REGISTRY_HTTP_SECRET=lab"], names)
     wait_for("its lines in the journal", lambda: machine.journal("-t", "regha-registry-registry"))
     entry = machine.journal("-t", "regha-registry-registry")[0]
     check("its lines are its own in the journal", entry["_SYSTEMD_UNIT"] == UNIT)
