@@ -386,10 +386,16 @@ static void encode_upkeep(struct tlv_writer *writer, const struct peer_status *s
     encode_times(writer, status, TLV_CERTBOT_FAILURES, REGISTRY_OFFSET(certbot_failure_s));
 }
 
+static bool is_access_known(const struct peer_status_access *access)
+{
+    static const uint8_t no_alarms[ACCESS_ALARM_COUNT];
+
+    return access->has_counts || memcmp(access->levels, no_alarms, sizeof(no_alarms)) != 0;
+}
+
 static void encode_access(struct tlv_writer *writer, const struct peer_status_registry *registry)
 {
     const struct peer_status_access *access = &registry->access;
-    static const uint8_t no_alarms[ACCESS_ALARM_COUNT];
 
     tlv_put_number(writer, registry->name_hash, 4);
     tlv_put_number(writer, access->recent.pull_count, 4);
@@ -398,8 +404,7 @@ static void encode_access(struct tlv_writer *writer, const struct peer_status_re
     tlv_put_number(writer, access->recent.failure_count, 4);
     tlv_put_number(writer, access->has_counts, 1);
     tlv_put_bytes(writer, access->levels, sizeof(access->levels));
-    append_tlv_if(writer, TLV_ACCESS,
-                  access->has_counts || memcmp(access->levels, no_alarms, sizeof(no_alarms)) != 0);
+    append_tlv_if(writer, TLV_ACCESS, is_access_known(access));
 }
 
 static void encode_access_note(struct tlv_writer *writer,
@@ -780,8 +785,10 @@ static void parse_access(struct tlv *tlv, struct peer_status *status)
         access.levels[i] = (uint8_t)(level < ACCESS_LEVEL_DEGRADED ? level : ACCESS_LEVEL_DEGRADED);
     }
     for (size_t i = 0; i < status->registry_count; i++)
-        if (status->registries[i].name_hash == name_hash)
+        if (status->registries[i].name_hash == name_hash && is_access_known(&access)) {
             status->registries[i].access = access;
+            return;
+        }
 }
 
 static void parse_access_note(struct tlv *tlv, struct peer_status_access_note *note)
@@ -790,6 +797,8 @@ static void parse_access_note(struct tlv *tlv, struct peer_status_access_note *n
     note->registry_hash = tlv_get_number(tlv, 4);
     note->alarm = (uint8_t)tlv_get_number(tlv, 1);
     tlv_get_text(tlv, note->text, sizeof(note->text));
+    if (note->text[0] == '\0')
+        memset(note, 0, sizeof(*note));
 }
 
 static void parse_tlv_of_all_registries(uint8_t tag, struct tlv *tlv, struct peer_status *status)
