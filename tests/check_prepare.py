@@ -7,17 +7,17 @@ from check_run import ROOT, Aside, run
 
 TIMEOUT_S = 4 * 3600  # A slow machine may compile Garage for hours, beside the other builds.
 # The statements of a list run one after the other.
-GARAGE = (("tests/lab/kit", "import garage; garage.prepare()"),)
-MAIN_BUILDS = (("tests/lab/kit", "import registry; registry.package()"),)
+GARAGE = (("tests/kit", "import garage; garage.prepare()"),)
+MAIN_BUILDS = (("tests/kit", "import registry; registry.package()"),)
 BUILDS = (*MAIN_BUILDS,
-          ("tests/lab/kit", "import minio; minio.find()"),
+          ("tests/kit", "import minio; minio.find()"),
           ("tests/boot", "import lab_kit, package; package.released_package(lab_kit.LATEST_RELEASE)"))
 MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
                   ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
 DOWNLOADS = (*MAIN_DOWNLOADS,
              ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
-             ("tests/lab/kit", "import ceph; ceph.find()"),
-             ("tests/lab/kit:tests/supervisord/gc", "import garage_trio; garage_trio.find_faketime()"))
+             ("tests/kit", "import ceph; ceph.find()"),
+             ("tests/kit:tests/supervisord/gc", "import garage_trio; garage_trio.find_faketime()"))
 
 
 def run_all(summary, statements):

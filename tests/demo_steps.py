@@ -33,7 +33,7 @@ class Job:
     def _run(self, summary: Summary) -> None:
         with summary.timed(self.name):
             for command in self.commands:
-                status, output = run(command, TIMEOUT_S, PYTHONPATH="tests/boot:tests/lab/kit")
+                status, output = run(command, TIMEOUT_S, PYTHONPATH="tests/boot:tests/kit")
                 if status:
                     summary.fail(self.name, last(output, 25))
                     return
@@ -130,7 +130,7 @@ def main() -> None:
         is_recommended = is_recommended_cluster(options)
         jobs = plan_recommended_cluster() if is_recommended else plan_lighter_cluster()
         prepare([*jobs, Job("building regha", select_build(), niceness=10)], installation)
-    script = ROOT / ("tests/boot/demo.py" if is_recommended else "tests/lab/kit/demo.py")
+    script = ROOT / ("tests/boot/demo.py" if is_recommended else "tests/kit/demo.py")
     os.execv(sys.executable, [sys.executable, "-B", script, *sys.argv[1:]])
 
 

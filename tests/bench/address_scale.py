@@ -14,7 +14,7 @@ import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab/kit"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 from cluster import Cluster  # noqa: E402
 from lab import ADDRESSES  # noqa: E402
 from machine import wait_for  # noqa: E402

@@ -12,7 +12,7 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab/kit"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 import garage
 import images
 import store_faults

@@ -28,7 +28,7 @@ import threading
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "lab/kit"), str(TESTS / "supervisord/gc")]
+sys.path += [str(TESTS / "kit"), str(TESTS / "supervisord/gc")]
 import real
 from intercept import intercepted
 from pretended import TREE, Folder, Reghad, Rule

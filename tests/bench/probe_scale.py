@@ -17,7 +17,7 @@ import sys
 import time
 
 FOLDER = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(FOLDER.parent / "lab/kit"))
+sys.path.insert(0, str(FOLDER.parent / "kit"))
 import meter  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from lab import ADDRESSES, VIP, say  # noqa: E402

@@ -30,7 +30,7 @@ import tempfile
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "lab/kit"), str(TESTS / "supervisord/setup"), str(TESTS / "supervisord/gc")]
+sys.path += [str(TESTS / "kit"), str(TESTS / "supervisord/setup"), str(TESTS / "supervisord/gc")]
 import ceph  # noqa: E402
 import client_programs  # noqa: E402
 import default_cluster  # noqa: E402

@@ -12,7 +12,7 @@ import sys
 import time
 
 TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(TESTS / "lab/kit"), str(TESTS / "vrrp/net")]
+sys.path[:0] = [str(TESTS / "kit"), str(TESTS / "vrrp/net")]
 import stage
 import upgrade
 from node import Sampler

@@ -12,7 +12,7 @@ import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab/kit"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 import kernel  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from keepalived import Keepalived  # noqa: E402

@@ -85,7 +85,7 @@ class FreshMachine(contextlib.ExitStack):
         run("cp", "-a", "/etc", self.directory)
         mounts = [["tmpfs", path, "mode=755"] for path in PRIVATE_DIRECTORIES]
         mounts.append(["bind", f"{self.directory}/etc", "/etc"])
-        words = [sys.executable, "-B", ROOT / "tests/lab/kit/anchor.py", str(os.getpid()), name, json.dumps(mounts)]
+        words = [sys.executable, "-B", ROOT / "tests/kit/anchor.py", str(os.getpid()), name, json.dumps(mounts)]
         anchor = self.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE, start_new_session=True))
         self.callback(anchor.kill)
         self.pid = int(anchor.stdout.readline())

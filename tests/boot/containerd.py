@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Transfers with containerd's registry client. The options are those of lab/kit/containerd_client/main.go."""
+"""Transfers with containerd's registry client. The options are those of kit/containerd_client/main.go."""
 
 import json
 import os

@@ -172,7 +172,7 @@ class Files:
 def copy_tests(files):
     """Compiled: that would take seconds there."""
     names = {path: f"tests/{path.relative_to(ROOT / 'tests/vrrp')}" for path in (ROOT / "tests/vrrp").rglob("*.py")}
-    names[ROOT / "tests/lab/kit/selection.py"] = "tests/selection.py"
+    names[ROOT / "tests/kit/selection.py"] = "tests/selection.py"
     for path, name in names.items():
         if path.name == "prober.py":  # named by its path
             files.copy(path, name)

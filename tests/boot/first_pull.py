@@ -113,7 +113,7 @@ class Terminal:
 # -- machines ------------------------------------------------------------------------------------
 
 def minio():
-    done = subprocess.run([sys.executable, ROOT / "tests/lab/kit/minio.py"], stdout=subprocess.PIPE, text=True, check=False)
+    done = subprocess.run([sys.executable, ROOT / "tests/kit/minio.py"], stdout=subprocess.PIPE, text=True, check=False)
     expect(done.returncode == 0, "there is no MinIO, and no Go to build it")
     return done.stdout.strip()
 

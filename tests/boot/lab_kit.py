@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The modules of tests/lab/kit that booted machines use. Only pytest has that directory in its path."""
+"""The modules of tests/kit that booted machines use. Only pytest has that directory in its path."""
 
 import pathlib
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "lab/kit"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "kit"))
 import certificates
 import changing_tree
 import client_programs

@@ -36,7 +36,7 @@ TOOLS = ["busybox", "cp", "docker-registry", "install", "ip", "mkfs.ext4", "moun
 ETC_FILES = ["passwd", "group", "protocols", "services"]
 UNUSED_LIBRARY = tuple(name for name in emulator.NOT_NEEDED if name not in ("email", "lib-dynload"))
 INIT = """#!/bin/busybox sh
-export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 HOME=/root PYTHONPATH=/regha/tests/lab/kit:/regha/tests/lab
+export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 HOME=/root PYTHONPATH=/regha/tests/kit:/regha/tests/lab
 export REGHA_LAB_REGISTRY={registry_version}
 /bin/busybox --install -s /usr/bin
 chmod 755 /

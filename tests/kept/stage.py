@@ -7,7 +7,7 @@ import sys
 import threading
 
 KEPT = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(KEPT.parent / "lab/kit"))
+sys.path.insert(0, str(KEPT.parent / "kit"))
 
 from cluster import Cluster  # noqa: E402
 from lab import VIP  # noqa: E402

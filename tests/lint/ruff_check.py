@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/lab/kit"))
+sys.path.insert(0, str(ROOT / "tests/kit"))
 from garage import SKIPPED  # noqa: E402
 from unpacked import CACHE  # noqa: E402
 

@@ -13,9 +13,9 @@ PYTEST = ("/usr/bin/python3", "-B", "-m", "pytest")  # Debian's Python has pytes
 
 
 def misplaced_or_imported(tests):
-    for path in [*tests.glob("lab/*_test.py"), *tests.glob("lab/kit/*_test.py")]:
+    for path in [*tests.glob("lab/*_test.py"), *tests.glob("kit/*_test.py")]:
         yield f"{path}: move it to the directory of a feature"
-    for path in [*tests.glob("lab/*/*.py"), *tests.glob("boot/*.py")]:
+    for path in [*tests.glob("kit/*.py"), *tests.glob("lab/*/*.py"), *tests.glob("boot/*.py")]:
         for module in re.findall(r"^(?:from|import) (\w+_test)\b", path.read_text(), re.M):
             yield f"{path}: imports {module}; move the shared code to a library"
 

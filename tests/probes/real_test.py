@@ -10,7 +10,7 @@ import collections, contextlib, os, pathlib, shutil, signal, socket, struct, sub
 import urllib.error, urllib.request
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab/kit"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 SKIPPED = 77
 RESOLVER, NAMED = "192.0.2.53", "registry.example"
 ACCOUNT = {"MINIO_ROOT_USER": "probe-test", "MINIO_ROOT_PASSWORD": "probe-test-password"}

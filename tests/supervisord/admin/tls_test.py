@@ -14,7 +14,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests/lab/kit"))
+sys.path.insert(0, str(ROOT / "tests/kit"))
 import certificates
 import images
 import lab

@@ -14,7 +14,7 @@ import pathlib
 import re
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import garage
 from garage_trio import GarageTrio, Upload
 from machine import wait_for

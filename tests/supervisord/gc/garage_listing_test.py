@@ -15,7 +15,7 @@ import re
 import sys
 import xml.etree.ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import garage
 from garage_trio import GarageTrio
 from machine import wait_for

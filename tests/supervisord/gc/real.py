@@ -18,7 +18,7 @@ import time
 import urllib.parse
 import xml.etree.ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/kit"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import ceph
 import garage
 import golang

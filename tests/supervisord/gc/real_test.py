@@ -359,6 +359,6 @@ class Distribution3(EitherRegistry, Case):
 
 
 if not real.find_minio():
-    print("skipped: MinIO is not installed; tests/lab/kit/minio.py builds it")
+    print("skipped: MinIO is not installed; tests/kit/minio.py builds it")
     sys.exit(77)
 suite.main()

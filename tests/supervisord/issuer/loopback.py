@@ -18,7 +18,7 @@ import types
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/lab/kit"), str(ROOT / "tests/supervisord/gc")]
+sys.path += [str(ROOT / "tests/kit"), str(ROOT / "tests/supervisord/gc")]
 import lab  # noqa: E402
 import real  # noqa: E402
 import suite  # noqa: E402

@@ -18,7 +18,7 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests/lab/kit"))
+sys.path.insert(0, str(ROOT / "tests/kit"))
 import registry  # noqa: E402  (the lab knows where the programs are)
 from machine import LabError  # noqa: E402
 

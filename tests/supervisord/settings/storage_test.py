@@ -24,7 +24,7 @@ import threading
 import urllib.parse
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "lab/kit"), str(TESTS / "supervisord/gc")]
+sys.path[:0] = [str(TESTS / "kit"), str(TESTS / "supervisord/gc")]
 import registry  # noqa: E402
 from machine import LabError, wait_for  # noqa: E402
 from pretended import TREE, Reghad  # noqa: E402

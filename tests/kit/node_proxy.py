@@ -22,7 +22,7 @@ def install(cluster):
     files.mkdir()
     shutil.copy(ROOT / "etc/nginx/nginx.conf", files)
     shutil.copy(ROOT / "etc/proxy-control", files)
-    shutil.copy(ROOT / "tests/lab/kit/proxy_units", files / "systemctl")
+    shutil.copy(ROOT / "tests/kit/proxy_units", files / "systemctl")
     shutil.copy(engines.UNPACKED / "usr/sbin/nginx", files)
     script = f"""mount -t tmpfs -o mode=755 lib /usr/local/lib; cp -a /media/lib {LIB}
         cp -a /usr/sbin /tmp; mv {LIB}/nginx /tmp/sbin; mount --bind /tmp/sbin /usr/sbin"""

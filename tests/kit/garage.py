@@ -26,7 +26,7 @@ ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32
 REGION, BUCKET = "garage", minio.BUCKET
 S3_PORT, RPC_PORT, ADMIN_PORT = 3900, 3901, 3903
 MISSING = "Garage is not in PATH, and micromamba did not fetch it; REGHA_GARAGE=any accepts the one of tests/check"
-PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "etc/garage-package"
+PACKAGE_SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "etc/garage-package"
 # Optimizing takes three quarters of the compile time. The hashes need it: each admin request computes Argon2.
 UNOPTIMIZED_PROFILE = """\
 [profile.release]

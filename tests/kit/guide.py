@@ -4,7 +4,7 @@ import pathlib
 import re
 import textwrap
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "man/regha-install.7.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "man/regha-install.7.md"
 STORAGE = PAGE.with_name("regha-storage.7.md")
 LEGACY = PAGE.with_name("regha-legacy.7.md")
 

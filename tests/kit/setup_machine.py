@@ -17,7 +17,7 @@ import images
 import lab
 from machine import ENVIRONMENT, PATH, Machine, wait_for
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 NODE, SECOND, THIRD, VIP = "192.0.2.11", "192.0.2.12", "192.0.2.13", "192.0.2.100"
 CONFIG = "/etc/docker/registry/config.yml"
 OLD_CONFIG = (

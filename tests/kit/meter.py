@@ -149,7 +149,7 @@ class Asker:
         self.file = lab.logs / f"asker-{node.name}.txt"
         self.file.unlink(missing_ok=True)
         mac = node.run("ip", "-o", "link", "show", "dev", "eth0").stdout.partition("link/ether ")[2][:17]
-        self._process = lab.client.spawn(PYTHON, FOLDER.parents[1] / "vrrp" / "prober.py", "eth0", CLIENT, address, mac,
+        self._process = lab.client.spawn(PYTHON, FOLDER.parent / "vrrp" / "prober.py", "eth0", CLIENT, address, mac,
                                          log=self.file)
         lab.callback(self.stop)
         wait_for(f"{node.name} to answer and advertise", lambda: self._seen(("icmp",)) and self._seen(("advert",)), 10)

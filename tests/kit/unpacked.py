@@ -22,7 +22,7 @@ def _unpack(staging, release, packages):
     for name in ("lists/partial", "archives/partial", "root"):
         (staging / name).mkdir(parents=True)
     (staging / "status").touch()
-    mirror = subprocess.check_output([pathlib.Path(__file__).resolve().parents[2] / "debian-mirror"], text=True).strip()
+    mirror = subprocess.check_output([pathlib.Path(__file__).resolve().parents[1] / "debian-mirror"], text=True).strip()
     keyring = "/usr/share/keyrings/debian-archive-keyring.gpg"
     (staging / "sources.list").write_text(f"deb [signed-by={keyring}] {mirror} {release} main\n")
     options = (f"Dir::State={staging}", f"Dir::State::status={staging}/status", f"Dir::Cache={staging}",
