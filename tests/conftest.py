@@ -3,16 +3,17 @@
 import argparse
 import inspect
 import os
-import pathlib
 import shutil
 import signal
 
 import pytest
 
+import isolation
+from paths import BUILD, TESTS
+
 FAILED_STEP = pytest.StashKey[str]()
 SKIPPED = 77
 END_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-TESTS = pathlib.Path(__file__).parent
 SCENARIO_DIRECTORIES = (TESTS / "lab", TESTS / "boot")
 
 
@@ -24,7 +25,7 @@ def pytest_ignore_collect(collection_path, config):
 
 
 def pytest_itemcollected(item):
-    if any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)):
+    if any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)) or item.get_closest_marker("isolated"):
         item.add_marker("root")
     if not any(map(item.get_closest_marker, ("root", "slow", "long"))):
         item.add_marker("unit")
@@ -71,6 +72,18 @@ def pytest_collection_modifyitems(config, items):
                     if item in items or (item.parent in parents and item.get_closest_marker("steps"))]
 
 
+def pytest_runtest_protocol(item):
+    """The first isolated test of a file runs all of them."""
+    marker = item.get_closest_marker("isolated")
+    if not marker or os.geteuid() != 0 or item.config.getoption("setupplan"):
+        return None
+    items = [other for other in item.session.items
+             if other.path == item.path and other.get_closest_marker("isolated") == marker]
+    if item is items[0]:
+        isolation.run_isolated(items, marker.args)
+    return True
+
+
 def pytest_runtest_setup(item):
     if item.get_closest_marker("root") and os.geteuid() != 0:
         pytest.skip("needs root")
@@ -88,10 +101,17 @@ def pytest_exception_interact(node):
 @pytest.fixture(scope="session")
 def build():
     """The directory REGHA_BUILD, or else build."""
-    directory = pathlib.Path(os.environ.get("REGHA_BUILD") or TESTS.parent / "build").resolve()
-    if not (directory / "CTestTestfile.cmake").exists():
-        pytest.skip(f"needs a build with the tests in {directory}")
-    return directory
+    if not (BUILD / "CTestTestfile.cmake").exists():
+        pytest.skip(f"needs a build with the tests in {BUILD}")
+    return BUILD
+
+
+@pytest.fixture(scope="session")
+def plain_build(build):
+    """For a test that cannot work under sanitizers, for example because it preloads a library."""
+    if "REGHA_SANITIZE:BOOL=ON" in (build / "CMakeCache.txt").read_text():
+        pytest.skip("needs a build without sanitizers")
+    return build
 
 
 @pytest.fixture

@@ -98,7 +98,7 @@ def copy_programs(files, system):
 
 def copy_lab(files):
     """With bytecode, because compiling is slow in the emulator."""
-    for path in (emulator.ROOT / "tests/lab").rglob("*.py"):
+    for path in (*(emulator.ROOT / "tests/kit").glob("*.py"), *(emulator.ROOT / "tests/lab").rglob("*.py")):
         name = f"regha/{path.relative_to(emulator.ROOT)}"
         files.copy(path, name)
         with tempfile.NamedTemporaryFile() as compiled:

@@ -16,9 +16,9 @@ import sys
 import tempfile
 
 import kernel
-from machine import ENVIRONMENT, FOLDER, LabError, Machine, start_ticks
+from machine import ENVIRONMENT, LabError, Machine, start_ticks
+from paths import ROOT
 
-ROOT = FOLDER.parents[1]
 LATEST_RELEASE = "00b6d25a"  # The upgrade tests begin with it.
 VIP, STORAGE_VIP, CLIENT = "192.0.2.100", "192.0.2.101", "192.0.2.200"
 NODES = ("n1", "n2", "n3", "n4")

@@ -13,6 +13,7 @@ import subprocess
 import time
 
 import kernel
+from waiting import LabError
 
 FOLDER = pathlib.Path(__file__).resolve().parent
 PYTHON = "/usr/bin/python3"
@@ -20,10 +21,6 @@ PF_FORKNOEXEC = 0x40  # in the flags of /proc/PID/stat
 PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
 ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8",
                **{key: os.environ[key] for key in ("REGHA_CHECK",) if key in os.environ}}
-
-
-class LabError(Exception):
-    """The lab could not do what a scenario asked, or a promise was not kept."""
 
 
 PATIENCE_S = 30  # a limit is never less: a busy machine may need it, a scenario that goes well does not

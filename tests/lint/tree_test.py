@@ -11,14 +11,6 @@ from lab import ROOT
 pytestmark = pytest.mark.plain
 
 
-@pytest.fixture
-def plain_build(build):
-    """Sanitizers add variables to every object, and some tests do not exist under them."""
-    if "REGHA_SANITIZE:BOOL=ON" in (build / "CMakeCache.txt").read_text():
-        pytest.skip("needs a build without sanitizers")
-    return build
-
-
 def lint(name, *arguments):
     argv = [ROOT / "tests/python", ROOT / f"tests/lint/{name}.py", *arguments]
     done = subprocess.run(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=1500, check=False)
