@@ -10,10 +10,9 @@ import unittest
 import urllib.parse
 
 import garage
-import garage_rows
-import real
 import suite
-from pretended import Reghad
+from supervisord.gc import garage_rows, real
+from supervisord.gc.pretended import Reghad
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 CONTENT = os.urandom(100_000)

@@ -6,8 +6,8 @@ import json
 import time
 import urllib.parse
 
-import real
-from hang_up import Request, is_answered, pending
+from supervisord.gc import real
+from supervisord.gc.hang_up import Request, is_answered, pending
 
 BASE, CONFIG = "base", b'{"architecture": "amd64", "os": "linux"}'
 INLINE_BYTES = 3072  # Garage keeps a smaller object in its row.

@@ -21,13 +21,12 @@ import threading
 import time
 
 import garage
-import garage_rows
-import real
-from cancel_jobs import BASE, CONFIG, Job, cancel_overwrites
-from garage_trio import GarageTrio, Upload, find_faketime
-from hang_up import Canceller
 from machine import LabError, wait_for
-from pretended import Reghad, data
+from supervisord.gc import garage_rows, real
+from supervisord.gc.cancel_jobs import BASE, CONFIG, Job, cancel_overwrites
+from supervisord.gc.garage_trio import GarageTrio, Upload, find_faketime
+from supervisord.gc.hang_up import Canceller
+from supervisord.gc.pretended import Reghad, data
 
 JOBS_PER_MEASUREMENT = 15
 COPY_THRESHOLDS = (5 << 30, 5 << 30, 4096)  # As from setup, but one cancelled client's layers count as huge.

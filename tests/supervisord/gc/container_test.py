@@ -7,7 +7,7 @@ import sys
 import tempfile
 import unittest
 
-from pretended import Bucket, Folder, Reghad, data
+from supervisord.gc.pretended import Bucket, Folder, Reghad, data
 import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"

@@ -10,9 +10,9 @@ import tempfile
 import unittest
 
 import garage
-import real
 import suite
-from pretended import Reghad
+from supervisord.gc import real
+from supervisord.gc.pretended import Reghad
 from upstream import Upstream
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"

@@ -11,9 +11,9 @@ import sys
 import tempfile
 import unittest
 
-import real
 import suite
-from pretended import Reghad, Rule, data
+from supervisord.gc import real
+from supervisord.gc.pretended import Reghad, Rule, data
 
 
 class WithImages(unittest.TestCase):

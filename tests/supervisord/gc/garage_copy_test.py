@@ -12,13 +12,11 @@ import itertools
 import os
 import pathlib
 import re
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import garage
-from garage_trio import GarageTrio, Upload
 from machine import wait_for
-from real import Registry, S3Bucket, send
+from supervisord.gc.garage_trio import GarageTrio, Upload
+from supervisord.gc.real import Registry, S3Bucket, send
 
 BLOCK_BYTES = 4096
 SOURCE_BYTES = 1100 * BLOCK_BYTES + 7  # The references take three RPCs.

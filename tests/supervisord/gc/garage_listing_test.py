@@ -12,13 +12,11 @@ import os
 import pathlib
 import random
 import re
-import sys
 import xml.etree.ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import garage
-from garage_trio import GarageTrio
 from machine import wait_for
+from supervisord.gc.garage_trio import GarageTrio
 
 # "." and "0" are the neighbours of "/". The successors of the last three characters are special cases of UTF-8.
 ALPHABET = "aaabb///.0é\x7f\ud7ff\U0010fffe\U0010ffff"

@@ -7,12 +7,12 @@ import subprocess
 import unittest
 
 import garage
-import garage_rows
 import suite
 from garage_damage import damage_objects
-from garage_trio import GarageTrio, Upload
 from machine import wait_for
-from real import IMAGE, Registry, S3Bucket, find_registry
+from supervisord.gc import garage_rows
+from supervisord.gc.garage_trio import GarageTrio, Upload
+from supervisord.gc.real import IMAGE, Registry, S3Bucket, find_registry
 
 TAG = "t" * 128
 STORABLE_LENGTH, LONGEST_LENGTH = 347, 255 + len(TAG)  # of a repository's name and a tag together

@@ -16,7 +16,7 @@ import tempfile
 import engines
 import garage
 from machine import wait_for
-from real import Minio, S3Bucket, Server, send
+from supervisord.gc.real import Minio, S3Bucket, Server, send
 
 
 class Node(Server):

@@ -14,7 +14,7 @@ import threading
 import time
 import typing
 
-from intercept import Proxy
+from supervisord.gc.intercept import Proxy
 
 TIMEOUT_S = 120
 REQUEST_LINE = re.compile(rb"[A-Z]+ /\S*(?= HTTP/1\.1\r\n)")

@@ -13,8 +13,8 @@ import tempfile
 import threading
 import urllib.parse
 
-import real
-from pretended import Reghad
+from supervisord.gc import real
+from supervisord.gc.pretended import Reghad
 
 DROP = "drop"
 

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 import suite
-from pretended import Bucket, Folder, Reghad, data, error, named, revision
+from supervisord.gc.pretended import Bucket, Folder, Reghad, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 CACHE = "regha/gc-manifests"

@@ -12,9 +12,9 @@ import threading
 import time
 import unittest
 
-import real
+from supervisord.gc import real
 import suite
-from pretended import DAY, Bucket, Reghad, Rule, data, error
+from supervisord.gc.pretended import DAY, Bucket, Reghad, Rule, data, error
 
 OLDEST_TAG = "repositories/ci/_manifests/tags/b0/current/link"
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"

@@ -5,7 +5,7 @@
 import unittest
 
 import suite
-from model import PUSHES, SAFEGUARDS, Scenario, explore
+from supervisord.gc.model import PUSHES, SAFEGUARDS, Scenario, explore
 
 # For each safeguard, a scenario that loses something without it.
 NEEDED_IN = {

@@ -14,9 +14,9 @@ import tempfile
 import time
 import unittest
 
-import real
+from supervisord.gc import real
 import suite
-from pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
+from supervisord.gc.pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 LOCK = "regha/gc-lock"

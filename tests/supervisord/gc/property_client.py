@@ -6,7 +6,7 @@ import hashlib
 import json
 import urllib.parse
 
-from real import CONFIG, LAYER, digest_of
+from supervisord.gc.real import CONFIG, LAYER, digest_of
 
 OCI, OCI_INDEX = (f"application/vnd.oci.image.{kind}.v1+json" for kind in ("manifest", "index"))
 DOCKER, DOCKER_LIST, SCHEMA1 = (f"application/vnd.docker.distribution.manifest.{kind}"

@@ -18,9 +18,9 @@ import threading
 import time
 import urllib.parse
 
-import real
-from intercept import DROP, intercepted
-from pretended import IMAGE, INDEX, Rule, data, revision
+from supervisord.gc import real
+from supervisord.gc.intercept import DROP, intercepted
+from supervisord.gc.pretended import IMAGE, INDEX, Rule, data, revision
 
 INSTANT = 1e-9
 SETTLE_S = 0.2

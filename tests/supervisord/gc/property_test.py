@@ -20,11 +20,11 @@ import tempfile
 import time
 import traceback
 
-import property_hostile
-import real
-from pretended import DAY, Reghad, Rule
-from property_client import Client
-from property_oracle import Oracle, State
+from supervisord.gc import property_hostile
+from supervisord.gc import real
+from supervisord.gc.pretended import DAY, Reghad, Rule
+from supervisord.gc.property_client import Client
+from supervisord.gc.property_oracle import Oracle, State
 
 INSTANT, HOUR, MONTH = 1e-9, 3600, 30 * DAY
 ACCEPT_ALL = {2: "compatibility:\n  schema1:\n    enabled: true\n", 3: ""}

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import suite
-from pretended import DAY, Bucket, Reghad, Rule, data, error, named, revision
+from supervisord.gc.pretended import DAY, Bucket, Reghad, Rule, data, error, named, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 OWN_FILES = ("regha/gc-journal/", "regha/gc-trash/", "regha/gc-deleted/")

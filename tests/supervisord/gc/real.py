@@ -12,20 +12,18 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import urllib.parse
 import xml.etree.ElementTree
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "kit"))
 import ceph
 import garage
 import golang
 import registry
 from machine import wait_for
 from minio import ENVIRONMENT, PASSWORD, USER
-from pretended import IMAGE, INDEX, TREE, Folder, Store
+from supervisord.gc.pretended import IMAGE, INDEX, TREE, Folder, Store
 
 LAYER, CONFIG = "application/vnd.oci.image.layer.v1.tar", "application/vnd.oci.image.config.v1+json"
 ACCEPT = ", ".join((IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json",

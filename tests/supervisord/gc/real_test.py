@@ -15,9 +15,9 @@ import tempfile
 import threading
 import unittest
 
-import real
+from supervisord.gc import real
 import suite
-from pretended import IMAGE, Reghad, data, revision
+from supervisord.gc.pretended import IMAGE, Reghad, data, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 VERSIONS_MAX = 8

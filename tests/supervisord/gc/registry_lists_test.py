@@ -14,10 +14,10 @@ import tempfile
 import threading
 import unittest
 
-import real
 import registry
 import suite
 from s3_relay import Relay
+from supervisord.gc import real
 
 CATALOG = "/v2/_catalog"
 SEEDS = [int(os.environ["REGHA_SEED"])] if "REGHA_SEED" in os.environ else range(1 if "--short" in sys.argv else 10)

@@ -10,12 +10,12 @@ import unittest
 import urllib.parse
 
 import garage
-import real
 import registry
 import suite
 from machine import wait_for
-from pretended import data
 from s3_relay import Relay
+from supervisord.gc import real
+from supervisord.gc.pretended import data
 
 CDN = "https://cdn.example.org"  # No test follows a redirect.
 MIB = 1 << 20

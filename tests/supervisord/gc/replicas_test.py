@@ -13,9 +13,9 @@ import sys
 import tempfile
 import threading
 
-import real
-from intercept import DROP, intercepted
-from pretended import Reghad
+from supervisord.gc import real
+from supervisord.gc.intercept import DROP, intercepted
+from supervisord.gc.pretended import Reghad
 
 garage = real.garage
 PROGRAM = pathlib.Path(sys.argv[1]).resolve() / "regha-gc"

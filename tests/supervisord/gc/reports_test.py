@@ -12,9 +12,9 @@ import tempfile
 import time
 import unittest
 
-import real
 import suite
-from pretended import IMAGE, SIZES, Bucket, Reghad, data, error, revision
+from supervisord.gc import real
+from supervisord.gc.pretended import IMAGE, SIZES, Bucket, Reghad, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 FLAGS = {"--deep": "deep", "--repair": "repair", "--remove-dangling-tags": "remove_dangling"}

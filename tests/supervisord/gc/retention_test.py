@@ -10,7 +10,7 @@ import tempfile
 import time
 import unittest
 
-from pretended import DAY, IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, named, revision
+from supervisord.gc.pretended import DAY, IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, named, revision
 import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"

@@ -15,8 +15,8 @@ import tempfile
 import threading
 import unittest
 
-import real
-from pretended import Reghad, data
+from supervisord.gc import real
+from supervisord.gc.pretended import Reghad, data
 import suite
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"

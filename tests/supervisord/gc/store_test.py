@@ -14,9 +14,8 @@ import threading
 import time
 import unittest
 
-import pretended
-import real
 import suite
+from supervisord.gc import pretended, real
 
 DRIVER = pathlib.Path(sys.argv.pop(1)).resolve().parent / "tests/store_driver"
 Result = collections.namedtuple("Result", "error progress_count message")

@@ -11,9 +11,23 @@ import tempfile
 import time
 import unittest
 
-import real
 import suite
-from pretended import DAY, IMAGE, INDEX, LAST_RUN, Bucket, Folder, Reghad, Restore, Rule, data, error, named, revision
+from supervisord.gc import real
+from supervisord.gc.pretended import (
+    DAY,
+    IMAGE,
+    INDEX,
+    LAST_RUN,
+    Bucket,
+    Folder,
+    Reghad,
+    Restore,
+    Rule,
+    data,
+    error,
+    named,
+    revision,
+)
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 PERIOD = 3 * DAY

@@ -11,9 +11,9 @@ import sys
 import tempfile
 import unittest
 
-import real
 import suite
-from pretended import IMAGE, Bucket, Handler, Reghad, data, error, revision
+from supervisord.gc import real
+from supervisord.gc.pretended import IMAGE, Bucket, Handler, Reghad, data, error, revision
 
 BIN = pathlib.Path(sys.argv.pop(1)).resolve()
 BAD_SECTORS = {"LD_PRELOAD": str(BIN.parent / "tests/libbad_sectors.so"), "ASAN_OPTIONS": "verify_asan_link_order=0"}

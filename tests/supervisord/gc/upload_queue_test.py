@@ -16,10 +16,10 @@ import threading
 import unittest
 import urllib.parse
 
-import real
 import suite
 import upstream
 from machine import wait_for
+from supervisord.gc import real
 
 MIB = 1 << 20
 MARGIN_MIB, UPLOAD_MIB = 128, 28

@@ -11,9 +11,9 @@ import time
 import unittest
 import urllib.parse
 
-import real
 import suite
-from pretended import DAY, Bucket, Reghad, data, error
+from supervisord.gc import real
+from supervisord.gc.pretended import DAY, Bucket, Reghad, data, error
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 MIB = 1024 * 1024

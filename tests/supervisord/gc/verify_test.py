@@ -14,9 +14,9 @@ import threading
 import time
 import unittest
 
-import real
+from supervisord.gc import real
 import suite
-from pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
+from supervisord.gc.pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
 
 PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
 ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
