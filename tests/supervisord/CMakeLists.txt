@@ -170,9 +170,6 @@ set_tests_properties(supervisord/backup/copier PROPERTIES TIMEOUT 600 LABELS slo
   ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/gc)
 
 regha_test(supervisord/gc/revival gc)
-add_test(NAME supervisord/gc/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/program_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/gc/program PROPERTIES TIMEOUT 600 LABELS "slow;sanitized" COST 20)
 foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup/kill_after_action setup/keep_groups)
   get_filename_component(name ${path} NAME)
   add_library(${name} MODULE ${path}.c)
@@ -182,60 +179,9 @@ foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup
 endforeach()
 target_link_libraries(intercept PRIVATE ${CMAKE_DL_LIBS})
 target_link_libraries(random_delays PRIVATE ${CMAKE_DL_LIBS})
-foreach(name undelete unreadable uploads verify lock)
-  set(${name}_options --short)
-endforeach()
-foreach(name aborted_rows eviction inventory race reports retention undelete unreadable uploads verify lock replicas)
-  add_test(NAME supervisord/gc/${name} COMMAND Python3::Interpreter
-    ${CMAKE_CURRENT_SOURCE_DIR}/gc/${name}_test.py ${CMAKE_BINARY_DIR}/bin ${${name}_options})
-  set_tests_properties(supervisord/gc/${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
-endforeach()
-add_test(NAME supervisord/gc/upload_queue COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/upload_queue_test.py --short)
-set_tests_properties(supervisord/gc/upload_queue PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
-add_test(NAME supervisord/gc/model COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/model_test.py)
-set_tests_properties(supervisord/gc/model PROPERTIES TIMEOUT 2400 LABELS "slow;plain;computes")
-add_test(NAME supervisord/gc/full COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/full_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/gc/full PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
 add_executable(store_driver gc/store_driver.c)
 target_link_libraries(store_driver PRIVATE store distribution strict)
 set_target_properties(store_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME supervisord/gc/store COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/store_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/gc/store PROPERTIES TIMEOUT 600 LABELS "slow;sanitized")
-add_test(NAME supervisord/gc/container COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/container_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/gc/container PROPERTIES TIMEOUT 300 LABELS "slow;sanitized")
-add_test(NAME supervisord/gc/real COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/real_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/gc/real PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 40)
-add_test(NAME supervisord/gc/s3 COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/s3_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/gc/s3 PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;sanitized")
-add_test(NAME lab/gc_property COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/gc_property PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 20)
-foreach(name lists program)
-  add_test(NAME lab/registry_${name} COMMAND Python3::Interpreter
-    ${CMAKE_CURRENT_SOURCE_DIR}/gc/registry_${name}_test.py --short)
-  set_tests_properties(lab/registry_${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;plain")
-endforeach()
-add_test(NAME lab/gc_hostile COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --hostile --count 2 --version 3)
-add_test(NAME lab/gc_hostile_redis COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --redis --store directory --count 3)
-set_tests_properties(lab/gc_hostile lab/gc_hostile_redis PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
-add_test(NAME lab/cancel COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/cancel_test.py ${CMAKE_BINARY_DIR} --seed 1 --count 150 --overwrites 200)
-add_test(NAME lab/garage_sync COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/gc/garage_sync_test.py --short)
-set_tests_properties(lab/cancel lab/garage_sync PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 20)
-add_test(NAME supervisord/gc/mutants_apply COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_mutants.py ${CMAKE_BINARY_DIR} --check-only)
-set_tests_properties(supervisord/gc/mutants_apply PROPERTIES TIMEOUT 60 LABELS "slow;plain")
-add_test(NAME lab/gc_property_ceph COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/gc/property_test.py ${CMAKE_BINARY_DIR}/bin --store ceph --count 1 --version 3)
-set_tests_properties(lab/gc_property_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;sanitized" COST 10)
 
 # What is promised under random evidence; and that each promise would be missed.
 foreach(path policy/bundle policy/policy)

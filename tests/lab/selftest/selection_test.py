@@ -19,7 +19,6 @@ registry-launcher/handover_test.py LAUNCHER WANT typo
 registry-launcher/programs_test.py LAUNCHER WANT typo
 registry-launcher/start_test.py LAUNCHER WANT typo
 registry-launcher/systemd_test.py BUILD WANT start typo
-supervisord/gc/model_test.py -k typo
 supervisord/setup/cluster_test.py BIN typo
 supervisord/setup/switch_test.py BIN typo
 vrrp/guard_test.py BIN by_hand typo

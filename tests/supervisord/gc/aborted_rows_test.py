@@ -1,20 +1,22 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An upload that is cancelled or abandoned leaves no row in Garage but a tombstone. Usage: BIN [TEST]."""
+"""An upload that is cancelled or abandoned leaves no row in Garage but a tombstone."""
 
 import os
 import pathlib
-import sys
 import tempfile
 import unittest
 import urllib.parse
 
+import pytest
+
 import garage
-import suite
+from paths import PROGRAMS
 from supervisord.gc import garage_rows, real
 from supervisord.gc.pretended import Reghad
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 CONTENT = os.urandom(100_000)
 
 
@@ -24,8 +26,7 @@ class GarageWithLmdb(real.Garage):
 
 class AbortedRows(unittest.TestCase):
     def setUp(self):
-        if not real.is_installed("garage") or not all(map(real.find_registry, (2, 3))):
-            self.skipTest("needs Garage, and Distribution 2 and 3")
+        real.require("garage", versions=(2, 3))
         self.server = self.enterContext(GarageWithLmdb(garage.find()))
         self.store = self.server.bucket(root="root")
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -72,6 +73,3 @@ class AbortedRows(unittest.TestCase):
         self.collect(grace=1)
         self.assertEqual(self.find_rows(), [])
         self.assertEqual(self.registry.missing("app", "kept"), [])
-
-
-suite.main()

@@ -1,17 +1,19 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-gc with podman as the registry's command, starting from etc/regha-container.conf. Usage: BIN [TEST]"""
+"""regha-gc with podman as the registry's command, starting from etc/regha-container.conf."""
 import pathlib
 import re
-import sys
 import tempfile
 import unittest
 
-from supervisord.gc.pretended import Bucket, Folder, Reghad, data
-import suite
+import pytest
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
-EXAMPLE = (pathlib.Path(__file__).resolve().parents[3] / "etc/regha-container.conf").read_text()
+from paths import PROGRAMS, ROOT
+from supervisord.gc.pretended import Bucket, Folder, Reghad, data
+
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
+EXAMPLE = (ROOT / "etc/regha-container.conf").read_text()
 PODMAN, *ARGUMENTS = re.findall(r'"([^"]*)"', re.search(r"command = \((.*?)\);", EXAMPLE, re.DOTALL)[1])
 ROOT_VARIABLE = "REGISTRY_STORAGE_FILESYSTEM_ROOTDIRECTORY"
 
@@ -82,8 +84,8 @@ class Container(unittest.TestCase):
                 ([*self.mount, "--env-file", "/x"], "effect of --env-file"),
                 ([*self.mount, "--unsetenv-all=false"], "effect of --unsetenv-all"),
                 ([*self.mount, "--network", "bridge"], "--network must be host")):
-            with self.subTest(options):
-                self.assertIn(cause, self.collect(options))
+            print(options)
+            self.assertIn(cause, self.collect(options))
 
     def test_cache_that_regha_cannot_turn_off(self):
         (self.bundle / "registry.yml").write_text(self.store.yaml + "  cache:\n    blobdescriptor: inmemory\n")
@@ -92,8 +94,8 @@ class Container(unittest.TestCase):
 
     def test_missing_options(self):
         for option in ("--network host", "--unsetenv-all", "--image-volume ignore", "--env=REGISTRY_STORAGE_MAINTENANCE_READONLY"):
-            with self.subTest(option):
-                self.assertIn(f"{option.replace('=', ' ')} is missing", self.collect(self.mount, (option, "")))
+            print(option)
+            self.assertIn(f"{option.replace('=', ' ')} is missing", self.collect(self.mount, (option, "")))
         self.assertIn("no --volume mounts", self.collect(self.mount, ("--volume {bundle}:{bundle}:ro", "")))
 
     def test_other_commands(self):
@@ -106,7 +108,3 @@ class Container(unittest.TestCase):
         link = self.directory / "link"
         link.symlink_to(self.root)
         self.assertIn("symbolic link", self.collect(["-v", f"{self.directory}:{self.directory}", "-e", f"{ROOT_VARIABLE}={link}"]))
-
-
-if __name__ == "__main__":
-    suite.main()

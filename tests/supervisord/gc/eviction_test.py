@@ -1,27 +1,29 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What a client can pull from a real cache after regha-gc has removed images. Usage: BIN [TEST]."""
+"""What a client can pull from a real cache after regha-gc has removed images."""
 
 import os
 import pathlib
 import socket
-import sys
 import tempfile
 import unittest
 
+import pytest
+
 import garage
-import suite
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import Reghad
 from upstream import Upstream
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 LAYER_BYTES, LIMIT_BYTES = 100_000, 1_000_000
 
 
-@unittest.skipUnless(real.find_registry(3), "needs Distribution 3")
 class Case(unittest.TestCase):
     def setUp(self):
+        real.require(versions=[3])
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
         self.root, port = directory / "regha-cache-hub", garage.reserve_port()
         self.upstream = self.enterContext(Upstream(socket.create_server, ("127.0.0.1", port), LAYER_BYTES).start())
@@ -74,7 +76,3 @@ class Case(unittest.TestCase):
         self.assertEqual(self.run_job(delete="*"), "")
         self.assertEqual([path for path in self.root.rglob("*") if path.name in ("data", "link")], [])
         self.assertEqual(self.pull("a", "b"), ["a", "b"])
-
-
-if __name__ == "__main__":
-    suite.main()

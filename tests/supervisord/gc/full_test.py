@@ -1,19 +1,23 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""gc on real stores that refuse its writes, because of a quota or a full disk. Usage: BIN [TEST]. Needs root."""
+"""gc on real stores that refuse its writes, because of a quota or a full disk."""
 import contextlib
 import errno
 import json
-import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import Reghad, Rule, data
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated(), pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 
 
 class WithImages(unittest.TestCase):
@@ -65,6 +69,7 @@ class WithImages(unittest.TestCase):
 class OnGarage(WithImages):
     @classmethod
     def setUpClass(cls):
+        real.require("garage")
         cls.server = cls.enterClassContext(real.Garage(real.garage.find()))
 
     def setUp(self):
@@ -76,6 +81,7 @@ class OnGarage(WithImages):
         identity = next(bucket["id"] for bucket in json.loads(listing) if f'"{self.store.name}"' in json.dumps(bucket))
         self.server.run("bucket", "set-quotas", identity, option, str(value)).check_returncode()
 
+    @pytest.mark.long
     def test_frees_space_under_a_size_quota(self):
         self.set_quota("--max-size", 1)
         self.assertEqual(self.put_status(b"x"), 403)
@@ -86,6 +92,7 @@ class OnGarage(WithImages):
         self.assertEqual(self.put_status(b""), 403)
         self.frees_space()
 
+    @pytest.mark.long
     def test_frees_space_with_room_for_only_some_of_its_objects(self):
         for room in range(5):
             if room > 0:
@@ -111,22 +118,25 @@ class OnGarage(WithImages):
         self.assertIn("--keep-deleted 0", self.collect(keep_deleted=3600).reason)
         self.assertEqual(self.store.keys(), before)
 
+    @pytest.mark.long
     def test_the_claim_of_another_collector_counts_under_an_object_quota(self):
         self.store.put("regha/gc-locks/a.46.0123456789abcdef", "")
         self.set_quota("--max-objects", 1)
         self.assertIn("of a has the lock", self.collect().reason)
 
 
+@pytest.mark.long
 class OnCeph(WithImages):
     @classmethod
     def setUpClass(cls):
+        real.require("ceph")
         cls.server = cls.enterClassContext(real.Ceph(real.ceph.find()))
 
     def frees_space_under(self, limit):
         self.prepare(self.server.bucket())
         for words in (("set", limit), ("enable",)):
             self.server.run("radosgw-admin", "quota", *words, "--quota-scope=bucket", "--bucket", self.store.name)
-        real.wait_for("the quota", lambda: self.put_status(b"") == 403, 60, every=0.2)
+        wait_for("the quota", lambda: self.put_status(b"") == 403, 60, every=0.2)
         self.frees_space()
 
     def test_frees_space_under_a_size_quota(self):
@@ -152,6 +162,7 @@ class OnSmallDisk(WithImages):
 
 
 class InDirectory(OnSmallDisk):
+    @pytest.mark.long
     def test_frees_space_without_a_free_block(self):
         self.mount("size=2m")
         self.prepare(real.Directory(self.disk))
@@ -163,15 +174,17 @@ class InDirectory(OnSmallDisk):
         self.frees_space(lambda: self.fill(0))
 
 
+@pytest.mark.long
 class OnMinio(OnSmallDisk):
     def setUp(self):
+        real.require("minio")
         self.mount("size=32m")
         self.server = self.enterContext(real.Minio(self.disk.parent, MINIO_SCANNER_SPEED="fastest"))
         self.prepare(self.server.bucket())
 
     def refill(self):
         self.fill(1 << 20)
-        real.wait_for("MinIO to notice the full disk", lambda: self.put_status(b"") == 507, 60, every=0.2)
+        wait_for("MinIO to notice the full disk", lambda: self.put_status(b"") == 507, 60, every=0.2)
 
     def test_frees_space_on_a_full_disk(self):
         self.frees_space(self.refill)
@@ -185,24 +198,5 @@ class OnMinio(OnSmallDisk):
         quota = json.dumps({"quota": 100, "size": 100, "quotatype": "hard"}).encode()
         response = self.server.request("PUT", "/minio/admin/v3/set-bucket-quota", {"bucket": self.store.name}, quota)
         self.assertEqual(response.status, 200, response.body)
-        real.wait_for("MinIO to measure the bucket", lambda: self.put_status(b"") == 400, 300, every=0.5)
+        wait_for("MinIO to measure the bucket", lambda: self.put_status(b"") == 400, 300, every=0.5)
         self.frees_space()
-
-
-LONG = [
-    "OnCeph",
-    "OnMinio",
-    "OnGarage.*_a_size_quota",
-    "OnGarage.*_some_of_its_objects",
-    "OnGarage.test_the_claim_*",
-    "InDirectory.*_a_free_block",
-]
-
-if __name__ == "__main__":
-    if os.geteuid() != 0 or not all(map(real.is_installed, real.STORES)):
-        print("skipped: needs root, Garage, Ceph and MinIO")
-        sys.exit(77)
-    if "REGHA_OWN_MOUNTS" not in os.environ:
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], {**os.environ, "REGHA_OWN_MOUNTS": ""})
-    PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
-    suite.main(long=LONG)

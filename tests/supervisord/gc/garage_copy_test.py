@@ -4,19 +4,21 @@
 Garage deletes a block ten minutes after its last reference, so the servers restart with a later clock.
 """
 
-import argparse
 import base64
 import concurrent.futures
 import hashlib
 import itertools
 import os
-import pathlib
 import re
 
+import pytest
+
 import garage
-from machine import wait_for
 from supervisord.gc.garage_trio import GarageTrio, Upload
 from supervisord.gc.real import Registry, S3Bucket, send
+from waiting import wait_for
+
+pytestmark = [pytest.mark.long, pytest.mark.root]
 
 BLOCK_BYTES = 4096
 SOURCE_BYTES = 1100 * BLOCK_BYTES + 7  # The references take three RPCs.
@@ -141,13 +143,10 @@ def free_unused_blocks(trio):
     assert not any(file.exists() for file in files)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=pathlib.Path, help="regha's build directory")
-    parser.add_argument("--reference", choices=("plain-crate", "prebuilt", "former"), default="plain-crate")
-    options = parser.parse_args()
-    other, patched, copies = garage.require(options.reference), garage.require("crate"), {}
-    preloaded = (options.build / "lib/garage-nodelay.so").resolve(strict=True)
+@pytest.mark.parametrize("reference", ["plain-crate", "prebuilt"])
+def test_copies_outlive_their_sources(build, reference):
+    other, patched, copies = garage.require(reference), garage.require("crate"), {}
+    preloaded = (build / "lib/garage-nodelay.so").resolve(strict=True)
     with GarageTrio() as trio:
         trio.create(other, {"RUST_LOG": "garage=warn", "LD_PRELOAD": preloaded})
         trio.edit_settings('"10MiB"', str(BLOCK_BYTES))
@@ -165,8 +164,3 @@ def main():
             assert node.try_request("GET", key).body == data, key
             name = hashlib.blake2b(data[:BLOCK_BYTES]).hexdigest()[:64]
             assert any(node.config.parent.glob(f"data/{name[:2]}/{name[2:4]}/{name}*")), "a server lacks its copy"
-    print(f"{len(copies)} copies have outlived their sources")
-
-
-if __name__ == "__main__":
-    main()

@@ -5,18 +5,20 @@ gc deletes what no listed link refers to, so one missing key can cost an image. 
 data while their programs change, so that even upload IDs and times must be equal.
 """
 
-import argparse
 import collections
 import itertools
 import os
-import pathlib
 import random
 import re
 import xml.etree.ElementTree
 
+import pytest
+
 import garage
-from machine import wait_for
 from supervisord.gc.garage_trio import GarageTrio
+from waiting import wait_for
+
+pytestmark = [pytest.mark.long, pytest.mark.root]
 
 # "." and "0" are the neighbours of "/". The successors of the last three characters are special cases of UTF-8.
 ALPHABET = "aaabb///.0é\x7f\ud7ff\U0010fffe\U0010ffff"
@@ -25,6 +27,7 @@ DELIMITERS = (None, "/", "/", "/", "a", "b/", "\U0010ffff")
 PAGE_SIZES = (1, 2, 3, 7, 30, 31, 32, 33, 100, 999, 1000)
 DIRECTORY_SIZES = (1, 31, 32, 33, 64, 65, 1100)
 PAGE_COUNT_MAX = 25
+LISTING_COUNT = 300
 
 Kind = collections.namedtuple("Kind", "query size start next_page")
 V1 = Kind({}, "max-keys", "marker", {"NextMarker": "marker"})
@@ -183,26 +186,18 @@ def check_server_that_missed_writes(cluster, mixtures, generator):
         print(f"{name}: complete after a server has missed writes", flush=True)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", type=pathlib.Path, help="regha's build directory")
-    parser.add_argument("--reference", choices=("plain-crate", "prebuilt", "former"), default="plain-crate")
-    parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(2)))
-    parser.add_argument("--count", type=int, default=300, help="of random listings")
-    options = parser.parse_args()
-    print(f"seed {options.seed}", flush=True)
-    generator = random.Random(options.seed)
-    plain, patched = garage.require(options.reference), garage.require("crate")
+@pytest.mark.parametrize("reference", ["plain-crate", "prebuilt"])
+def test_listings_equal_those_of_the_reference(build, reference):
+    seed = int(os.environ.get("REGHA_SEED") or random.randrange(1 << 16))
+    print(f"repeat with REGHA_SEED={seed}")
+    generator = random.Random(seed)
+    plain, patched = garage.require(reference), garage.require("crate")
     mixtures = {f"{count} of 3 patched": [patched] * count + [plain] * (3 - count) for count in (1, 2, 3)}
-    preloaded = (options.build / "lib/garage-nodelay.so").resolve(strict=True)
+    preloaded = (build / "lib/garage-nodelay.so").resolve(strict=True)
     with Cluster() as cluster:
         cluster.create(plain, {"RUST_LOG": "garage=warn", "LD_PRELOAD": preloaded})
         fill(cluster, generator)
         keys = sorted({key for key, _ in cluster.uploads} | {key for key in cluster.keys if "/1100/" not in key})
-        compare_listings(cluster, mixtures, [make_listing(generator, keys) for _ in range(options.count)])
+        compare_listings(cluster, mixtures, [make_listing(generator, keys) for _ in range(LISTING_COUNT)])
         check_scan_is_bounded(cluster)
         check_server_that_missed_writes(cluster, mixtures, generator)
-
-
-if __name__ == "__main__":
-    main()

@@ -6,13 +6,16 @@ import os
 import subprocess
 import unittest
 
+import pytest
+
 import garage
-import suite
 from garage_damage import damage_objects
-from machine import wait_for
 from supervisord.gc import garage_rows
 from supervisord.gc.garage_trio import GarageTrio, Upload
-from supervisord.gc.real import IMAGE, Registry, S3Bucket, find_registry
+from supervisord.gc.real import IMAGE, Registry, S3Bucket, require
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.plain]
 
 TAG = "t" * 128
 STORABLE_LENGTH, LONGEST_LENGTH = 347, 255 + len(TAG)  # of a repository's name and a tag together
@@ -30,9 +33,10 @@ def find_worker(node, name):
 
 class SyncTest(unittest.TestCase):
     def setUp(self):
+        require("garage", versions=[3])
         self.program = garage.find()
-        if not self.program or not find_registry(3) or b"+regha" not in subprocess.check_output([self.program, "-V"]):
-            self.skipTest("needs Distribution 3 and the patched Garage; set REGHA_GARAGE=crate")
+        if b"+regha" not in subprocess.check_output([self.program, "-V"]):
+            self.skipTest("needs the patched Garage; set REGHA_GARAGE=crate")
 
     def create(self, program=None):
         self.trio = self.enterContext(GarageTrio())
@@ -100,6 +104,7 @@ class SyncTest(unittest.TestCase):
         self.miss_rows_on_each_server()
         self.assert_sync_makes_rows_equal()
 
+    @pytest.mark.long
     def test_upgrade_heals_a_stuck_server(self):
         self.create(garage.require("former"))
         self.push_and_delete_tag(self.start_registry(), STORABLE_LENGTH)
@@ -125,6 +130,7 @@ class SyncTest(unittest.TestCase):
         missing = garage_rows.decode("object", read_rows(self.first) - read_rows(self.last))
         self.assertCountEqual([row["key"] for row in missing], bad_names)
 
+    @pytest.mark.long
     def test_outdated_server_aborts_no_finished_upload(self):
         self.create()
         finished, abandoned, data = Upload(self.first), Upload(self.first), os.urandom(10_000)
@@ -136,7 +142,3 @@ class SyncTest(unittest.TestCase):
         self.last.run("bucket", "cleanup-incomplete-uploads", "--older-than", "0s", garage.BUCKET).check_returncode()
         self.assertEqual(self.first.try_request("GET", finished.key).body, data)
         self.assertNotIn(abandoned.key, self.first.request("GET", query={"uploads": ""}))
-
-
-if __name__ == "__main__":
-    suite.main(long=["SyncTest.test_upgrade_*", "SyncTest.test_outdated_*"])

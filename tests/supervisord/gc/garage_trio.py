@@ -15,8 +15,8 @@ import tempfile
 
 import engines
 import garage
-from machine import wait_for
 from supervisord.gc.real import Minio, S3Bucket, Server, send
+from waiting import wait_for
 
 
 class Node(Server):

@@ -15,6 +15,7 @@ import time
 import typing
 
 from supervisord.gc.intercept import Proxy
+from waiting import wait_for
 
 TIMEOUT_S = 120
 REQUEST_LINE = re.compile(rb"[A-Z]+ /\S*(?= HTTP/1\.1\r\n)")
@@ -118,9 +119,9 @@ class Canceller(contextlib.ExitStack):
         if len(body) > 1 << 15:
             trace.release.set()
         with pending(self.registry.port, request.method, request.target, body, headers) as connection:
-            deadline = time.monotonic() + TIMEOUT_S
-            while index is not None and not trace.is_holding.wait(0.02) and not is_answered(connection):
-                assert time.monotonic() < deadline, f"the registry hangs in the step '{step}'"
+            if index is not None:
+                what = f"the registry's progress in the step '{step}'"
+                wait_for(what, lambda: trace.is_holding.wait(0.02) or is_answered(connection), TIMEOUT_S, every=0)
             if order == "overtakes":
                 second_client()
             trace.release.set()

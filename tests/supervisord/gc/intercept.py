@@ -15,6 +15,7 @@ import urllib.parse
 
 from supervisord.gc import real
 from supervisord.gc.pretended import Reghad
+from waiting import wait_for
 
 DROP = "drop"
 
@@ -116,7 +117,7 @@ def intercepted(programs, store, hook, more_yaml="", with_listings=True):
         stack.callback(server.shutdown)
 
         def start():
-            real.wait_for("the last collector's requests to end", lambda: not server.connections, 120, every=0.02)
+            wait_for("the last collector's requests to end", lambda: not server.connections, 120, every=0.02)
             reghad = Reghad([programs / "regha-gc", "serve", config], environment)
             stack.callback(reghad.process.wait)
             stack.callback(reghad.process.kill)

@@ -1,19 +1,21 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The shortcuts of `usage` and `images` save requests, and change no result. Usage: BIN [TEST]."""
+"""The shortcuts of `usage` and `images` save requests, and change no result."""
 
 import fnmatch
 import hashlib
 import pathlib
 import re
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc.pretended import Bucket, Folder, Reghad, data, error, named, revision
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 CACHE = "regha/gc-manifests"
 PATTERNS = ("a/b", "a", "a/*", "a/b*", "*/c", "a/[b]", "a/\\b", "*", "none/x", "../..", "/a", "a/", "a/b/_layers", "A")
 PATTERNS += ("z*", "a*", "a/bc*", "a/b?", "a/b/c*", "a/_*", "a//*", "../*", "none*", "A/b*")
@@ -137,6 +139,3 @@ class WithCache(Case):
         self.assertEqual(self.run_job("usage").report.garbage, 1)
         self.store.fault = lambda *request: request == ("PUT", CACHE) and error(403, "AccessDenied")
         self.assertEqual((self.run_job("gc").report.deleted, self.read_keys(CACHE)), (0, []))
-
-
-suite.main()

@@ -1,24 +1,24 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""gc's lock on a real Garage, which ignores conditional writes, and on a real Ceph. Usage: BIN [--rounds N] [TEST]. Exit status 77: skipped."""
-import collections
+"""gc's lock on a real Garage, which ignores conditional writes, and on a real Ceph."""
 import concurrent.futures
 import contextlib
 import pathlib
 import re
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
-import suite
 from supervisord.gc.pretended import DAY, Bucket, Reghad, Rule, data, error
 
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
 OLDEST_TAG = "repositories/ci/_manifests/tags/b0/current/link"
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
-ROUNDS = int([sys.argv.pop(1), sys.argv.pop(1)][1]) if sys.argv[1:2] == ["--rounds"] else 5
+PROGRAM = PROGRAMS / "regha-gc"
 LOCKS, INTENT = "regha/gc-locks/", "regha/gc-intent"
 
 
@@ -46,6 +46,7 @@ class WithGarbage(unittest.TestCase):
 class OnGarage(WithGarbage):
     @classmethod
     def setUpClass(cls):
+        real.require("garage")
         cls.make_store = staticmethod(cls.enterClassContext(real.stores_of("garage")))
 
     def setUp(self):
@@ -69,10 +70,9 @@ class OnGarage(WithGarbage):
         self.assertEqual(self.collect(consistent=False, dry_run=True).garbage, 1)
         self.assertEqual((self.collect().deleted, self.claims()), (1, []))
 
-    def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
+    def run_two_collectors(self, rounds):
         """A collector removes only while it holds the lock, so exactly one may find the garbage."""
-        outcomes = collections.Counter()
-        for number in range(ROUNDS):
+        for number in range(rounds):
             holders, overlaps, barrier = set(), [], threading.Barrier(2)
 
             def contend(cluster):
@@ -90,8 +90,13 @@ class OnGarage(WithGarbage):
             reasons = sorted(report.reason for report in reports)
             self.assertEqual((overlaps, reasons[0], self.claims()), ([False], "", []), reasons)
             self.assertRegex(reasons[1], "^$|has (taken )?the lock")
-            outcomes["the other ran afterwards" if reasons[1] == "" else "the other was refused"] += 1
-        print(f"\nok gc/lock: in each of {ROUNDS} rounds one collector held the lock and finished: {dict(outcomes)}")
+
+    def test_of_two_collectors_one_holds_the_lock_at_a_time(self):
+        self.run_two_collectors(5)
+
+    @pytest.mark.long
+    def test_two_collectors_in_many_rounds(self):
+        self.run_two_collectors(200)
 
     def test_only_its_own_node_takes_over_from_a_dead_collector(self):
         dead = self.start()
@@ -105,15 +110,14 @@ class OnGarage(WithGarbage):
         self.refuses("has taken the lock", on={"begin": lambda: [self.store.remove(key) for key in self.claims()] and None})
 
 
-@unittest.skipUnless(real.is_installed("ceph"), "Ceph is not available")
-class OnCeph(WithGarbage):
+class AnyCeph:
     """Ceph accepts only an unquoted ETag in If-Match."""
-    versioning = None
-    claims = OnGarage.claims
-    test_of_two_collectors_one_holds_the_lock_at_a_time = OnGarage.test_of_two_collectors_one_holds_the_lock_at_a_time
+    claims, run_two_collectors = OnGarage.claims, OnGarage.run_two_collectors
+    test_two_collectors_in_many_rounds = OnGarage.test_two_collectors_in_many_rounds
 
     @classmethod
     def setUpClass(cls):
+        real.require("ceph")
         cls.server = cls.enterClassContext(real.Ceph(real.ceph.find()))
 
     def setUp(self):
@@ -126,7 +130,12 @@ class OnCeph(WithGarbage):
         self.assertLessEqual(len({key.removesuffix(".renewed") for key, _ in self.store.versions(LOCKS)}), 1)
 
 
-class OnVersionedCeph(OnCeph):
+@pytest.mark.long
+class OnCeph(AnyCeph, WithGarbage):
+    versioning = None
+
+
+class OnVersionedCeph(AnyCeph, WithGarbage):
     """With versioning, Ceph ignores If-None-Match and rejects every If-Match."""
     versioning = "Enabled"
 
@@ -321,9 +330,3 @@ class Recovery(WithGarbage):
         self.assertIn("is damaged", self.recover(pause_id))
         self.store.put(INTENT, record)
         self.assertEqual((self.recover(pause_id ^ 2), self.store.keys()), ("", before))
-
-
-if not real.is_installed("garage"):
-    print("skipped: Garage is not installed")
-    sys.exit(77)
-suite.main(long=["OnCeph", "OnVersionedCeph.test_of_two_collectors_*"])

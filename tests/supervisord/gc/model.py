@@ -1,8 +1,7 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """An exhaustive model of regha-gc's deletion protocol beside running registries.
 
-    model.py [--without SAFEGUARD] [WORD...]     explores the scenarios whose titles contain every WORD
+    tests/python model.py [--without SAFEGUARD] [WORD...]     explores the scenarios whose titles contain every WORD
 
 Each transition is one operation on the store or the cache, by a client's request or by the collector. The model
 explores every interleaving, and checks at the end that every acknowledged push can be pulled.
@@ -658,11 +657,11 @@ def scenarios():
         yield Scenario("image", (name, "pull"), cache=cache)
 
 
-def main():
+def main(argv=None):
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--without", choices=SAFEGUARDS)
     parser.add_argument("words", nargs="*")
-    arguments = parser.parse_args()
+    arguments = parser.parse_args(argv)
     total = failures = 0
     for scenario in scenarios():
         if all(word in f"{scenario} " for word in arguments.words):

@@ -1,11 +1,11 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The part of model.py that takes seconds: the protocol loses nothing, and it needs each of its safeguards."""
+"""In model.py, no interleaving with pushes, crashes and a cache loses an image, and each safeguard is needed."""
 
-import unittest
+import pytest
 
-import suite
-from supervisord.gc.model import PUSHES, SAFEGUARDS, Scenario, explore
+from supervisord.gc.model import PUSHES, SAFEGUARDS, Scenario, explore, main
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.computes]
 
 # For each safeguard, a scenario that loses something without it.
 NEEDED_IN = {
@@ -24,22 +24,23 @@ NEEDED_IN = {
     "late-rewriting": Scenario("image", ("upload",), crashes=1),
     "shared-data": Scenario("undo-shared", ("purge",)),
 }
+SMALL_SCENARIOS = {*NEEDED_IN.values(), *(Scenario("image", (push,), stops=1) for push in PUSHES)}
 
 
-class Model(unittest.TestCase):
-    def test_garbage_is_deleted_in_spite_of_a_crash(self):
-        self.assertIsNone(explore(Scenario("index", (), crashes=1))[1])
-
-    def test_no_push_is_lost(self):
-        for scenario in {*NEEDED_IN.values(), *(Scenario("image", (push,), stops=1) for push in PUSHES)}:
-            with self.subTest(str(scenario)):
-                self.assertIsNone(explore(scenario)[1])
-
-    def test_each_safeguard_is_needed(self):
-        for safeguard, description in SAFEGUARDS.items():
-            with self.subTest(description):
-                self.assertIsNotNone(explore(NEEDED_IN[safeguard], without=safeguard)[1])
+def test_garbage_is_deleted_in_spite_of_a_crash():
+    assert explore(Scenario("index", (), crashes=1))[1] is None
 
 
-if __name__ == "__main__":
-    suite.main()
+@pytest.mark.parametrize("scenario", sorted(SMALL_SCENARIOS, key=str), ids=str)
+def test_no_push_is_lost(scenario):
+    assert explore(scenario)[1] is None
+
+
+@pytest.mark.parametrize("safeguard", SAFEGUARDS)
+def test_safeguard_is_needed(safeguard):
+    assert explore(NEEDED_IN[safeguard], without=safeguard)[1] is not None, SAFEGUARDS[safeguard]
+
+
+@pytest.mark.long
+def test_no_scenario_has_a_loss():
+    assert main([]) == 0

@@ -16,6 +16,8 @@ import threading
 import time
 import urllib.parse
 
+from waiting import wait_for
+
 TREE = "docker/registry/v2/"
 IMAGE, INDEX = "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.image.index.v1+json"
 SECRET = "very-secret"
@@ -199,10 +201,7 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
 
     def finish_abandoned_requests(self):
         """Keeps a request of an exited collector from taking effect during the test's next step."""
-        deadline = time.monotonic() + 60
-        while self.may_have_abandoned_request():
-            assert time.monotonic() < deadline, "the bucket still handles a request of an exited collector"
-            time.sleep(0.005)
+        wait_for("the requests of an exited collector to end", lambda: not self.may_have_abandoned_request(), 60, every=0.005)
 
     def put(self, key, content):
         self.objects[key] = content, time.time() - self.age

@@ -1,6 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-gc alone: it deletes exactly the garbage, and nothing when a condition of its safety is broken. Usage: BIN [TEST]"""
+"""regha-gc alone: it deletes exactly the garbage, and nothing when a condition of its safety is broken."""
 import fcntl
 import hashlib
 import json
@@ -9,16 +8,20 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-from supervisord.gc import real
-import suite
-from supervisord.gc.pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
+import pytest
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+from paths import PROGRAMS
+from supervisord.gc import real
+from supervisord.gc.pretended import DAY, IMAGE, SECRET, Bucket, Folder, Reghad, data, error, named, revision
+from waiting import wait_for
+
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 LOCK = "regha/gc-lock"
 
 
@@ -68,8 +71,7 @@ class Either:
     def see_untagged(self):
         """A collection notes them, and the store's clock goes on."""
         report, then = self.deletes(self.garbage, untagged=1e-9), time.time()
-        while int(time.time() - 0.02) <= int(then):
-            time.sleep(0.02)
+        wait_for("the next second", lambda: int(time.time() - 0.02) > int(then))
         return report
 
     def test_garbage_goes_only_between_begin_and_end(self):
@@ -344,7 +346,7 @@ class InFolder(Either, unittest.TestCase):
             self.refuses("has the lock")
         self.refuses("cannot renew", on=self.at_begin(lambda: self.store.remove(LOCK)))
 
-    @unittest.skipUnless(shutil.which("redis-server"), "needs redis-server")
+    @pytest.mark.needs("redis-server")
     def test_redis(self):
         port = str(real.garage.reserve_port())
         server = subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", port, "--requirepass", SECRET, "--save", ""],
@@ -564,6 +566,3 @@ class InBucket(Either, unittest.TestCase):
         self.store.fault = lambda verb, key: self.reghad.process.send_signal(signal.SIGSTOP) if verb == "DELETE" and "link" in key else None
         self.collect(status=-signal.SIGKILL)
         self.assertIn(data(self.garbage), self.store.keys())
-
-
-suite.main()

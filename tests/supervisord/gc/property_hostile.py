@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The hostile load of property_test.py: each condemned image is pushed again just as gc deletes one of its keys.
+"""The hostile load of property_run.py: each condemned image is pushed again just as gc deletes one of its keys.
 
 The DELETE waits for the push, races with it, or precedes it. In half of the cases the collector is also killed and
 resumed. Every acknowledged push must be pullable in the end, and the images that nobody pushed must be gone.

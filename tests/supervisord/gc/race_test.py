@@ -1,17 +1,19 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-gc on a bucket in which a push, a crash or a stop happens at each of its deletions. Usage: BIN [TEST]"""
+"""regha-gc on a bucket in which a push, a crash or a stop happens at each of its deletions."""
 
 import contextlib
 import pathlib
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc.pretended import DAY, Bucket, Reghad, Rule, data, error, named, revision
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 OWN_FILES = ("regha/gc-journal/", "regha/gc-trash/", "regha/gc-deleted/")
 
 
@@ -97,20 +99,20 @@ class Races(unittest.TestCase):
     def test_a_push_just_before_each_deletion(self):
         for key in self.image_keys:
             for tag, repository in (("old", "a/b"), (None, "a/b"), ("new", "other")):
-                with self.subTest(key=key, tag=tag):
-                    self.reset()
-                    pending = self.before_deletion_of(key, lambda t=tag, r=repository: self.push(t, r))
-                    self.assertEqual((self.expire().reason, pending, self.own_files()), ("", [], []))
-                    self.assert_whole(tag, repository)
+                print(f"{key=} {tag=}")
+                self.reset()
+                pending = self.before_deletion_of(key, lambda t=tag, r=repository: self.push(t, r))
+                self.assertEqual((self.expire().reason, pending, self.own_files()), ("", [], []))
+                self.assert_whole(tag, repository)
 
     def test_a_push_just_before_each_deletion_of_a_leftover_tag(self):
         for key in (key for key in self.image_keys if "/tags/" in key):
-            with self.subTest(key=key):
-                self.reset()
-                self.store.remove(revision(self.image))
-                pending = self.before_deletion_of(key, lambda: self.push("old"))
-                self.assertEqual((self.collect().reason, pending), ("", []))
-                self.assert_whole("old")
+            print(f"{key=}")
+            self.reset()
+            self.store.remove(revision(self.image))
+            pending = self.before_deletion_of(key, lambda: self.push("old"))
+            self.assertEqual((self.collect().reason, pending), ("", []))
+            self.assert_whole("old")
 
     def test_a_tag_that_is_moved_just_before_its_deletion_keeps_the_new_image(self):
         self.before_deletion_of(tag_key("old"), lambda: self.store.tag(self.kept, "old"))
@@ -120,11 +122,11 @@ class Races(unittest.TestCase):
 
     def test_a_tag_that_is_pushed_during_its_removal_stays_in_the_next_run(self):
         for key in (key for key in self.image_keys if "/tags/" in key):
-            with self.subTest(key=key):
-                self.reset()
-                self.before_deletion_of(key, lambda: self.push("old"))
-                self.assertEqual((self.expire().reason, self.expire().reason), ("", ""))
-                self.assert_whole("old")
+            print(f"{key=}")
+            self.reset()
+            self.before_deletion_of(key, lambda: self.push("old"))
+            self.assertEqual((self.expire().reason, self.expire().reason), ("", ""))
+            self.assert_whole("old")
 
     def test_a_push_that_the_repair_of_a_tag_overwrites(self):
         def fault(verb, key):
@@ -150,15 +152,15 @@ class Races(unittest.TestCase):
 
     def test_a_crash_at_each_deletion_is_finished_by_the_next_collector(self):
         for key in self.image_keys:
-            with self.subTest(key=key):
-                self.reset()
-                self.before_deletion_of(key, self.kill)
-                self.expire()
-                self.assertEqual((self.reghad.process.returncode, "end" in self.reghad.orders), (-9, False))
-                self.assertEqual((self.collect(task="verify").reason, self.reghad.offenders), ("", []))
-                self.assertEqual(self.collect(dry_run=True).reason, "")
-                self.assertEqual((self.collect(task="resume").reason, self.reghad.orders[-1]), ("", "end"))
-                self.assertEqual((self.store.keys(), self.own_files()), (self.kept_keys, []))
+            print(f"{key=}")
+            self.reset()
+            self.before_deletion_of(key, self.kill)
+            self.expire()
+            self.assertEqual((self.reghad.process.returncode, "end" in self.reghad.orders), (-9, False))
+            self.assertEqual((self.collect(task="verify").reason, self.reghad.offenders), ("", []))
+            self.assertEqual(self.collect(dry_run=True).reason, "")
+            self.assertEqual((self.collect(task="resume").reason, self.reghad.orders[-1]), ("", "end"))
+            self.assertEqual((self.store.keys(), self.own_files()), (self.kept_keys, []))
 
     def test_a_removal_that_begins_during_a_verification_is_no_damage(self):
         self.before_deletion_of(revision(self.image), self.kill)
@@ -173,23 +175,23 @@ class Races(unittest.TestCase):
 
     def test_a_push_and_a_crash_at_each_deletion(self):
         for key in self.image_keys:
-            with self.subTest(key=key):
-                self.reset()
-                self.before_deletion_of(key, lambda: self.push("old") or self.kill())
-                self.expire()
-                self.assertEqual(self.collect(task="resume").reason, "")
-                self.assert_whole("old")
+            print(f"{key=}")
+            self.reset()
+            self.before_deletion_of(key, lambda: self.push("old") or self.kill())
+            self.expire()
+            self.assertEqual(self.collect(task="resume").reason, "")
+            self.assert_whole("old")
 
     def test_a_key_whose_deletion_was_not_answered_is_written_although_it_is_listed(self):
         for key in (data(self.image), layer_key(self.layer), data(self.layer)):
-            with self.subTest(key=key):
-                self.reset()
-                self.before_deletion_of(key, lambda: self.push("new") or (504, "of a gateway"))
-                self.assertIn("cannot be deleted", self.expire().reason)
-                self.store.asked.clear()
-                self.assertEqual(self.collect(task="resume").reason, "")
-                self.assertTrue({("PUT", key), ("COPY", key)} & set(self.store.asked))
-                self.assert_whole("new")
+            print(f"{key=}")
+            self.reset()
+            self.before_deletion_of(key, lambda: self.push("new") or (504, "of a gateway"))
+            self.assertIn("cannot be deleted", self.expire().reason)
+            self.store.asked.clear()
+            self.assertEqual(self.collect(task="resume").reason, "")
+            self.assertTrue({("PUT", key), ("COPY", key)} & set(self.store.asked))
+            self.assert_whole("new")
 
     def test_a_stop_rolls_the_removal_of_links_back(self):
         stop = {
@@ -266,7 +268,3 @@ class Races(unittest.TestCase):
         self.assertIn(f"{record} is damaged", self.collect(keep_deleted=DAY).reason)
         self.assertEqual(self.collect(task="verify", keep_deleted=DAY).reason, "")
         self.assertEqual((self.collect().reason, self.store.keys(), self.own_files()), ("", self.kept_keys, []))
-
-
-if __name__ == "__main__":
-    suite.main()

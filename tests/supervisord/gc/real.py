@@ -14,6 +14,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+import unittest
 import urllib.parse
 import xml.etree.ElementTree
 
@@ -21,9 +22,9 @@ import ceph
 import garage
 import golang
 import registry
-from machine import wait_for
 from minio import ENVIRONMENT, PASSWORD, USER
 from supervisord.gc.pretended import IMAGE, INDEX, TREE, Folder, Store
+from waiting import wait_for
 
 LAYER, CONFIG = "application/vnd.oci.image.layer.v1.tar", "application/vnd.oci.image.config.v1+json"
 ACCEPT = ", ".join((IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json",
@@ -176,6 +177,14 @@ STORES = ("minio", "garage", "ceph", "directory")
 
 def is_installed(kind):
     return {"minio": find_minio, "garage": garage.find, "ceph": ceph.find, "directory": lambda: True}[kind]()
+
+
+def require(*kinds, versions=()):
+    """Skips the test unless these kinds of store and these versions of Distribution are available."""
+    missing = [kind for kind in kinds if not is_installed(kind)]
+    missing += [f"Distribution {version}" for version in versions if not find_registry(version)]
+    if missing:
+        raise unittest.SkipTest(f"needs {', '.join(missing)}")
 
 
 @contextlib.contextmanager

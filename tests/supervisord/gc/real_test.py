@@ -1,34 +1,36 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-gc on real MinIO and real registries, for everything that depends on their behaviour. Usage: BIN [TEST]"""
+"""regha-gc on real MinIO and real registries, for everything that depends on their behaviour."""
 import http.server
 import json
 import os
 import pathlib
 import re
 import shlex
-import shutil
 import subprocess
-import sys
 import tarfile
 import tempfile
 import threading
 import unittest
 
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
-import suite
 from supervisord.gc.pretended import IMAGE, Reghad, data, revision
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 VERSIONS_MAX = 8
 
 
-def setUpModule():
+@pytest.fixture(scope="module", autouse=True)
+def shared_minio():
     global DIRECTORY, MINIO
-    DIRECTORY = pathlib.Path(tempfile.mkdtemp())
-    unittest.addModuleCleanup(shutil.rmtree, DIRECTORY)
-    MINIO = real.Minio(DIRECTORY, MINIO_API_OBJECT_MAX_VERSIONS=str(VERSIONS_MAX))
-    unittest.addModuleCleanup(MINIO.stop)
+    real.require("minio")
+    with tempfile.TemporaryDirectory() as name, real.Minio(name, MINIO_API_OBJECT_MAX_VERSIONS=str(VERSIONS_MAX)) as MINIO:
+        DIRECTORY = pathlib.Path(name)
+        yield
 
 
 def directories_of(key):
@@ -107,8 +109,7 @@ class Case(unittest.TestCase):
         self.assertEqual([key for key in keys if self.bucket.get(key) is None], [])
 
     def start_registry(self, version, more=""):
-        if not real.find_registry(version):
-            self.skipTest(f"Distribution {version} is not installed")
+        real.require(versions=[version])
         self.registry = real.Registry(version, self.bucket.yaml, DIRECTORY, more)
         self.addCleanup(self.registry.stop)
         return self.registry
@@ -341,7 +342,7 @@ class Distribution2(EitherRegistry, Case):
         self.registry.index("app", [self.registry.blob("app", json.dumps(self.registry.image_body("app")).encode(), IMAGE)], "v1")
         self.frees_only_the_garbage("v1")
 
-    @unittest.skipUnless(shutil.which("skopeo"), "needs skopeo")
+    @pytest.mark.needs("skopeo")
     def test_schema_1(self):
         with tarfile.open(DIRECTORY / "layer.tar", "w") as archive:
             archive.addfile(tarfile.TarInfo("empty"))
@@ -356,9 +357,3 @@ class Distribution2(EitherRegistry, Case):
 
 class Distribution3(EitherRegistry, Case):
     version = 3
-
-
-if not real.find_minio():
-    print("skipped: MinIO is not installed; tests/kit/minio.py builds it")
-    sys.exit(77)
-suite.main()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The shipped registry lists each tag and repository exactly once, at any page size.
 
-Usage: registry_lists_test.py [--short] [TEST]. REGHA_SEED repeats one seed, and REGHA_REGISTRY selects another program.
+A storage error is no empty list. REGHA_SEED sets the first seed, and REGHA_REGISTRY selects another program.
 """
 
 import http.client
@@ -9,18 +9,20 @@ import json
 import os
 import random
 import re
-import sys
 import tempfile
 import threading
 import unittest
 
+import pytest
+
 import registry
-import suite
 from s3_relay import Relay
 from supervisord.gc import real
 
+pytestmark = [pytest.mark.slow, pytest.mark.plain]
+
 CATALOG = "/v2/_catalog"
-SEEDS = [int(os.environ["REGHA_SEED"])] if "REGHA_SEED" in os.environ else range(1 if "--short" in sys.argv else 10)
+FIRST_SEED = int(os.environ.get("REGHA_SEED", 0))
 NAME_COUNT = 25
 # These sort on both sides of "/" and of "_manifests".
 REPOSITORY_ENDINGS = [separator + word for separator in ("", "-", "--", ".", "_", "__", "/", "/") for word in "0az"]
@@ -59,8 +61,7 @@ def read_pages(server, path, next_size):
 class Lists:
     @classmethod
     def setUpClass(cls):
-        if not real.is_installed(cls.kind) or not real.find_registry(3):
-            raise unittest.SkipTest(f"needs {cls.kind} and Distribution 3")
+        real.require(cls.kind, versions=[3])
         cls.new_store = staticmethod(cls.enterClassContext(real.stores_of(cls.kind)))
         cls.directory = cls.enterClassContext(tempfile.TemporaryDirectory())
 
@@ -78,23 +79,31 @@ class Lists:
         server.blob("a/only-blobs", b"no manifest")
         return {CATALOG: sorted(repositories, key=self.catalog_key), tags_of("a"): tags}
 
-    def test_pages_have_each_name_once(self):
-        for seed in SEEDS:
-            with self.subTest(REGHA_SEED=seed):
-                rng, server = random.Random(seed), self.start(self.new_store("/below/root" * (seed % 2)).yaml)
-                for path, names in self.fill(server, rng).items():
-                    self.assertEqual(read_page(server, path), (names, None))
-                    for least, most in (1, 1), (1, 4), (2, 12), (NAME_COUNT, NAME_COUNT):
-                        self.assertEqual(read_pages(server, path, lambda: rng.randint(least, most)), names)
-                    key = self.catalog_key if path == CATALOG else str
-                    for absent in (name + rng.choice(("-m", "m")) for name in rng.sample(names, 4)):
-                        rest = [name for name in names if key(name) > key(absent)]
-                        self.assertEqual(read_page(server, f"{path}?last={absent}")[0], rest)
+    def check_pages(self, seed):
+        print(f"REGHA_SEED={seed}")
+        rng, server = random.Random(seed), self.start(self.new_store("/below/root" * (seed % 2)).yaml)
+        for path, names in self.fill(server, rng).items():
+            self.assertEqual(read_page(server, path), (names, None))
+            for least, most in (1, 1), (1, 4), (2, 12), (NAME_COUNT, NAME_COUNT):
+                self.assertEqual(read_pages(server, path, lambda: rng.randint(least, most)), names)
+            key = self.catalog_key if path == CATALOG else str
+            for absent in (name + rng.choice(("-m", "m")) for name in rng.sample(names, 4)):
+                rest = [name for name in names if key(name) > key(absent)]
+                self.assertEqual(read_page(server, f"{path}?last={absent}")[0], rest)
 
+    def test_pages_have_each_name_once(self):
+        self.check_pages(FIRST_SEED)
+
+    @pytest.mark.long
+    def test_pages_with_more_seeds(self):
+        for offset in range(1, 10):
+            self.check_pages(FIRST_SEED + offset)
+
+    @pytest.mark.long
     def test_correct_pages_of_the_stock_program_are_unchanged(self):
         store = self.new_store()
         ours, stock = self.start(store.yaml), self.start(store.yaml, registry.stock_program())
-        names, compared = self.fill(ours, random.Random(SEEDS[0]))[CATALOG], 0
+        names, compared = self.fill(ours, random.Random(FIRST_SEED))[CATALOG], 0
         for target in tags_of("a"), *(f"{CATALOG}?n={size}&last={last}" for last in ("", *names) for size in (3, 99)):
             try:
                 expected, _ = read_page(stock, target)
@@ -105,6 +114,7 @@ class Lists:
                 compared += 1
         self.assertGreater(compared, NAME_COUNT)
 
+    @pytest.mark.long
     def test_more_names_than_one_listing_of_the_store(self):
         store, names = self.new_store(), sorted(["main", *(f"main-{number}" for number in range(1100))])
         for name in names:
@@ -165,7 +175,7 @@ class OnGarage(Lists, unittest.TestCase):
             server.index(name, [], tag)
         return server, relay
 
-    def test_any_failed_listing_is_an_error(self):
+    def fail_each_listing(self, *errors):
         server, relay = self.start_with_relay()
         listings = {}
         for target in CATALOG, f"{CATALOG}?last=a", tags_of("a"), tags_of("a") + "?n=5", tags_of("c/untagged"):
@@ -175,10 +185,16 @@ class OnGarage(Lists, unittest.TestCase):
         for target, needed in listings.items():
             self.assertTrue(needed)
             for failing in needed:
-                for error in (403, "AccessDenied"), (404, "NoSuchBucket"), (500, "InternalError"):
-                    if error[0] < 500 or "--short" not in sys.argv:  # The registry retries after status 500.
-                        relay.fault = lambda request: request.target == failing and request.refuse(*error)
-                        server.request("GET", target, expect=500)
+                for error in errors:
+                    relay.fault = lambda request: request.target == failing and request.refuse(*error)
+                    server.request("GET", target, expect=500)
+
+    def test_any_refused_listing_is_an_error(self):
+        self.fail_each_listing((403, "AccessDenied"), (404, "NoSuchBucket"))
+
+    @pytest.mark.long
+    def test_any_listing_that_fails_all_retries_is_an_error(self):
+        self.fail_each_listing((500, "InternalError"))
 
     def test_catalog_reads_no_link(self):
         server, relay = self.start_with_relay()
@@ -195,6 +211,3 @@ class OnGarage(Lists, unittest.TestCase):
 
 class OnMinio(OnGarage):
     kind = "minio"
-
-
-suite.main(long=["*.test_correct_pages_*", "*.test_more_names_*"])

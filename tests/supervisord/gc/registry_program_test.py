@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha's build of Distribution keeps upstream's interface and checks. Usage: [--short] [TEST]"""
+"""regha's build of Distribution keeps upstream's command lines, middleware, tracing and checks."""
 
 import json
 import os
@@ -9,13 +9,16 @@ import tempfile
 import unittest
 import urllib.parse
 
+import pytest
+
 import garage
 import registry
-import suite
-from machine import wait_for
 from s3_relay import Relay
 from supervisord.gc import real
 from supervisord.gc.pretended import data
+from waiting import wait_for
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain]
 
 CDN = "https://cdn.example.org"  # No test follows a redirect.
 MIB = 1 << 20
@@ -28,8 +31,7 @@ def is_part(request):
 class OnGarage(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        if not real.is_installed("garage") or not real.find_registry(3):
-            raise unittest.SkipTest("needs Garage and Distribution 3")
+        real.require("garage", versions=[3])
         cls.new_store = staticmethod(cls.enterClassContext(real.stores_of("garage")))
         cls.directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
 
@@ -64,18 +66,18 @@ class OnGarage(unittest.TestCase):
 
         server = self.start(**self.created)
         for size, number, has_patch in (100, 1, False), (100, 1, True), (11 * MIB, 1, False), (11 * MIB, 2, True):
-            with self.subTest(size=size, part=number, has_patch=has_patch):
-                layer, self.relay.fault, self.relay.requests = os.urandom(size), flip_bit, []
-                response, digest = server.request("POST", "/v2/app/blobs/uploads/"), real.digest_of(layer)
-                if has_patch:
-                    response = send("PATCH", response, body=layer)
-                if response.status == 202:
-                    response = send("PUT", response, f"&digest={digest}", None if has_patch else layer)
-                self.assertGreaterEqual(response.status, 400)
-                self.assertIn(400, [request.status for request in self.unsigned_requests()])
-                server.request("HEAD", f"/v2/app/blobs/{digest}", expect=404)
-                self.relay.fault = lambda _: None
-                self.assertTrue(server.has_blob("app", server.blob("app", layer)["digest"]))
+            print(f"{size=} {number=} {has_patch=}")
+            layer, self.relay.fault, self.relay.requests = os.urandom(size), flip_bit, []
+            response, digest = server.request("POST", "/v2/app/blobs/uploads/"), real.digest_of(layer)
+            if has_patch:
+                response = send("PATCH", response, body=layer)
+            if response.status == 202:
+                response = send("PUT", response, f"&digest={digest}", None if has_patch else layer)
+            self.assertGreaterEqual(response.status, 400)
+            self.assertIn(400, [request.status for request in self.unsigned_requests()])
+            server.request("HEAD", f"/v2/app/blobs/{digest}", expect=404)
+            self.relay.fault = lambda _: None
+            self.assertTrue(server.has_blob("app", server.blob("app", layer)["digest"]))
 
     def test_lookups_are_merged_only_within_a_request(self):
         server = self.start()
@@ -115,15 +117,16 @@ class OnGarage(unittest.TestCase):
             server.request("GET", "/v2/_catalog")
             log = server.config.with_suffix(".log")
             for span in "List", "GET /v2/_catalog":
-                wait_for(span, lambda: f'"Name":"{span}"' in log.read_text().replace("\\", ""), 30)
+                wait_for(span, lambda: f'"Name":"{span}"' in log.read_text().replace("\\", ""))
 
     def test_debug_server_has_its_pages(self):
         port = garage.reserve_port()
         self.start(f"  debug: {{addr: '127.0.0.1:{port}', prometheus: {{enabled: true}}}}\n")
         for page in "metrics", "debug/health", "debug/vars", "debug/pprof/":
             curl = ["curl", "-fs", "--noproxy", "*", f"http://127.0.0.1:{port}/{page}"]
-            wait_for(page, lambda: subprocess.run(curl, capture_output=True, check=False).returncode == 0, 30)
+            wait_for(page, lambda: subprocess.run(curl, capture_output=True, check=False).returncode == 0)
 
+    @pytest.mark.long
     def test_command_lines_have_the_results_of_the_stock_program(self):
         def run(program, line, **environment):
             words = ["registry", *line.split()]
@@ -138,6 +141,3 @@ class OnGarage(unittest.TestCase):
                 if not (environment and "/" in line):  # A warning about the variable has the time.
                     expected = run(registry.stock_program(), line, **environment)
                     self.assertEqual(run(registry.program(3), line, **environment), expected)
-
-
-suite.main(long=["*.test_command_lines_*"])

@@ -1,24 +1,28 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Interrupts gc on three Garage nodes on loopback, so that two DELETEs reach only one copy. Usage: BIN [--without-resume].
+"""Interrupts gc on three Garage nodes on loopback, so that two DELETEs reach only one copy.
 
 Clients then push the two garbage layers on the other nodes, one before the run is resumed and one after. Their images must be
-whole when the first node returns. With --without-resume the test must fail. Exit status 77: skipped."""
+whole when the first node returns."""
 import contextlib
 import json
 import pathlib
 import sqlite3
 import subprocess
-import sys
 import tempfile
 import threading
 
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.intercept import DROP, intercepted
 from supervisord.gc.pretended import Reghad
+from waiting import wait_for
+
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
 
 garage = real.garage
-PROGRAM = pathlib.Path(sys.argv[1]).resolve() / "regha-gc"
+PROGRAM = PROGRAMS / "regha-gc"
 LAYERS = b"pushed before the resume", b"pushed after it"
 
 
@@ -42,8 +46,8 @@ class Node(real.Garage):
     def join(self, others):
         for other in others:
             identity = other.run("node", "id", "-q").stdout.strip()
-            garage.wait_for("a connection", lambda: self.run("node", "connect", identity).returncode == 0, 60, every=0.2)
-        garage.wait_for("a quorum", self.can_write, 60, every=0.2)
+            wait_for("a connection", lambda: self.run("node", "connect", identity).returncode == 0, 60, every=0.2)
+        wait_for("a quorum", self.can_write, 60, every=0.2)
 
     def has_delete_marker(self, key):
         """Reads this node's own copy, which no request can do."""
@@ -75,8 +79,8 @@ def interrupt_collection(nodes, links):
                 stack.callback(node.kill)
             for link in links:
                 threading.Thread(target=remove_unanswered, args=(link,), daemon=True).start()
-            garage.wait_for("the first copies to be deleted",
-                            lambda: all(nodes[0].has_delete_marker(store.prefix + link) for link in links), 60, every=0.05)
+            wait_for("the first copies to be deleted",
+                     lambda: all(nodes[0].has_delete_marker(store.prefix + link) for link in links), 60, every=0.05)
 
     def hold_deletions(operation, key):
         if operation == "DELETE" and key in links:
@@ -105,7 +109,8 @@ def push_on_garbage(registry, content, tag):
     return is_reused
 
 
-def run(directory, nodes, stack):
+def run(directory, nodes, stack, resumes):
+    """Returns what the images lack after the first node has returned."""
     first, second = (real.S3Bucket(node, garage.BUCKET, "") for node in nodes[:2])
     registries = [real.Registry(2, store.yaml, directory) for store in (first, second)]
     for registry in registries:
@@ -118,22 +123,18 @@ def run(directory, nodes, stack):
         node.start()
     nodes[1].join(nodes[2:])
     assert push_on_garbage(registries[1], LAYERS[0], "before"), "the deletion has reached a second copy"
-    if "--without-resume" not in sys.argv:
+    if resumes:
         resume(directory, second)
     push_on_garbage(registries[1], LAYERS[1], "after")
     assert not registries[1].missing("app", "before") + registries[1].missing("app", "after")
     nodes[0].start()
     nodes[0].join(nodes[1:])
-    missing = registries[0].missing("app", "before") + registries[0].missing("app", "after")
-    print(f"{'FAILED' if missing else 'ok'} gc/replicas: missing after the node returned: {missing}")
-    return bool(missing)
+    return registries[0].missing("app", "before") + registries[0].missing("app", "after")
 
 
-def main():
-    garage.find_or_skip("gc/replicas")
-    if not real.find_registry(2):
-        print("skipped: Distribution 2.8 is not installed")
-        return garage.SKIPPED
+@pytest.mark.parametrize("resumes", [pytest.param(True, id="resumed"), pytest.param(False, id="abandoned", marks=pytest.mark.long)])
+def test_images_are_whole_only_if_the_run_is_resumed(resumes):
+    real.require("garage", versions=[2])
     with tempfile.TemporaryDirectory(dir="/dev/shm") as name, contextlib.ExitStack() as stack:
         nodes = [Node(pathlib.Path(name) / node) for node in "abc"]
         for node in nodes:
@@ -141,7 +142,8 @@ def main():
             stack.callback(node.kill)
         garage.initialize([node.run for node in nodes])
         nodes[0].join(nodes[1:])
-        return run(pathlib.Path(name), nodes, stack)
-
-
-sys.exit(main())
+        missing = run(pathlib.Path(name), nodes, stack, resumes)
+    if resumes:
+        assert not missing, "lost image after the node returned"
+    else:
+        assert missing

@@ -1,22 +1,25 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What gc, usage and verify report is true, and their remedies work. Usage: BIN [TEST]."""
+"""What gc, usage and verify report is true, and their remedies work."""
 
 import json
 import os
 import pathlib
 import re
 import shutil
-import sys
 import tempfile
 import time
 import unittest
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import IMAGE, SIZES, Bucket, Reghad, data, error, revision
+from waiting import wait_for
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 FLAGS = {"--deep": "deep", "--repair": "repair", "--remove-dangling-tags": "remove_dangling"}
 
 
@@ -26,8 +29,7 @@ class Case(unittest.TestCase):
         self.config = self.directory / "config.yml"
 
     def start_registry(self, name="store", version=2, more=""):
-        if not real.find_registry(version):
-            self.skipTest(f"needs Distribution {version}")
+        real.require(versions=[version])
         (self.directory / name).mkdir()
         self.store = real.Directory(self.directory / name)
         self.registry = self.enterContext(real.Registry(version, self.store.yaml, self.directory, more))
@@ -274,7 +276,7 @@ class Usage(Case):
         size = sum(size for key, (_, size) in self.store.objects().items() if key.startswith("blobs/"))
         mirror = self.start_registry("mirror", more=f"proxy:\n  remoteurl: http://127.0.0.1:{upstream.port}\n")
         self.assertEqual(mirror.missing("team/app", "t"), [])
-        real.wait_for("the mirror to store the image", lambda: self.run_job("usage").report.stored_bytes == size, 60)
+        wait_for("the mirror to store the image", lambda: self.run_job("usage").report.stored_bytes == size, 60)
         self.store.layer("a layer whose manifest has expired")
         reghad = self.run_job("usage", grace=1e-9)
         self.assertEqual((reghad.usage["team/app"][:3], reghad.report.garbage), ((1, size, size), 0))
@@ -284,8 +286,7 @@ class Usage(Case):
 
 class Eviction(Case):
     def start_cache(self, root):
-        if not real.is_installed("garage") or not real.find_registry(3):
-            self.skipTest("needs Garage and Distribution 3")
+        real.require("garage", versions=[3])
         self.upstream = self.start_registry("upstream")
         self.store = self.enterContext(real.stores_of("garage"))(root)
         proxy = f"proxy: {{remoteurl: 'http://127.0.0.1:{self.upstream.port}', ttl: 0s}}\n"
@@ -307,12 +308,9 @@ class Eviction(Case):
             self.assertEqual(self.cache.missing("team/app", tag), [])
         limit = self.size() // 3
         # The storage's clock counts seconds, and the images of the current one stay.
-        real.wait_for("the limit", lambda: self.shrinks_to(limit, cache_limit=limit), 60)
+        wait_for("the limit", lambda: self.shrinks_to(limit, cache_limit=limit), 60)
         self.assertEqual(self.cache.missing("team/app", "1"), [])
-        real.wait_for("an empty cache", lambda: self.shrinks_to(0, cache_limit=2**30, halve=True), 60)
+        wait_for("an empty cache", lambda: self.shrinks_to(0, cache_limit=2**30, halve=True), 60)
         self.assertEqual(self.store.objects(), {})
         self.config.write_text(self.config.read_text().replace("/regha-cache-hub", "/private"))
         self.assertIn("regha-cache-NAME", self.run_job("gc", cache_limit=1).report.reason)
-
-
-suite.main()

@@ -1,19 +1,21 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Retention, deletion of repositories and removal of uploads, by regha-gc alone. Usage: BIN [TEST]"""
+"""Retention, deletion of repositories and removal of uploads, by regha-gc alone."""
 import itertools
 import os
 import pathlib
 import shutil
-import sys
 import tempfile
 import time
 import unittest
 
-from supervisord.gc.pretended import DAY, IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, named, revision
-import suite
+import pytest
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+from paths import PROGRAMS
+from supervisord.gc.pretended import DAY, IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, named, revision
+
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 LAST_2 = [Rule("ci/*", 2)]
 
 
@@ -680,6 +682,3 @@ class Rules(Fixture, unittest.TestCase):
         self.restore(backup, 2)
         self.store.put("regha/gc-tags-restored", self.read("regha/gc-tags"))
         self.assertEqual(self.expired(*LAST_2), {"t1"})
-
-
-suite.main()

@@ -1,6 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Real MinIO verifies the signatures of regha-gc. Usage: BIN [TEST]
+"""Real MinIO verifies the signatures of regha-gc.
 
 REGHA_LIBCURL may name another libcurl.so.4 to run with, such as that of RHEL 9."""
 import os
@@ -10,16 +9,19 @@ import socket
 import socketserver
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import unittest
 
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import Reghad, data
-import suite
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 LIBRARY = {"LD_PRELOAD": os.environ["REGHA_LIBCURL"]} if "REGHA_LIBCURL" in os.environ else {}
 
 
@@ -42,6 +44,7 @@ class Relay(socketserver.BaseRequestHandler):
 class Signing(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        real.require("minio")
         temporary = tempfile.TemporaryDirectory()
         cls.addClassCleanup(temporary.cleanup)
         cls.directory = pathlib.Path(temporary.name)
@@ -90,10 +93,3 @@ class Signing(unittest.TestCase):
         sent = self.assert_collects("https://store.test", SSL_CERT_FILE=str(certificate), **proxy)
         self.assertIn(b"Proxy-Authorization: Basic dXNlcjpwYXNzd29yZA==", sent)
         self.assertRegex(sent, rb"DELETE \S+X-Amz-Expires=")
-
-
-if __name__ == "__main__":
-    if not real.find_minio():
-        print("skipped: no MinIO")
-        sys.exit(77)
-    suite.main()

@@ -1,23 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Writing, copying and purging in each kind of store. Usage: store_test.py BIN_DIRECTORY [unittest arguments]"""
+"""Writing, copying and purging in each kind of store."""
 
 import collections
 import contextlib
 import errno
 import http.server
 import os
-import pathlib
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-import suite
+import pytest
+
+from paths import BUILD
 from supervisord.gc import pretended, real
 
-DRIVER = pathlib.Path(sys.argv.pop(1)).resolve().parent / "tests/store_driver"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+DRIVER = BUILD / "tests/store_driver"
 Result = collections.namedtuple("Result", "error progress_count message")
 SOURCE, TARGET = "blobs/sha256/ab/abcd/data", "regha/gc-trash/1/abcd"
 
@@ -74,8 +76,7 @@ def copy_limit(bucket, failing_part=0, completion_error=None):
 class AnyStore:
     @classmethod
     def setUpClass(cls):
-        if not real.is_installed(cls.kind):
-            raise unittest.SkipTest(f"{cls.kind} is not installed")
+        real.require(cls.kind)
         cls.new_store = staticmethod(cls.enterClassContext(real.stores_of(cls.kind)))
 
     def setUp(self):
@@ -148,10 +149,12 @@ class Minio(VersionedBucket, unittest.TestCase):
     kind = "minio"
 
 
+@pytest.mark.long
 class Ceph(VersionedBucket, unittest.TestCase):
     kind = "ceph"
 
 
+@pytest.mark.long
 class Garage(AnyBucket, unittest.TestCase):
     kind = "garage"
 
@@ -194,7 +197,3 @@ class FaultyStore(unittest.TestCase):
 
     def test_the_owner_can_abort_a_running_copy(self):
         self.assertEqual(self.copy(lambda: time.sleep(0.2), fail_at=2)[:2], (errno.ECANCELED, 2))
-
-
-if __name__ == "__main__":
-    suite.main(long=["Ceph", "Garage"])

@@ -1,17 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-gc lists and restores deleted images. Usage: undelete_test.py BIN_DIRECTORY [unittest arguments]"""
+"""regha-gc lists and restores deleted images."""
 
 import itertools
 import json
 import pathlib
-import shutil
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import (
     DAY,
@@ -29,7 +29,9 @@ from supervisord.gc.pretended import (
     revision,
 )
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 PERIOD = 3 * DAY
 
 
@@ -343,6 +345,7 @@ class Pretended(Jobs):
         self.assertIn("is damaged", self.reghad.offenders[0].problem)
 
 
+@pytest.mark.long
 class InFolder(Pretended, unittest.TestCase):
     def make_store(self):
         return Folder(self.directory)
@@ -397,11 +400,11 @@ class InBucket(Pretended, unittest.TestCase):
         self.assertEqual(self.target("t0"), self.images[3])
 
 
+@pytest.mark.needs("skopeo")
 class Real(Jobs):
     @classmethod
     def setUpClass(cls):
-        if not (real.is_installed(cls.kind) and real.find_registry(cls.version) and shutil.which("skopeo")):
-            raise unittest.SkipTest(f"needs {cls.kind}, Distribution {cls.version} and skopeo")
+        real.require(cls.kind, versions=[cls.version])
         cls.make_store = staticmethod(cls.enterClassContext(real.stores_of(cls.kind)))
 
     def setUp(self):
@@ -473,6 +476,7 @@ class Real(Jobs):
         for name, references in images.items():
             self.pull(name, references)
 
+    @pytest.mark.long
     def test_the_last_repository_and_an_overwritten_tag_are_restored(self):
         old = self.push_signed_index("prod", "v1")
         real.Minio.wait_for_next_second()
@@ -486,9 +490,30 @@ class Real(Jobs):
         self.pull("prod", old)
 
 
-for kind, version in itertools.product(("directory", "minio", "garage"), (2, 3)):
-    name = f"{kind.title()}{version}"
-    globals()[name] = type(name, (Real, unittest.TestCase), {"kind": kind, "version": version})
+@pytest.mark.long
+class Directory2(Real, unittest.TestCase):
+    kind, version = "directory", 2
 
-if __name__ == "__main__":
-    suite.main(long=["InFolder", "Directory[23]", "Garage[23]", "Minio2", "Minio3.test_the_last_repository_*"])
+
+@pytest.mark.long
+class Directory3(Real, unittest.TestCase):
+    kind, version = "directory", 3
+
+
+@pytest.mark.long
+class Minio2(Real, unittest.TestCase):
+    kind, version = "minio", 2
+
+
+class Minio3(Real, unittest.TestCase):
+    kind, version = "minio", 3
+
+
+@pytest.mark.long
+class Garage2(Real, unittest.TestCase):
+    kind, version = "garage", 2
+
+
+@pytest.mark.long
+class Garage3(Real, unittest.TestCase):
+    kind, version = "garage", 3

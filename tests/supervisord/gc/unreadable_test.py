@@ -1,22 +1,23 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""verify reports objects that are listed but cannot be read, and removes only lost ones. Usage: BIN [TEST]."""
+"""verify reports objects that are listed but cannot be read, and removes only lost ones."""
 
 import itertools
 import json
 import os
 import pathlib
 import random
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
+
+from paths import BUILD, PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import IMAGE, Bucket, Handler, Reghad, data, error, revision
 
-BIN = pathlib.Path(sys.argv.pop(1)).resolve()
-BAD_SECTORS = {"LD_PRELOAD": str(BIN.parent / "tests/libbad_sectors.so"), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+BAD_SECTORS = {"LD_PRELOAD": str(BUILD / "tests/libbad_sectors.so"), "ASAN_OPTIONS": "verify_asan_link_order=0"}
 MIB = 1024 * 1024
 REMOVE = {"deep": True, "repair": True, "remove_unreadable": True}
 FAILED = error(500, "InternalError")
@@ -28,7 +29,7 @@ class Case(unittest.TestCase):
 
     def verify(self, **job):
         """Returns why the run failed, or the empty string."""
-        self.reghad = Reghad([BIN / "regha-gc", "serve", self.config], self.environment)
+        self.reghad = Reghad([PROGRAMS / "regha-gc", "serve", self.config], self.environment)
         report = self.reghad.run(task="verify", consistent=True, **job)
         self.store.finish_abandoned_requests()
         return report.reason
@@ -98,6 +99,7 @@ class RealStore(Case):
             path.write_bytes(b"" if how == "empty" else bytes(path.stat().st_size))
 
 
+@pytest.mark.long
 class Garage(RealStore):
     """All blocks of a layer are damaged, so a push heals it only if Garage has discarded each of them."""
 
@@ -241,6 +243,7 @@ class Guards(FaultyStore):
         )
 
 
+@pytest.mark.long
 class SlowGuards(FaultyStore):
     def test_the_loss_of_most_large_blobs_needs_confirmation(self):
         self.answers[data(self.largest)] = FAILED
@@ -266,7 +269,7 @@ class SlowGuards(FaultyStore):
         garbage = self.store.layer("garbage")
         failing = (("GET", data(garbage)), ("COPY", f"regha/gc-trash/{garbage}"))
         self.store.fault = lambda *request: request in failing and FAILED
-        collector = Reghad([BIN / "regha-gc", "serve", self.config])
+        collector = Reghad([PROGRAMS / "regha-gc", "serve", self.config])
         collector.run()
         self.assertIn("reghactl verify --repair --remove-unreadable", collector.offenders[0].remedy)
         self.assertEqual(self.verify(**REMOVE), "")
@@ -290,6 +293,3 @@ class SlowGuards(FaultyStore):
         before = self.store.keys()
         self.assertEqual(self.verify(**REMOVE), "")
         self.assertEqual(before - self.store.keys(), {data(self.layer)})
-
-
-suite.main(long=["Garage", "GarageWithRegistry3", "SlowGuards"])

@@ -1,8 +1,8 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha's build of Distribution ends no upload, and stalled ones lock nobody out. Usage: [--short] [TEST]
+"""regha's build of Distribution ends no upload, and stalled ones lock nobody out.
 
-The sockets and the store are real. The registry sees a /proc/meminfo of this test, which needs root.
+A cache's writes wait for memory. The sockets and the store are real.
+The registry sees a /proc/meminfo of this test, which needs root.
 """
 
 import concurrent.futures
@@ -16,10 +16,13 @@ import threading
 import unittest
 import urllib.parse
 
-import suite
+import pytest
+
 import upstream
-from machine import wait_for
 from supervisord.gc import real
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.plain]
 
 MIB = 1 << 20
 MARGIN_MIB, UPLOAD_MIB = 128, 28
@@ -66,8 +69,7 @@ class Case(unittest.TestCase):
 
     def start(self, places, more=""):
         """The registry's node has 2 GiB, and room for this many large uploads."""
-        if os.geteuid() != 0 or not real.is_installed(self.kind) or not real.find_registry(3):
-            self.skipTest(f"needs root, {self.kind} and Distribution 3")
+        real.require(self.kind, versions=[3])
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         available_mib = MARGIN_MIB + places * UPLOAD_MIB
         (directory / "meminfo").write_text(f"MemTotal: {2048 << 10} kB\nMemAvailable: {available_mib << 10} kB\n")
@@ -98,14 +100,17 @@ class OnGarage(Case):
         list(self.pool.map(Upload.finish, later + stalled))
 
 
+@pytest.mark.long
 class OnMinio(OnGarage):
     kind = "minio"
 
 
+@pytest.mark.long
 class OnCeph(OnGarage):
     kind = "ceph"
 
 
+@pytest.mark.long
 class ManyStalledUploads(Case):
     def test_push_passes_vanished_and_stalled_uploads(self):
         self.start(places=16)
@@ -156,6 +161,3 @@ class Cache(Case):
         origin.release.set()
         for pull in pulls:
             pull.result()
-
-
-suite.main(long=("OnMinio", "OnCeph", "ManyStalledUploads"))

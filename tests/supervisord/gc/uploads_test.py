@@ -1,21 +1,24 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""gc counts and aborts abandoned multipart uploads, and no others. Usage: BIN [TEST]."""
+"""gc counts and aborts abandoned multipart uploads, and no others."""
 
 import os
 import pathlib
 import re
-import sys
 import tempfile
 import time
 import unittest
 import urllib.parse
 
-import suite
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import DAY, Bucket, Reghad, data, error
+from waiting import wait_for
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 MIB = 1024 * 1024
 
 
@@ -31,8 +34,7 @@ class Case(unittest.TestCase):
 
 class WithRegistry:
     def setUp(self):
-        if not real.is_installed(self.kind) or not real.find_registry(self.version):
-            self.skipTest(f"needs {self.kind} and Distribution {self.version}")
+        real.require(self.kind, versions=[self.version])
         self.store = self.enterContext(real.stores_of(self.kind))("root")
         self.registry = self.enterContext(
             real.Registry(self.version, self.store.yaml, self.enterContext(tempfile.TemporaryDirectory()))
@@ -92,13 +94,35 @@ class WithRegistry:
             )
 
         if self.kind == "garage":
-            real.wait_for(f"{expected} referenced blocks", lambda: count() == expected, 60, every=0.5)
+            wait_for(f"{expected} referenced blocks", lambda: count() == expected, 60, every=0.5)
 
 
-for KIND in real.STORES:
-    for VERSION in (2, 3) if KIND != "directory" else ():
-        NAME = f"{KIND.capitalize()}{VERSION}"
-        globals()[NAME] = type(NAME, (WithRegistry, Case), {"kind": KIND, "version": VERSION})
+@pytest.mark.long
+class Minio2(WithRegistry, Case):
+    kind, version = "minio", 2
+
+
+class Minio3(WithRegistry, Case):
+    kind, version = "minio", 3
+
+
+class Garage2(WithRegistry, Case):
+    kind, version = "garage", 2
+
+
+@pytest.mark.long
+class Garage3(WithRegistry, Case):
+    kind, version = "garage", 3
+
+
+@pytest.mark.long
+class Ceph2(WithRegistry, Case):
+    kind, version = "ceph", 2
+
+
+@pytest.mark.long
+class Ceph3(WithRegistry, Case):
+    kind, version = "ceph", 3
 
 
 class FaultyStore(Case):
@@ -189,6 +213,3 @@ class FaultyStore(Case):
 
         self.store.fault = answer_like_minio
         self.assertEqual((self.run_job(), self.store.uploads), ((1, 1005), {}))
-
-
-suite.main(long=["Minio2", "Garage3", "Ceph[23]"])

@@ -1,6 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""usage, verify and repair on real stores with real registries. Usage: BIN [TEST]."""
+"""usage, verify and repair on real stores with real registries."""
 import collections
 import concurrent.futures
 import contextlib
@@ -8,22 +7,29 @@ import json
 import os
 import pathlib
 import re
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
+import pytest
+
+from paths import PROGRAMS
 from supervisord.gc import real
-import suite
 from supervisord.gc.pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve() / "regha-gc"
+pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
+
+PROGRAM = PROGRAMS / "regha-gc"
 ALLOW_URLS = "validation:\n  manifests:\n    urls:\n      allow: ['^https://']\n"
 MIB = 1024 * 1024
 RECHECK_DELAY_S = 1  # verify reports a tag that is incomplete for this long
 SERVERS, MAKE_STORE = contextlib.ExitStack(), {}
-unittest.addModuleCleanup(SERVERS.close)
+
+
+def tearDownModule():
+    MAKE_STORE.clear()
+    SERVERS.close()
 
 
 def data_of(descriptor):
@@ -85,8 +91,7 @@ def without_leftovers(offenders):
 
 class WithRegistry:
     def setUp(self):
-        if not real.is_installed(self.kind) or not real.find_registry(self.version):
-            self.skipTest(f"needs {self.kind} and Distribution {self.version}")
+        real.require(self.kind, versions=[self.version])
         if self.kind not in MAKE_STORE:
             MAKE_STORE[self.kind] = SERVERS.enter_context(real.stores_of(self.kind))
         self.store = MAKE_STORE[self.kind]()
@@ -197,10 +202,42 @@ class WithRegistry:
         self.assertEqual(self.registry.missing("a", "t") + self.registry.missing("c", "t"), [])
 
 
-for KIND in real.STORES:
-    for VERSION in (2, 3):
-        NAME = f"{KIND.capitalize()}{VERSION}"
-        globals()[NAME] = type(NAME, (WithRegistry, unittest.TestCase), {"kind": KIND, "version": VERSION})
+@pytest.mark.long
+class Minio2(WithRegistry, unittest.TestCase):
+    kind, version = "minio", 2
+
+
+class Minio3(WithRegistry, unittest.TestCase):
+    kind, version = "minio", 3
+
+
+class Garage2(WithRegistry, unittest.TestCase):
+    kind, version = "garage", 2
+
+
+@pytest.mark.long
+class Garage3(WithRegistry, unittest.TestCase):
+    kind, version = "garage", 3
+
+
+@pytest.mark.long
+class Ceph2(WithRegistry, unittest.TestCase):
+    kind, version = "ceph", 2
+
+
+@pytest.mark.long
+class Ceph3(WithRegistry, unittest.TestCase):
+    kind, version = "ceph", 3
+
+
+@pytest.mark.long
+class Directory2(WithRegistry, unittest.TestCase):
+    kind, version = "directory", 2
+
+
+@pytest.mark.long
+class Directory3(WithRegistry, unittest.TestCase):
+    kind, version = "directory", 3
 
 
 class FaultyStore(unittest.TestCase):
@@ -304,6 +341,3 @@ class FaultyStore(unittest.TestCase):
         begun = time.monotonic()
         self.assertEqual(self.keeps_everything(verify_rate=2), "")
         self.assertGreater(time.monotonic() - begun, 0.75)
-
-
-suite.main(long=["Minio2", "Garage3", "Ceph[23]", "Directory[23]"])
