@@ -341,7 +341,7 @@ static void new_index_gets_its_child_back(void **state)
     assert_restored(old, MANIFEST | LAYER_LINK | REVISION);
 }
 
-static void only_a_new_referrer_keeps_its_subject(void **state)
+static void new_referrer_keeps_its_subject(void **state)
 {
     struct gc_blob *referrer = add_manifest(STORE_REFERENCE_OCI_SUBJECT, old.manifest);
 
@@ -349,6 +349,19 @@ static void only_a_new_referrer_keeps_its_subject(void **state)
     add_link(&app, STORE_KEY_REVISION_LINK, referrer);
     assert_revived(old, NOTHING);
     referrer->is_written_during_gc = true;
+    assert_revived(old, UNTAGGED_IMAGE);
+}
+
+static void revived_referrer_keeps_its_subject(void **state)
+{
+    struct gc_blob *referrer = add_manifest(STORE_REFERENCE_OCI_SUBJECT, old.manifest);
+    struct gc_blob *index = add_manifest(STORE_REFERENCE_CHILD_MANIFEST, referrer);
+
+    (void)state;
+    condemn_data(referrer, WITNESS_ROUND);
+    condemn_link(add_link(&app, STORE_KEY_REVISION_LINK, referrer), referrer, LINK_ROUND);
+    assert_revived(old, NOTHING);
+    add_link(&app, STORE_KEY_REVISION_LINK, index);
     assert_revived(old, UNTAGGED_IMAGE);
 }
 
@@ -448,7 +461,8 @@ int main(void)
         TEST(mount_keeps_only_the_data),
         TEST(new_image_keeps_the_layer_link_only_in_its_repository),
         TEST(new_index_gets_its_child_back),
-        TEST(only_a_new_referrer_keeps_its_subject),
+        TEST(new_referrer_keeps_its_subject),
+        TEST(revived_referrer_keeps_its_subject),
         TEST(only_a_new_signature_keeps_the_signed_image),
         TEST(revived_image_keeps_its_signature_and_its_referrer),
         TEST(dangling_tag_stays_if_its_manifest_is_restored),

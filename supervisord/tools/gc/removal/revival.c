@@ -146,13 +146,14 @@ static bool has_revived_data(const struct gc_blob *blob)
     return blob->data_entry && blob->data_entry->is_revived;
 }
 
-/* A new referrer keeps its subject. */
+/* A new or revived referrer keeps its subject. */
 static bool revive_subject(const struct gc_blob *referrer)
 {
+    const bool is_new_or_revived = referrer->is_written_during_gc || has_revived_data(referrer);
     bool has_changed = false;
 
     for (const struct gc_reference *ref = referrer->references; ref; ref = ref->next)
-        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT && referrer->is_written_during_gc)
+        if (ref->kind == STORE_REFERENCE_OCI_SUBJECT && is_new_or_revived)
             has_changed |= revive(gc_plan_resolve_digest_alias(ref->blob)->data_entry);
     return has_changed;
 }
