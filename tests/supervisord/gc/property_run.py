@@ -262,9 +262,12 @@ class Case:
         if reghad.report.reason or options["dry_run"]:
             assert after.objects == state.objects, "a refused or dry run changed the store"
         else:
-            self.check_garbage(
-                before, after, garbage & find_garbage(state, expired, {before.tags[tag] for tag in pushed})
-            )
+            roots = {before.tags[tag] for tag in pushed}
+            revived = garbage - find_garbage(state, expired, roots)
+            revived |= {digest for digest in state.manifests if state.written[digest] > before.written[digest]}
+            # A late referrer keeps the data of its subject until the next run, even if a client has deleted that one.
+            roots |= {manifest.subject for digest, manifest in self.client.manifests.items() if digest in revived}
+            self.check_garbage(before, after, garbage & find_garbage(state, expired, roots))
             if leftovers and not late:
                 assert not leftovers & after.tags.keys(), f"leftover tags were not removed: {leftovers}"
                 self.client.note("leftover tag", sorted(leftovers))
