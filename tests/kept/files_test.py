@@ -1,8 +1,7 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Files that a former commit stored open whole: on the disk, and what its programs noted for the next ones of a boot.
 
-files_test.py BUILD [RELEASE]: its programs find them on two machines of the lab. Needs root. Exit status 77: skipped.
+This build's programs find them on two machines of the lab.
 """
 import json
 import pathlib
@@ -12,13 +11,25 @@ import signal
 import socket
 import struct
 
-import stage
+import pytest
+
+from kept import stage
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
 from kernel import now_ns
 from lab import VIP
-from machine import start_ticks, wait_for
-from stage import check
+from machine import start_ticks
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 
 REGISTRY = "docker-registry"
+
+
+@pytest.fixture(scope="module", params=releases_with("n1"))
+def nodes(request, build):
+    with stage.Stage(request.param, build=build) as nodes:
+        yield nodes
 
 
 def put(node, files, target, user):
@@ -39,7 +50,7 @@ def inside(pid):
     return int(re.search(r"^NSpid:.*?(\d+)$", pathlib.Path(f"/proc/{pid}/status").read_text(), re.M).group(1))
 
 
-def disk(nodes):
+def test_disk(nodes):
     """Bundles and what people said: a registry runs with the files that were agreed on, not with those in /etc."""
     configuration = (nodes.kept / "node/regha.conf").read_text()
     nodes.write("/etc/regha/regha.conf", configuration.replace("vrid = 51;", 'vrid = 51; advert_interval = "1s";'))
@@ -51,14 +62,14 @@ def disk(nodes):
     first, second = nodes.nodes
     wanted = json.loads((nodes.kept / "n1/bundle.json").read_text())[0]
     for node in nodes.nodes:
-        wait_for("a bundle", lambda: node.ctl_json("show", "bundle")[0]["state"] == "confirmed", 20)
+        wait_for("a bundle", lambda: node.ctl_json("show", "bundle")[0]["state"] == "confirmed")
         found = node.ctl_json("show", "bundle")[0]
         check(f"the bundle of {node.name}", all(found[key] == wanted[key] for key in ("generation", "digest")), found)
         check(f"no trouble on {node.name}", not node.metric("regha_bundle_damaged_total") and not found["blank"], found)
     history = [[each["generation"], each["digest"]] for each in first.ctl_json("bundle", "history")]
     check("the history", history == [[each["generation"], each["digest"]]
                                      for each in json.loads((nodes.kept / "n1/history.json").read_text())], history)
-    wait_for("the registry", lambda: first.ctl_json("show", "registries")[0]["state"] == "running", 30)
+    wait_for("the registry", lambda: first.ctl_json("show", "registries")[0]["state"] == "running")
     runs = first.ctl_json("show", "registries")[0]
     check("it runs with what was agreed on", runs["digest"] == wanted["digest"] and runs["readonly"], runs)
     folder = f"run/regha/bundle/images/{wanted['digest']}"
@@ -69,24 +80,24 @@ def disk(nodes):
     check("maintenance, and a pause", said["mode"] == "maintenance" and said["paused_until"], said)
 
 
-def once(nodes):
+def test_once(nodes):
     """A drain until the next start ends with it."""
     node = nodes.nodes[1]
     node.stop(30)
     put(node, nodes.kept / "n2/var/lib/regha", node.root / "var/lib/regha", "regha")
     (node.root / "var/lib/regha/operator").write_bytes((nodes.kept / "n2/operator.once").read_bytes())
     nodes.start([node])
-    wait_for("a node that takes part again", lambda: node.ctl_json("show", "info")["mode"] == "ready", 20)
+    wait_for("a node that takes part again", lambda: node.ctl_json("show", "info")["mode"] == "ready")
 
 
-def resumed(nodes):
+def test_resumed(nodes):
     """regha-vrrp finds when it last advertised, and goes on: there are three seconds, with an advert each."""
     node = nodes.nodes[0]
-    wait_for("an Active node", lambda: node.has_address(VIP), 20)
+    wait_for("an Active node", lambda: node.has_address(VIP))
     node.init.send(signal.SIGSTOP)  # it does not start another one before the notes are there
     try:
         pid = node.kill("regha-vrrp")[1]
-        wait_for("its end", lambda: node.pid_of("regha-vrrp") != pid, 20)
+        wait_for("its end", lambda: node.pid_of("regha-vrrp") != pid)
         folder = node.root / "run/regha/vrrp"
         for path in (path for path in folder.iterdir() if path.is_file()):
             path.unlink()
@@ -105,10 +116,10 @@ def resumed(nodes):
         found = [event for event in node.ctl_json("show", "history", "512")
                  if (event["kind"], event["object"]) == ("router", "edge")]
         return found[-1] if found[-1]["from"] == "initialize" else None
-    check("it goes on where it was", wait_for("another regha-vrrp", how, 20)["cause"].startswith("resumed"), how())
+    check("it goes on where it was", wait_for("another regha-vrrp", how)["cause"].startswith("resumed"), how())
 
 
-def adopted(nodes):
+def test_adopted(nodes):
     """The launcher alone finds a registry that runs, and what to start when that one dies."""
     node = nodes.nodes[1]
     node.stop(30)
@@ -124,7 +135,7 @@ def adopted(nodes):
     node.run("chown", "-R", f"{REGISTRY}:", folder)
     runs = node.spawn("/usr/bin/setpriv", "--reuid", REGISTRY, "--regid", REGISTRY, "--clear-groups", stage.REGISTRY,
                       "serve", f"{folder}/registry.yml")
-    wait_for("a registry", lambda: node.http("GET", 5000, "/v2/"), 20)
+    wait_for("a registry", lambda: node.http("GET", 5000, "/v2/"))
     path = node.root / "run/regha/launcher/images.state"
     note = bytearray(path.read_bytes())
     begin = 8 + len(boot_id())  # the note's length, its head, the length of the text
@@ -133,14 +144,14 @@ def adopted(nodes):
     path.write_bytes(note)
     log = node.log("launcher")
     launcher = node.spawn("/usr/local/sbin/regha-launcher", log=log)
-    wait_for("its adoption", lambda: f"already running registry=images pid={inside(runs.pid)}" in log.read_text(), 20)
+    wait_for("its adoption", lambda: f"already running registry=images pid={inside(runs.pid)}" in log.read_text())
     runs.send(signal.SIGKILL)
-    wait_for("another one in its place", lambda: node.pid_of(REGISTRY) not in (None, runs.pid), 20)
-    wait_for("its answer", lambda: node.http("GET", 5000, "/v2/"), 20)
+    wait_for("another one in its place", lambda: node.pid_of(REGISTRY) not in (None, runs.pid))
+    wait_for("its answer", lambda: node.http("GET", 5000, "/v2/"))
     launcher.stop(30)
 
 
-def noted(nodes):
+def test_noted(nodes):
     """regha-init ends what a killed one left; regha-net puts back, when it ends, the sysctls that it had changed."""
     node = nodes.nodes[1]
     files = nodes.kept / "n1/run/regha"
@@ -156,17 +167,9 @@ def noted(nodes):
     node.run("sh", "-c", f"echo 1 >{sysctls}/arp_ignore; echo 2 >{sysctls}/arp_announce")
     before = len(node.journal.entries)
     nodes.start_node(node, "--only", "regha-net")
-    wait_for("the end of what was left", lambda: left.poll() is not None, 20)
+    wait_for("the end of what was left", lambda: left.poll() is not None)
     wait_for("regha-net", lambda: any("regha-net is ready" in entry["MESSAGE"]
-                                      for entry in node.journal.entries[before:]), 20)
+                                      for entry in node.journal.entries[before:]))
     node.stop(30)
     found = node.run("cat", f"{sysctls}/arp_ignore", f"{sysctls}/arp_announce").stdout.split()
     check("the sysctls", found == ["0", "0"], found)
-
-
-def run(nodes):
-    return stage.run_parts((disk, once, resumed, adopted, noted), nodes)
-
-
-if __name__ == "__main__":
-    stage.main(run, "n1")

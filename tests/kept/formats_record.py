@@ -4,13 +4,10 @@
 import json
 import pathlib
 
-import recovery_stage
-import script
-from recovery_record import OLD_LOGIN, OLD_USERS, Pusher, fill_old_registry
-from recovery_stage import BACKUP, NEW_STORE, SETUP, SITE_CERTIFICATE, STORE, TREE
-from stage import check
-
-# isort: split
+from kept import recovery_stage, script
+from kept.recovery_record import OLD_LOGIN, OLD_USERS, Pusher, fill_old_registry
+from kept.recovery_stage import BACKUP, NEW_STORE, SETUP, SITE_CERTIFICATE, STORE, TREE
+from kept.stage import check
 from lab import VIP
 
 CACHED_MANIFESTS_MIN = 1000

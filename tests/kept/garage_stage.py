@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two lab machines whose registry stores in a real Garage. One runs regha; the other replays an earlier release."""
+import json
 import urllib.parse
 import xml.etree.ElementTree
 
-import peers_test
-import speaker
-import stage
-
-# isort: split
 import garage
-from gc_clients import digest_of
+from gc_clients import Image, digest_of
+from kept import peers_stage, speaker, stage
 from lab import CLIENT
 
 ROOT = "docker/registry/v2"
@@ -63,7 +60,7 @@ class Stage(stage.Stage):
         self.client.run(*CURL, "-X", "DELETE", *(f"{BUCKET_URL}/{key}" for key in keys))
 
 
-class Former(peers_test.Former):
+class Former(peers_stage.Former):
     """Accepts every gc order, after it has appended the order to `orders` and called `on_order`."""
 
     def __init__(self, nodes):
@@ -86,3 +83,31 @@ def script_environment(images):
     """The variables that commands.txt uses."""
     return {"S3": " ".join(CURL), "LAYER": f"{BUCKET_URL}/{blob_key(digest_of(images['team/app'].blobs[1]))}",
             "MANIFEST": f"{BUCKET_URL}/{blob_key(images['ci/app'].digest)}"}
+
+
+def sample(nodes, name):
+    return (nodes.kept / nodes.directory / name).read_bytes()
+
+
+def recorded(nodes, name):
+    return bytes.fromhex(sample(nodes, f"{name}.hex").decode())
+
+
+def recorded_frame(nodes, former, name):
+    return speaker.open_frame(former.frames.key, recorded(nodes, name), former.machine.address, former.node.address)
+
+
+def images(nodes):
+    return {name: Image(**{**image, "blobs": [bytes.fromhex(blob) for blob in image["blobs"]]})
+            for name, image in json.loads(sample(nodes, "images.json")).items()}
+
+
+def send_order(nodes, former, name):
+    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
+    stage.check(f"the order {name} is accepted", result == 0, refusal)
+
+
+def start_with_marker(nodes, node, marker, path=MARKER):
+    (node.root / path).write_bytes(marker)
+    node.run("chown", "regha:", f"/{path}")
+    nodes.start([node])

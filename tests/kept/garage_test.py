@@ -1,74 +1,73 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A registry on Garage survives an upgrade in the middle of a collection: the gc files, orders and commands.
-
-garage_test.py BUILD [RELEASE]. Needs root and Garage. Exit status 77: skipped.
-"""
+"""A registry on Garage survives an upgrade in the middle of a collection: the gc files, orders and commands."""
 import json
 import re
 import struct
 import time
 
-import garage_stage
-import node_test
-import script
-import speaker
-import stage
+import pytest
 
-# isort: split
 import garage
-from garage_stage import INTENT, LOCKS, MARKER, REMOVED, RETENTION, UNRECOVERED_PAUSE, blob_key
-from gc_clients import Client, Image, digest_of
-from machine import wait_for
-from s3_stage import gc, wait_ready
-from stage import check
+from gc_clients import Client, digest_of
+from kept import garage_stage, node_checks, script, speaker
+from kept.garage_stage import (
+    INTENT,
+    LOCKS,
+    MARKER,
+    REMOVED,
+    RETENTION,
+    UNRECOVERED_PAUSE,
+    blob_key,
+    images,
+    recorded,
+    recorded_frame,
+    sample,
+    send_order,
+    start_with_marker,
+)
+from kept.releases import STAGE_MARKS, releases_with
+from kept.s3_stage import gc, wait_ready
+from kept.stage import check
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 
 ORDER_DURATION_OFFSET = 14  # header, kind, readonly and token precede it
 PAUSE_IDENTITY_BYTES = 12  # in a frame, the pause's token and the registry's hash precede the duration
 
 
-def sample(nodes, name):
-    return (nodes.kept / nodes.directory / name).read_bytes()
+@pytest.fixture(scope="module", params=releases_with("garage"))
+def nodes(request, build):
+    if not garage.find():
+        pytest.skip(garage.MISSING)
+    with garage_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
 
 
-def recorded(nodes, name):
-    return bytes.fromhex(sample(nodes, f"{name}.hex").decode())
-
-
-def recorded_frame(nodes, former, name):
-    return speaker.open_frame(former.frames.key, recorded(nodes, name), former.machine.address, former.node.address)
-
-
-def images(nodes):
-    return {name: Image(**{**image, "blobs": [bytes.fromhex(blob) for blob in image["blobs"]]})
-            for name, image in json.loads(sample(nodes, "images.json")).items()}
+@pytest.fixture(scope="module")
+def former(nodes):
+    former = garage_stage.Former(nodes)
+    former.frames.recorded = recorded_frame(nodes, former, "frame")
+    restore_bucket(nodes)
+    nodes.start([former.node])
+    wait_ready(nodes, former.node)
+    return former
 
 
 def restore_bucket(nodes):
     nodes.put({key: bytes.fromhex(content) for key, content in json.loads(sample(nodes, "bucket.json")).items()})
 
 
-def send_order(nodes, former, name):
-    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
-    check(f"the order {name} is accepted", result == 0, refusal)
-
-
-def pause_in_frames(nodes, former):
+def test_pause_in_frames(nodes, former):
     """A node that finds gc-closed reports the pause as the earlier release does, until the collector ends it."""
     former.node.stop(60)
     start_with_marker(nodes, former.node, recorded(nodes, "order-keep"))
     pause = speaker.news(recorded_frame(nodes, former, "frame-paused"))[1][UNRECOVERED_PAUSE][:PAUSE_IDENTITY_BYTES]
     wait_for("a frame with the pause",
-             lambda: speaker.news(former.frames.heard)[1].get(UNRECOVERED_PAUSE, b"").startswith(pause), 30)
+             lambda: speaker.news(former.frames.heard)[1].get(UNRECOVERED_PAUSE, b"").startswith(pause))
     send_order(nodes, former, "open")
     wait_for("gc-closed to be removed", lambda: not (former.node.root / MARKER).exists(), 60)
     wait_ready(nodes, former.node)
-
-
-def start_with_marker(nodes, node, marker, path=MARKER):
-    (node.root / path).write_bytes(marker)
-    node.run("chown", "regha:", f"/{path}")
-    nodes.start([node])
 
 
 def interrupt_collection(nodes, node):
@@ -88,7 +87,7 @@ def check_recovery(nodes, node):
     wait_ready(nodes, node)
 
 
-def recovery_from_file(nodes, former):
+def test_recovery_from_file(nodes, former):
     """The test shortens the rest of the pause in gc-closed, which is about a minute."""
     node, marker = former.node, bytearray(recorded(nodes, "gc-closed"))
     interrupt_collection(nodes, node)
@@ -97,7 +96,7 @@ def recovery_from_file(nodes, former):
     check_recovery(nodes, node)
 
 
-def recovery_from_frame(nodes, former):
+def test_recovery_from_frame(nodes, former):
     """A node without gc-closed learns of the pause from its peer. The test sets the pause's duration to expired."""
     frame = recorded_frame(nodes, former, "frame-paused")
     pause = speaker.news(frame)[1][UNRECOVERED_PAUSE]
@@ -111,7 +110,7 @@ def recovery_from_frame(nodes, former):
     check_recovery(nodes, former.node)
 
 
-def lock_claims(nodes, former):
+def test_lock_claims(nodes, former):
     """The claim of another node blocks gc. The same claim of this node is from a dead collector, and is removed."""
     claims = sample(nodes, "gc-locks.txt").decode().split()
     restore_bucket(nodes)
@@ -125,7 +124,7 @@ def lock_claims(nodes, former):
     check("gc takes over its own claim", status == 0 and not nodes.keys(LOCKS), output)
 
 
-def retention_file(nodes, former):
+def test_retention_file(nodes, former):
     """Only gc-retention shows that an untagged manifest has expired. The test moves its times to the present."""
     image = images(nodes)["expired"]
     keys = {blob_key(digest) for digest in (image.digest, *map(digest_of, image.blobs))}
@@ -137,7 +136,15 @@ def retention_file(nodes, former):
         Client(nodes).pull(images(nodes)[name])
 
 
-def removal_log(nodes, former):
+def test_commands(nodes, former):
+    script.verify(former.node, nodes.kept / "garage", **garage_stage.script_environment(images(nodes)))
+    # The commands have emptied ci/app. The earlier release kept it for the link of a lost manifest.
+    Client(nodes).push(repository="ci/app")
+    former.node.ctl("usage")
+    node_checks.check_settled(node_checks.metrics, nodes)
+
+
+def test_removal_log(nodes, former):
     """gc appends to gc-removed, in the same columns."""
     kept, image = sample(nodes, "gc-removed"), images(nodes)["team/old"]
     nodes.put({REMOVED: kept})
@@ -147,27 +154,3 @@ def removal_log(nodes, former):
     log = nodes.get(REMOVED)[REMOVED]
     line = rf"\d{{4}}-\d\d-\d\dT[\d:]{{8}}Z\t{image.repository}\t{image.tag}\t{image.digest}\t.+\n"
     check("gc-removed", log.startswith(kept) and re.fullmatch(line, log[len(kept):].decode()), log)
-
-
-def commands(nodes, former):
-    script.verify(former.node, nodes.kept / "garage", **garage_stage.script_environment(images(nodes)))
-    # The commands have emptied ci/app. The earlier release kept it for the link of a lost manifest.
-    Client(nodes).push(repository="ci/app")
-    former.node.ctl("usage")
-    missing = node_test.settled(node_test.metrics, nodes)
-    check("metrics", not missing, missing)
-
-
-def run(nodes):
-    former = garage_stage.Former(nodes)
-    former.frames.recorded = recorded_frame(nodes, former, "frame")
-    restore_bucket(nodes)
-    nodes.start([former.node])
-    wait_ready(nodes, former.node)
-    return stage.run_parts((pause_in_frames, recovery_from_file, recovery_from_frame, lock_claims, retention_file,
-                            commands, removal_log), nodes, former)
-
-
-if __name__ == "__main__":
-    garage.find_or_skip("lab/kept/garage")
-    stage.main(run, "garage", garage_stage.Stage)

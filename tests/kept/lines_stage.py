@@ -18,9 +18,8 @@ import re
 import subprocess
 from collections.abc import Iterator
 
-import programs
-import shared_stage
-import stage
+from kept import programs, shared_stage, stage
+from waiting import wait_for
 
 USAGE_ERROR = 2
 FUNCTIONS = (stage.KEPT / "lines_functions.sh").read_text()
@@ -142,7 +141,7 @@ class Stage(shared_stage.Stage):
             return re.findall(r'command="(.*)" result', messages)
 
         peer.ctl(*marker.split())
-        stage.wait_for("the journal of n2", lambda: marker in commands(), 30)
+        wait_for("the journal of n2", lambda: marker in commands())
         found = [command for command in commands() if not command.startswith((marker, "bundle admin"))]
         peer.journal.entries.clear()
         return found

@@ -1,8 +1,9 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Records what is kept of a commit, once: tests/kept/make.py TREE PART..., built in TREE/build, as root.
+"""Records what is kept of a commit, once.
 
+Usage: sudo tests/python tests/kept/make.py TREE PART..., with the commit built in TREE/build.
 Adds to tests/kept/COMMIT. PARTS lists the parts; s3 and garage need a release whose collector pauses the registries.
+releases.py lists the parts that only long runs test.
 tests/boot/kept_store.py records the booted parts. All keys and passwords are made for these tests.
 
 Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, COMMAND-options.txt, node/routes.txt,
@@ -19,32 +20,33 @@ import subprocess
 import sys
 import tempfile
 
-import answers
-import formats_record
-import garage_stage
-import journal
-import lines_stage
-import members_stage
-import peers_test
-import production_record
-import programs
-import recovery_record
-import removal_stage
-import s3_stage
-import script
-import setup_stage
-import shared_stage
-import speaker
-import stage
-import states_stage
-import verification_record
 import minio
 from gc_clients import Client, digest_of
+from kept import (
+    answers,
+    formats_record,
+    garage_stage,
+    journal,
+    lines_stage,
+    members_stage,
+    peers_stage,
+    production_record,
+    programs,
+    recovery_record,
+    removal_stage,
+    s3_stage,
+    script,
+    setup_stage,
+    shared_stage,
+    speaker,
+    stage,
+    states_stage,
+    verification_record,
+)
 from lab import VIP
-from machine import wait_for
+from waiting import wait_for
 
 RUNNING = 2  # enum registry_state, in frames
-KEPT = pathlib.Path(__file__).resolve().parent
 
 
 def write(path, head, lines):
@@ -77,7 +79,7 @@ def write_answers(kept, tree):
             nodes.start_in_turn()
             nodes.fill()
             node = nodes.nodes[0]
-            wait_for("the registry's program to be known", lambda: node.metric("regha_registry_binary_info"), 30)
+            wait_for("the registry's program to be known", lambda: node.metric("regha_registry_binary_info"))
             found.append([list(answers.commands(node)), list(answers.fields(node)), list(answers.metrics(node)),
                           sorted(answers.hooks(nodes.shared / "hooks"))])
     heads = {"help": "Commands and their words.", "fields": "Fields of JSON, by what prints them.",
@@ -108,7 +110,7 @@ def write_files(kept, tree):
         first, second = nodes.nodes
         first.ctl("-t", "60s", "bundle", "publish", "images", seconds=60)
         for node in nodes.nodes:
-            wait_for("the second generation", lambda: node.ctl_json("show", "bundle")[0]["generation"] == 2, 30)
+            wait_for("the second generation", lambda: node.ctl_json("show", "bundle")[0]["generation"] == 2)
         first.ctl("disable", "probe", "refused")
         first.ctl("-t", "30s", "registry", "images", "readonly")
         first.ctl("-t", "30s", "wait", "30s", "ready", "images")
@@ -128,22 +130,22 @@ def write_wire(kept, tree):
     """A frame as it was on the wire, bodies of requests, and how the same programs show a node that says this."""
     (kept / "wire").mkdir()
     with stage.Stage(kept, build=tree / "build") as nodes:
-        former = peers_test.Former(nodes)
+        former = peers_stage.Former(nodes)
         nodes.start([former.node])
         former.node.ctl("-t", "30s", "wait", "30s", "ready", "images")
         for probe in ("reads", "writes"):
             former.node.ctl("-t", "30s", "wait", "30s", "up", probe)
         wait_for("a registry that runs",
-                 lambda: speaker.news(former.frames.heard)[1][peers_test.REGISTRY][0] == RUNNING, 20)
-        wait_for("a health issue", lambda: peers_test.HEALTH_ISSUE in speaker.news(former.frames.heard)[1], 20)
+                 lambda: speaker.news(former.frames.heard)[1][peers_stage.REGISTRY][0] == RUNNING)
+        wait_for("a health issue", lambda: peers_stage.HEALTH_ISSUE in speaker.news(former.frames.heard)[1])
         found = {"frame": former.frames.datagram, "state": former.ask(speaker.STATE)[1]}
         former.frames.recorded = former.frames.heard
         former.requests.answers[speaker.STATE] = found["state"]
-        wait_for("the other node", lambda: former.row()["registry"] == "running", 20)
+        wait_for("the other node", lambda: former.row()["registry"] == "running")
         (kept / "wire/node.json").write_text(json.dumps(former.row()) + "\n")
         (kept / "wire/cluster.json").write_text(json.dumps(former.node.ctl_json("show", "cluster")[1]) + "\n")
         former.joins(found["state"])
-        wait_for("an offer", lambda: {speaker.OFFER, speaker.COMMIT} <= former.requests.asked.keys(), 30)
+        wait_for("an offer", lambda: {speaker.OFFER, speaker.COMMIT} <= former.requests.asked.keys())
         found.update(offer=former.requests.asked[speaker.OFFER], commit=former.requests.asked[speaker.COMMIT])
     for name, text in found.items():
         (kept / "wire" / f"{name}.hex").write_text(text.hex() + "\n")
@@ -173,11 +175,11 @@ def capture_collection(nodes, former):
     files, binary = {}, {}
 
     def while_closed():
-        wait_for("gc-closed", closed.exists, 30)
+        wait_for("gc-closed", closed.exists)
         binary["gc-closed"], files["gc-lock.held"] = closed.read_bytes(), nodes.get(s3_stage.LOCK)
     former.on_keep = while_closed
     wait_for("the grace period to end", lambda: s3_stage.gc(node, "--dry-run")[0] == 0 and
-             s3_stage.shown(node)["spared_blobs"] == 0, 30, every=0.2)
+             s3_stage.shown(node)["spared_blobs"] == 0, every=0.2)
     status, output = s3_stage.gc(node)
     stage.check("the collection", status == 0, output)
     s3_stage.wait_ready(nodes, node)
@@ -201,7 +203,7 @@ def write_s3(kept, tree):
         nodes.configure()
         nodes.start([node])
         nodes.wait_serving(60)
-        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard)
         s3_stage.wait_ready(nodes, node)
         files["images.json"] = as_json(push_images(nodes))
         files.update(capture_collection(nodes, former))
@@ -292,13 +294,13 @@ def write_garage(kept, tree):
         former, client = garage_stage.Former(nodes), Client(nodes)
         nodes.start([former.node])
         nodes.wait_serving(60)
-        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard)
         s3_stage.wait_ready(nodes, former.node)
         images = {"expired": client.push(repository="ci/app")}
         images.update({name: client.push(repository=name) for name in ("ci/app", "team/app", "team/old")})
         frame = former.frames.datagram
         wait_for("the grace period to end", lambda: "would remove ci/app" in s3_stage.gc(former.node, "--dry-run")[1] and
-                 s3_stage.shown(former.node)["spared_blobs"] == 0, 30, every=0.2)
+                 s3_stage.shown(former.node)["spared_blobs"] == 0, every=0.2)
         files = capture_retention(nodes, former)
         s3_stage.wait_ready(nodes, former.node)
         fields = script.run(former.node, target, **garage_stage.script_environment(images))
@@ -336,7 +338,7 @@ def write_removal(kept, tree):
         node = former.node
         nodes.start([node])
         nodes.wait_serving(60)
-        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard, 30)
+        former.frames.recorded = wait_for("a frame", lambda: former.frames.heard)
         s3_stage.wait_ready(nodes, node)
         repositories = {"expired": "ci/app", "deleted": "team/app", "team/app": "team/app"}
         images = {name: client.push(repository=repository) for name, repository in repositories.items()}
@@ -346,14 +348,14 @@ def write_removal(kept, tree):
         binary["state"] = former.ask(speaker.STATE)[1]
         client.delete(images["deleted"])
         wait_for("the grace period to end", lambda: "ci/app" in s3_stage.gc(node, "--dry-run")[1] and
-                 s3_stage.shown(node)["spared_blobs"] == 0, 30, every=0.2)
+                 s3_stage.shown(node)["spared_blobs"] == 0, every=0.2)
         files["bucket-unlinking.json"], binary["gc-removal"] = capture_removal(
             nodes, node, {removal_stage.tag_key(images["expired"])})
         files["bucket-unlinked.json"] = encode_bucket(nodes)
         former.orders.clear()
         layers = {garage_stage.blob_key(digest_of(images[name].blobs[1])) for name in ("expired", "deleted")}
         files["bucket-freeing.json"], _ = capture_removal(nodes, node, layers, "--keep-deleted", "0")
-        wait_for("the release", lambda: "release" in removal_stage.name_requests(former.orders), 30)
+        wait_for("the release", lambda: "release" in removal_stage.name_requests(former.orders))
         binary.update({f"order-{name}": body for name, body in removal_stage.name_requests(former.orders).items()})
         write(target / "fields.txt", "JSON fields that commands.txt prints.", script.run(node, target))
         write(target / "metrics.txt", "Samples of /metrics after commands.txt: name, type, labels and their values.",
@@ -420,12 +422,12 @@ PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wir
 
 def main(tree, parts):
     commit = subprocess.check_output(["git", "-C", tree, "rev-parse", "HEAD"], text=True)
-    kept, = KEPT.glob(f"{commit[:7]}*")
+    kept, = stage.KEPT.glob(f"{commit[:7]}*")
     for part in parts:
         PARTS[part](kept, tree)
 
 
 if __name__ == "__main__":
     if len(sys.argv) < 3 or not PARTS.keys() >= set(sys.argv[2:]):
-        sys.exit(f"usage: make.py TREE {'|'.join(PARTS)}...")
+        sys.exit(f"usage: tests/python tests/kept/make.py TREE {'|'.join(PARTS)}...")
     main(pathlib.Path(sys.argv[1]).resolve(), sys.argv[2:])

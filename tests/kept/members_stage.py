@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster of n1 and n2 with roles, and the machine n3, which was removed from it by force."""
 
-import shared_stage
-from machine import wait_for
+from kept import shared_stage
+from waiting import wait_for
 
 REMOVED = "var/lib/regha/removed"
 EPOCH = "var/lib/regha/bundles.epoch"

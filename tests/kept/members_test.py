@@ -1,8 +1,7 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster with roles and a removed node survives an upgrade: history, audit trail, epoch, retired keys and token 2.
+"""A cluster with roles and a removed node survives an upgrade.
 
-members_test.py BUILD [RELEASE]. Needs root. Exit status 77: skipped.
+The part has its history, audit trail, epoch, retired keys and token 2.
 """
 
 import contextlib
@@ -11,17 +10,18 @@ import hmac
 import http.client
 import socket
 
-import members_stage
-import script
-import speaker
-import stage
+import pytest
+
+from kept import members_stage, script, speaker
+from kept.members_stage import EPOCH, REMOVED, wait_removed
+from kept.releases import STAGE_MARKS, releases_with
+from kept.shared_stage import check_installed, check_renewal, ctl, erase, install_ticket, load, restore, sample
+from kept.stage import check
 from lab import VIP
-from machine import wait_for
-from members_stage import EPOCH, REMOVED, wait_removed
-from shared_stage import ctl, erase, load, restore
-from shared_test import check_installed, install_ticket, renewal, sample
-from stage import check
 from token_client import TokenClient
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
 SEALED_REQUEST_MAGIC = b"RGJN\2\0\0\0"
 SEAL_BYTES = 48
@@ -29,7 +29,13 @@ AUDIT_MESSAGE_ID = "6d448ee0ddd5c34c22607e92c2fe38b1"
 AUDIT_FIELDS = {f"REGHA_{name}" for name in ("USER", "ORIGIN", "COMMAND", "FILES", "LOGIN_UID", "TIME", "CHANGE")}
 
 
-def removed(nodes):
+@pytest.fixture(scope="module", params=releases_with("members"))
+def nodes(request, build):
+    with members_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+def test_removed(nodes):
     """No other node runs, so only the file shows n3 that it was removed."""
     node = nodes.node("n3")
     restore(node, load(sample(nodes, "n3")))
@@ -39,7 +45,7 @@ def removed(nodes):
     node.stop(60)
 
 
-def state(nodes):
+def test_state(nodes):
     """n2 has not installed the last change yet. The history shows it that the change descends from its own files."""
     members = nodes.nodes[:2]
     for node in members:
@@ -52,7 +58,7 @@ def state(nodes):
         check(f"no damaged bundle on {node.name}", not node.metric("regha_bundle_damaged_total"))
 
 
-def audit(nodes):
+def test_audit(nodes):
     """n2 logs the command of the change that it has missed, and none of those before."""
 
     def logged():
@@ -63,7 +69,7 @@ def audit(nodes):
     check("the first record", first.keys() >= AUDIT_FIELDS and "user add bob" in first["REGHA_COMMAND"], logged())
 
 
-def retired(nodes):
+def test_retired(nodes):
     """n3 has a former cluster key. Without its own record, it learns of its removal from the members."""
     node = nodes.node("n3")
     (node.root / REMOVED).unlink()
@@ -72,7 +78,12 @@ def retired(nodes):
     node.stop(60)
 
 
-def roles(nodes):
+def test_renewal(nodes):
+    """The kept certificate expires, so the renewal precedes all clients and other changes."""
+    check_renewal(nodes)
+
+
+def test_roles(nodes):
     """The kept token.key signs tokens with the rights in the kept htpasswd. bob may push to team/*."""
     nodes.node("n1").run("install", "-d", "-o", "docker-registry", "/media/registry")
     alice, bob, unknown = (
@@ -92,15 +103,15 @@ def roles(nodes):
 def fetch_sealed(client, server, ticket_id, ticket_bytes):
     """Fetches a ticket as the earlier release does."""
     public, secret, plain = (ctypes.create_string_buffer(size) for size in (32, 32, ticket_bytes))
-    speaker.SODIUM.crypto_box_keypair(public, secret)
+    speaker.sodium().crypto_box_keypair(public, secret)
     with client.inside_network(), socket.create_connection((server.address, speaker.PORT), 30) as connection:
         connection.sendall(SEALED_REQUEST_MAGIC + hmac.digest(ticket_id, public.raw, "sha512")[:32] + public.raw)
         sealed = connection.makefile("rb").read()[-ticket_bytes - SEAL_BYTES :]
-    speaker.SODIUM.crypto_box_seal_open(plain, sealed, ctypes.c_ulonglong(len(sealed)), public, secret)
+    speaker.sodium().crypto_box_seal_open(plain, sealed, ctypes.c_ulonglong(len(sealed)), public, secret)
     return plain.raw
 
 
-def ticket(nodes):
+def test_ticket(nodes):
     """A new machine joins with the kept token, takes the ticket's epoch, and catches up with the cluster."""
     first, second, _ = nodes.nodes
     kept, content = install_ticket(nodes)
@@ -113,14 +124,5 @@ def ticket(nodes):
     check("the epoch", (second.root / EPOCH).read_bytes() == sample(nodes, f"n1/{EPOCH}").read_bytes())
 
 
-def commands(nodes):
+def test_commands(nodes):
     script.verify(nodes.nodes[0], nodes.kept / nodes.directory)
-
-
-def run(nodes):
-    # The kept certificate expires, so the renewal precedes all clients and other changes.
-    return stage.run_parts((removed, state, audit, retired, renewal, roles, ticket, commands), nodes)
-
-
-if __name__ == "__main__":
-    stage.main(run, "members", members_stage.Stage)

@@ -1,21 +1,27 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What people and programs get from a node that runs is still there: commands, JSON, metrics, HTTP, hooks, the journal.
 
-node_test.py BUILD [RELEASE]: its programs, with a registry, on two machines of the lab. Needs root. Exit status 77: skipped.
+This build runs with a registry on two machines of the lab.
 """
 import re
 
-import answers
-import programs
-import stage
-from machine import LabError, wait_for
+import pytest
+
+from kept import answers, programs, stage
+from kept.node_checks import check_settled, lines, metrics
+from kept.releases import STAGE_MARKS, releases_with
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 
 HEAD = {"PRIORITY", "SYSLOG_IDENTIFIER", "MESSAGE_ID", "MESSAGE"}
 
 
-def lines(nodes, name):
-    return programs.read(nodes.kept / nodes.directory / f"{name}.txt")
+@pytest.fixture(scope="module", params=releases_with("node"))
+def nodes(request, build):
+    with stage.Stage(request.param, build=build) as nodes:
+        nodes.start_in_turn()
+        nodes.fill()
+        yield nodes
 
 
 def commands(nodes):
@@ -33,19 +39,6 @@ def fields(nodes):
         path, _, kind = line.rpartition(" ")
         if path not in there or (there[path] != kind and "null" not in (kind, there[path])):
             yield f"{path}: is {there.get(path, 'missing')}, was {kind}"
-
-
-def metrics(nodes):
-    there = {line.split()[0]: line.split()[1:] for line in answers.metrics(nodes.nodes[0])}
-    for line in lines(nodes, "metrics"):
-        name, kind, *labels = line.split()
-        found = {label: set(values.split(",")) for label, _, values in
-                 (each.partition("=") for each in there.get(name, [""])[1:])}
-        if there.get(name, [""])[0] != kind:
-            yield f"{name}: is no {kind} any more"
-        for label, _, values in (label.partition("=") for label in labels):
-            if not set(values.split(",")) <= found.get(label, set()):
-                yield f"{name}: {label} is {found.get(label)}, was {values}"
 
 
 def routes(nodes):
@@ -87,32 +80,11 @@ def statuses(nodes):
             yield f"{line}: is {done.returncode}: {done.stdout}{done.stderr}"
 
 
-def settled(check, nodes):
-    """What a node learns a moment later is waited for."""
-    found = []
-
-    def is_whole():
-        found[:] = check(nodes)
-        return not found
-    try:
-        wait_for(check.__name__, is_whole, 30, every=0.2)
-    except LabError:
-        pass
-    return found
+@pytest.mark.parametrize("find_differences", (commands, fields, metrics, routes, hooks, journal))
+def test_answers(nodes, find_differences):
+    check_settled(find_differences, nodes)
 
 
-def report(nodes, check, found):
-    print(f"{'FAILED' if found else 'ok'} {nodes.kept.name} {check.__name__}", *found, sep="\n    ", flush=True)
-    return len(found)
-
-
-def run(nodes):
-    nodes.start_in_turn()
-    nodes.fill()
-    checks = (commands, fields, metrics, routes, hooks, journal)
-    failed = sum(report(nodes, check, settled(check, nodes)) for check in checks)
-    return failed + report(nodes, statuses, list(statuses(nodes)))
-
-
-if __name__ == "__main__":
-    stage.main(run, "node")
+def test_statuses(nodes):
+    differences = list(statuses(nodes))
+    assert not differences, "\n".join(differences)

@@ -1,79 +1,70 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node and one of a former commit understand each other: peer frames 1 and requests 1, in both directions.
 
-peers_test.py BUILD [RELEASE]: its programs run on one machine of the lab; what the former node says on the other is recorded.
-Needs root. Exit status 77: skipped.
+This build runs on one machine of the lab; what the former node says on the other is recorded.
 """
 import json
 
-import speaker
-import stage
-from machine import wait_for
-from stage import check
+import pytest
+
+from kept import speaker, stage
+from kept.peers_stage import HEALTH, HEALTH_ISSUE, LB_QUALITY, REGISTRY, SOURCES, Former
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 
 YES, AGAIN = 0, 1
 DEGRADED, DOWN = 2, 3  # health levels
-REGISTRY, SOURCES = 4, 9  # tags of what reghad says in a frame: the same at each run of this stage
-LB_QUALITY, HEALTH, HEALTH_ISSUE = 20, 32, 33  # tags since 40a66469
 # The leading bytes that are the same in each run: port, transfers and MTU; level, storage and spare.
 STABLE_BYTES = {LB_QUALITY: 22, HEALTH: 4}
+
+
+@pytest.fixture(scope="module", params=releases_with("wire"))
+def nodes(request, build):
+    with stage.Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+@pytest.fixture(scope="module")
+def former(nodes):
+    former = Former(nodes, state=sample(nodes, "state"))
+    former.frames.recorded = recorded(nodes, former)
+    nodes.start([former.node])
+    return former
 
 
 def sample(nodes, name):
     return bytes.fromhex((nodes.kept / "wire" / f"{name}.hex").read_text())
 
 
-class Former:
-    """The second node, of which nothing runs but what is recorded."""
-
-    def __init__(self, nodes, state=b""):
-        self.machine, self.node = nodes.nodes[1], nodes.nodes[0]
-        self.key = bytes.fromhex((nodes.kept / "cluster.key").read_text())
-        self.frames = speaker.Frames(self.machine, self.machine.address, self.node.address, self.key)
-        self.requests = speaker.Requests(self.machine, self.machine.address, self.node.address, self.key,
-                                         {speaker.STATE: state})
-        self.frames.start()
-        self.requests.start()
-
-    def ask(self, kind, body=b""):
-        return speaker.ask(self.machine, self.machine.address, self.node.address, self.key, kind, body)
-
-    def joins(self, state):
-        """It has met the node's memory, and both vote."""
-        _, answer = self.ask(speaker.STATE)
-        self.requests.answers[speaker.STATE] = speaker.join(state, answer)
-
-    def row(self):
-        """How the node shows it."""
-        row = self.node.ctl_json("show", "nodes")[1]
-        return {key: value for key, value in row.items() if key != "seen_seconds"}
-
-
 def recorded(nodes, former):
     return speaker.open_frame(former.frames.key, sample(nodes, "frame"), former.node.address, former.machine.address)
 
 
-def understands(nodes, former):
-    """All that the former node says of itself."""
-    wanted = json.loads((nodes.kept / "wire/node.json").read_text())
-    wait_for("the former node to be heard", lambda: former.row()["reachable"], 20)
-    found = wait_for("its news", lambda: former.row()["digest"] and former.row(), 20)
-    check("what is shown of it", wanted.items() <= found.items(), f"{found}, was {wanted}")
-
-
-def reports_health(nodes, former):
+def check_health(nodes, former):
     """The node shows the health and the issue that the former node reports."""
     issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:]
     # A code follows the text since 5e29ecbc, and binary fields follow the code since 6e95bff9.
     issue, code = (field.decode() for field in (issue + b"\0").split(b"\0")[:2])
     expected = json.loads((nodes.kept / "wire/cluster.json").read_text())
-    wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items(), 20)
+    wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items())
     wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"] and code in row["code"]
-                                               for row in former.node.ctl_json("show", "health")), 20)
+                                               for row in former.node.ctl_json("show", "health")))
 
 
-def is_understood(nodes, former):
+def test_understands(nodes, former):
+    """All that the former node says of itself."""
+    wanted = json.loads((nodes.kept / "wire/node.json").read_text())
+    wait_for("the former node to be heard", lambda: former.row()["reachable"])
+    found = wait_for("its news", lambda: former.row()["digest"] and former.row())
+    check("what is shown of it", wanted.items() <= found.items(), f"{found}, was {wanted}")
+    if (nodes.kept / "wire/cluster.json").exists():
+        check_health(nodes, former)
+
+
+def test_is_understood(nodes, former):
     """What this node says means the same to the former one."""
     routers, items = speaker.news(recorded(nodes, former))
 
@@ -89,14 +80,14 @@ def is_understood(nodes, former):
         is_same &= all(said.get(tag, b"")[:count] == items[tag][:count]
                        for tag, count in STABLE_BYTES.items() if tag in items)
         return there == routers and is_same and said.keys() >= items.keys()
-    wait_for(f"a frame that says {routers} {items}", same, 20)
+    wait_for(f"a frame that says {routers} {items}", same)
 
 
-def agrees(nodes, former):
+def test_agrees(nodes, former):
     """A bundle goes to the former node, and comes from it."""
     former.joins(sample(nodes, "state"))
     asked = former.requests.asked
-    wait_for("an offer and its end", lambda: {speaker.OFFER, speaker.COMMIT} <= asked.keys(), 30)
+    wait_for("an offer and its end", lambda: {speaker.OFFER, speaker.COMMIT} <= asked.keys())
     offer = sample(nodes, "offer")
     whole = offer[offer.index(b"RGHA"):]
     check("the offer", asked[speaker.OFFER][:2] == offer[:2] and asked[speaker.OFFER].endswith(whole), asked)
@@ -106,21 +97,9 @@ def agrees(nodes, former):
     check("a bundle that is fetched", result == 0 and bundle.endswith(whole), (result, bundle))
 
 
-def commands(_, former):
+def test_commands(former):
     """A command for the other node, in both directions."""
     former.node.ctl("resume", "n2")
     check("a command for the former node", former.requests.asked.get(speaker.VERB) == b"resume", former.requests.asked)
     result, text = former.ask(speaker.VERB, b"resume")
     check("a command of the former node", result == 0 and text == b"resumed\n", (result, text))
-
-
-def run(nodes):
-    former = Former(nodes, state=sample(nodes, "state"))
-    former.frames.recorded = recorded(nodes, former)
-    nodes.start([former.node])
-    health = [reports_health] if (nodes.kept / "wire/cluster.json").exists() else []
-    return stage.run_parts((understands, *health, is_understood, agrees, commands), nodes, former)
-
-
-if __name__ == "__main__":
-    stage.main(run, "wire")

@@ -6,16 +6,13 @@ import pathlib
 import shutil
 import socket
 
-import recovery_stage
-import script
-from recovery_record import OLD_CONFIG, Pusher, fill_old_registry
-from recovery_stage import BACKUP, NEW_STORE, PATHS, SETUP, STORE, Client
-
-# isort: split
 import node_proxy
+from kept import recovery_stage, script
+from kept.recovery_record import OLD_CONFIG, Pusher, fill_old_registry
+from kept.recovery_stage import BACKUP, NEW_STORE, PATHS, SETUP, STORE, Client
 from lab import CLIENT, ROOT, VIP
-from machine import wait_for
 from upstream import Upstream
+from waiting import wait_for
 
 PROJECT = "/srv/stack"
 OVERRIDE = f"{PROJECT}/compose.override.yml"

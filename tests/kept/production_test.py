@@ -1,25 +1,66 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """This build uses the files that production_record.py has saved of an earlier release.
 
-production_test.py BUILD [RELEASE [PART...]]. Needs root. Exit status 77: skipped.
+They are revisions, caches, the proxy's rules and web interface, the firewall's record, an unfinished setup, and the
+adoption of a Compose project with a stand-in for Docker. This part runs Distribution 3, and the others run 2.8.
 """
 
-import sys
+import pytest
 
-import script
-import stage
-from production_record import ADOPT, NETWORK, OVERRIDE, PAGE, PRIVATE, UPSTREAM_PASSWORD, WITH_DOCKER, Stage
-from recovery_record import OLD_LOGIN
-from recovery_stage import STORE, TREE, Client, check_images, check_push
-from recovery_test import run
-from stage import check
+from kept import script
+from kept.production_record import ADOPT, NETWORK, OVERRIDE, PAGE, PRIVATE, UPSTREAM_PASSWORD, WITH_DOCKER, Stage
+from kept.recovery_record import OLD_LOGIN
+from kept.recovery_stage import STORE, TREE, Client, check_images, check_push
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
+from waiting import wait_for
 
-# isort: split
-from machine import wait_for
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
 
-def compose_cutover(nodes, facts):
+@pytest.fixture(scope="module", params=releases_with("production"))
+def nodes(request, build):
+    with Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+@pytest.fixture(params=releases_with("production"))
+def new_nodes(request, build):
+    """A stage on which no other test has left a proxy or a registry running."""
+    with Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+@pytest.mark.long
+def test_private_cache(new_nodes):
+    """reghad and the cache both use the kept login. The web interface comes from the node's copy."""
+    new_nodes.load("private-cache")
+    added = new_nodes.shell_json(f"cat {PRIVATE}/added.json")
+    with new_nodes.make_upstream() as upstream:
+        upstream.load_certificate(new_nodes.path(PRIVATE))
+        upstream.login = "robot:another"
+        upstream.start()
+        new_nodes.shell(f"rm -r {STORE}/{TREE}/repositories/regha/web-interface")
+        new_nodes.serve()
+        new_nodes.start_proxy()
+        new_nodes.wait_for_proxy("/", PAGE)
+        new_nodes.shell("reghactl -t 90s wait 90s ready private")
+        wait_for("the refusal", lambda: "the upstream rejects" in new_nodes.shell("reghactl show health"), 60, 0.3)
+        upstream.login = f"robot:{UPSTREAM_PASSWORD}"
+        ca_file = new_nodes.path("/etc/regha/ca.crt")
+        client = Client(new_nodes.client, added["url"], "ci:" + added["passwords"]["ci"], ca_file)
+        upstream.pull(lambda path, headers: client.request("GET", path, (), headers=headers).body, "new")
+
+
+@pytest.mark.long
+def test_draft(new_nodes):
+    """A correction founds the cluster again, from the answers in draft.json."""
+    new_nodes.load("draft")
+    output = new_nodes.shell("reghactl setup --yes --vip 192.0.2.101 --dry-run")
+    check("the answers", all(text in output for text in ("would start it over", "192.0.2.12", "carol")), output)
+
+
+def test_compose_cutover(nodes, facts):
     """Only adoption.json has the project and the networks."""
     nodes.load("before-cutover")
     nodes.start_project()
@@ -32,19 +73,19 @@ def compose_cutover(nodes, facts):
     check_push(client, 201)
 
 
-def way_back_from_compose(nodes, _):
+def test_way_back_from_compose(nodes):
     nodes.load("after-cutover")
     output = nodes.shell(f"{WITH_DOCKER} reghactl reset --force --dry-run")
     check("the override is to be removed", f"rm -f {OVERRIDE}" in output, output)
 
 
-def firewall_record(nodes, facts):
+def test_firewall_record(nodes, facts):
     nodes.load("cluster")
     output = nodes.shell("reghactl reset --force --dry-run")
     check("the rules are regha's", facts["firewall"] and all(rule in output for rule in facts["firewall"]), output)
 
 
-def running_cluster(nodes, facts):
+def test_running_cluster(nodes, facts):
     """The upstream is down, and the web interface must come from its image."""
     nodes.load("cluster")
     nodes.shell("rm -r /var/lib/regha-proxy")
@@ -58,36 +99,3 @@ def running_cluster(nodes, facts):
     for kept in facts["revisions"]:
         check(f"{kept} is listed", any(kept.items() <= revision.items() for revision in revisions), revisions)
     script.verify(nodes.nodes[0], nodes.samples, REVISION=str(facts["revisions"][1]["revision"]))
-
-
-def private_cache(nodes, _):
-    """reghad and the cache both use the kept login. The web interface comes from the node's copy."""
-    nodes.load("private-cache")
-    added = nodes.shell_json(f"cat {PRIVATE}/added.json")
-    with nodes.make_upstream() as upstream:
-        upstream.load_certificate(nodes.path(PRIVATE))
-        upstream.login = "robot:another"
-        upstream.start()
-        nodes.shell(f"rm -r {STORE}/{TREE}/repositories/regha/web-interface")
-        nodes.serve()
-        nodes.start_proxy()
-        nodes.wait_for_proxy("/", PAGE)
-        nodes.shell("reghactl -t 90s wait 90s ready private")
-        wait_for("the refusal", lambda: "the upstream rejects" in nodes.shell("reghactl show health"), 60, 0.3)
-        upstream.login = f"robot:{UPSTREAM_PASSWORD}"
-        client = Client(nodes.client, added["url"], "ci:" + added["passwords"]["ci"], nodes.path("/etc/regha/ca.crt"))
-        upstream.pull(lambda path, headers: client.request("GET", path, (), headers=headers).body, "new")
-
-
-def draft(nodes, _):
-    """A correction founds the cluster again, from the answers in draft.json."""
-    nodes.load("draft")
-    output = nodes.shell("reghactl setup --yes --vip 192.0.2.101 --dry-run")
-    check("the answers", all(text in output for text in ("would start it over", "192.0.2.12", "carol")), output)
-
-
-LONG_PARTS = (private_cache, draft)  # These run only if they are named.
-PARTS = (compose_cutover, way_back_from_compose, firewall_record, running_cluster)
-
-if __name__ == "__main__":
-    stage.main(lambda nodes: run(nodes, PARTS + LONG_PARTS if sys.argv[3:] else PARTS), "production", Stage)

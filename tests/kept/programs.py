@@ -2,7 +2,8 @@
 """What people and programs say to the programs of a build, and what these answer without a running node."""
 import pathlib
 import re
-import subprocess
+
+import processes
 
 PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init", "regha-gc",
             "regha-import", "regha-issuer")
@@ -22,8 +23,8 @@ http: {addr: ':5004', secret: shared}
 
 def run(folder, words):
     """A program of that folder, in an environment that is the same everywhere."""
-    return subprocess.run([folder / words[0], *words[1:]], capture_output=True, text=True, stdin=subprocess.DEVNULL,
-                          env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8"}, timeout=60)
+    return processes.run(folder / words[0], *words[1:], check=False,
+                         env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8"})
 
 
 def flags(folder):

@@ -1,21 +1,25 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What programs rely on is still there: flags, keys and values of regha.conf, exit statuses, the cluster key, and the
 journal's numbers and fields.
-
-programs_test.py TREE FOLDER: the sources, and the programs built of them. Runs no daemon and needs no root.
 """
 import collections
 import os
-import pathlib
 import shutil
-import sys
-import tempfile
 
-import journal
-import programs
+import pytest
+
+from kept import journal, programs
+from kept.releases import releases_with
+from paths import PROGRAMS, ROOT
+
+pytestmark = pytest.mark.sanitized
 
 Build = collections.namedtuple("Build", "folder events")
+
+
+@pytest.fixture(scope="module")
+def this_build(build):
+    return Build(PROGRAMS, journal.Events(ROOT))
 
 
 def flags(kept, build, _):
@@ -86,19 +90,8 @@ def events(kept, build, _):
             yield f"{line.partition('  # ')[2]} ({event}): {missing}"
 
 
-CHECKS = (flags, setup_abbreviations, keys, values, exits, key, events)
-
-
-def main(build):
-    failed = 0
-    for kept in sorted(path.parent for path in pathlib.Path(__file__).parent.glob("*/keys.txt")):
-        for check in CHECKS:
-            with tempfile.TemporaryDirectory() as here:
-                found = list(check(kept, build, pathlib.Path(here)))
-            print(f"{'FAILED' if found else 'ok'} {kept.name} {check.__name__}", *found, sep="\n    ")
-            failed += len(found)
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(Build(pathlib.Path(sys.argv[2]), journal.Events(pathlib.Path(sys.argv[1])))))
+@pytest.mark.parametrize("find_differences", (flags, setup_abbreviations, keys, values, exits, key, events))
+@pytest.mark.parametrize("kept", releases_with("keys.txt"))
+def test_release(kept, find_differences, this_build, tmp_path):
+    differences = list(find_differences(kept, this_build, tmp_path))
+    assert not differences, "\n".join(differences)

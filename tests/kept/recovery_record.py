@@ -7,9 +7,8 @@ import pathlib
 import signal
 from collections.abc import Iterator
 
-import answers
-import script
-from recovery_stage import (
+from kept import answers, script
+from kept.recovery_stage import (
     ADOPT,
     BACKUP,
     CONFIG,
@@ -23,12 +22,10 @@ from recovery_stage import (
     TREE,
     Stage,
 )
-from stage import check
-
-# isort: split
+from kept.stage import check
 from lab import VIP
-from machine import wait_for
 from token_client import MANIFEST, TokenClient, digest_of
+from waiting import wait_for
 
 LARGE_LAYER_BYTES = 1 << 20
 GRANTS = "--role push --repository 'team/*' --role pull --repository 'base/*' --catalog"

@@ -11,14 +11,12 @@ import json
 import lzma
 import pathlib
 
-import shared_stage
-from script import COMMAND_TIMEOUT_S
-from stage import SANITIZER, check
-
-# isort: split
+from kept import shared_stage
+from kept.script import COMMAND_TIMEOUT_S
+from kept.stage import SANITIZER, check
 from lab import VIP
-from machine import wait_for
 from token_client import MANIFEST, TokenClient, digest_of
+from waiting import wait_for
 
 STORE, NEW_STORE, BACKUP = "/srv/registry", "/srv/moved", "/media/backup"
 TREE = "docker/registry/v2"

@@ -1,21 +1,24 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""This build reads an earlier release's backup and grants, and finishes the adoption, move and rebuild that it began.
+"""This build reads an earlier release's backup, grants and second site.
 
-recovery_test.py BUILD [RELEASE [PART...]]. Needs root. Exit status 77: skipped.
+It also finishes the adoption, move and rebuild that the release began.
 """
 
-import json
-import sys
+import pytest
 
-import answers
-import script
-import stage
-from recovery_stage import ADOPT, BACKUP, CONFIG, MOVE, REBUILD, STORE, Stage, check_images, check_push
-from stage import check
+from kept import answers, script
+from kept.recovery_stage import ADOPT, BACKUP, CONFIG, MOVE, REBUILD, STORE, Stage, check_images, check_push
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
+from waiting import wait_for
 
-# isort: split
-from machine import wait_for
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
+
+
+@pytest.fixture(scope="module", params=releases_with("recovery"))
+def nodes(request, build):
+    with Stage(request.param, build=build) as nodes:
+        yield nodes
 
 
 def check_grants(nodes, facts):
@@ -30,7 +33,7 @@ def newest_images(facts):
     return facts["snapshots"][max(facts["snapshots"])]
 
 
-def backup_continues(nodes, facts):
+def test_backup_continues(nodes, facts):
     """The cluster still owns its backup, and seals new snapshots for the kept recovery key."""
     nodes.load("cluster", "backup")
     nodes.serve()
@@ -41,13 +44,13 @@ def backup_continues(nodes, facts):
     nodes.shell(f"cp -a {BACKUP} /tmp/continued")
     script.verify(nodes.nodes[0], nodes.samples)
     metrics = set(facts["metrics"])
-    wait_for("the backup's metrics", lambda: metrics.issubset(answers.metrics(nodes.nodes[0])), 30, every=0.2)
+    wait_for("the backup's metrics", lambda: metrics.issubset(answers.metrics(nodes.nodes[0])), every=0.2)
     nodes.erase()
     nodes.shell(f"rm -r {BACKUP}; mv /tmp/continued {BACKUP}")
     nodes.shell(f"{REBUILD} --dry-run --snapshot {max(names)}", facts["recovery_key"])
 
 
-def lost_cluster(nodes, facts):
+def test_lost_cluster(nodes, facts):
     nodes.load("backup")
     nodes.shell(REBUILD, facts["recovery_key"])
     nodes.serve()
@@ -57,7 +60,7 @@ def lost_cluster(nodes, facts):
     check_grants(nodes, facts)
 
 
-def rebuild(nodes, facts):
+def test_rebuild(nodes, facts):
     nodes.load("rebuild", "backup")
     nodes.serve()
     output = nodes.shell(f"reghactl backup init --force {BACKUP}; ! reghactl backup 2>&1")
@@ -66,18 +69,18 @@ def rebuild(nodes, facts):
     check_images(nodes.log_in(facts["admin"]), newest_images(facts))
 
 
-def move(nodes, facts):
+def test_move(nodes, facts):
     nodes.load("move", "backup")
     nodes.serve()
     check_push(nodes.log_in(facts["admin"]), 405)
-    wait_for("move-unfinished", lambda: "move-unfinished" in nodes.nodes[0].health_codes(own=True), 30, every=0.2)
+    wait_for("move-unfinished", lambda: "move-unfinished" in nodes.nodes[0].health_codes(own=True), every=0.2)
     nodes.shell(f"{MOVE}; rm -r {STORE}")
     client = nodes.log_in(facts["admin"])
     check_images(client, newest_images(facts) | facts["late"])
     check_push(client, 201)
 
 
-def adoption(nodes, facts):
+def test_adoption(nodes, facts):
     nodes.load("adoption")
     nodes.serve()
     nodes.shell(f"{ADOPT}; rm -r {STORE}")
@@ -89,13 +92,13 @@ def adoption(nodes, facts):
     check("the original stays", nodes.path(f"/var/lib/regha-adopted{CONFIG}").read_text() == facts["old_config"])
 
 
-def adoption_is_undone(nodes, facts):
+def test_adoption_is_undone(nodes, facts):
     nodes.load("adoption")
     nodes.shell("reghactl reset --yes --force")
     check("the original is back", nodes.path(CONFIG).read_text() == facts["old_config"])
 
 
-def second_site(nodes, facts):
+def test_second_site(nodes, facts):
     nodes.load("second-site", "backup")
     nodes.serve()
     check_push(nodes.log_in(facts["site_admin"]), 405)
@@ -103,16 +106,3 @@ def second_site(nodes, facts):
     client = nodes.log_in(facts["site_admin"])
     check_images(client, newest_images(facts))
     check_push(client, 201)
-
-
-PARTS = (backup_continues, lost_cluster, rebuild, move, adoption, adoption_is_undone, second_site)
-
-
-def run(nodes, all_parts=PARTS):
-    by_name = {part.__name__: part for part in all_parts}
-    parts = [by_name[name] for name in sys.argv[3:]] or all_parts
-    return stage.run_parts(parts, nodes, json.loads((nodes.samples / "facts.json").read_text()))
-
-
-if __name__ == "__main__":
-    stage.main(run, "recovery", Stage)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The machines of garage_stage.py, for a release whose collector deletes under a lease while the registries serve."""
 
-import garage_stage
+from kept import garage_stage
 
 JOURNAL, TRASH = (f"{garage_stage.ROOT}/regha/gc-{name}/" for name in ("journal", "trash"))
 MARKER = "var/lib/regha/gc-removal"

@@ -1,28 +1,42 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An earlier release's removals can be finished and undone: gc-journal, gc-deleted, gc-trash, gc-tags, gc-removal.
-
-removal_test.py BUILD [RELEASE]. Needs root and Garage. Exit status 77: skipped.
-"""
+"""An earlier release's removals can be finished and undone: gc-journal, gc-deleted, gc-trash, gc-tags, gc-removal."""
 
 import json
 
-import garage_stage
-import node_test
-import removal_stage
-import script
-import speaker
-import stage
+import pytest
 
-# isort: split
 import garage
-from garage_stage import blob_key
-from garage_test import images, recorded, recorded_frame, sample, send_order, start_with_marker
 from gc_clients import Client, digest_of
-from machine import wait_for
-from removal_stage import DURATION, JOURNAL, MARKER, TRASH
-from s3_stage import gc, wait_ready
-from stage import check
+from kept import garage_stage, node_checks, removal_stage, script, speaker
+from kept.garage_stage import blob_key, images, recorded, recorded_frame, sample, send_order, start_with_marker
+from kept.releases import STAGE_MARKS, releases_with
+from kept.removal_stage import DURATION, JOURNAL, MARKER, TRASH
+from kept.s3_stage import gc, wait_ready
+from kept.stage import check
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
+
+
+@pytest.fixture(scope="module", params=releases_with("removal"))
+def nodes(request, build):
+    if not garage.find():
+        pytest.skip(garage.MISSING)
+    with removal_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+@pytest.fixture(scope="module")
+def former(nodes):
+    former = garage_stage.Former(nodes)
+    former.frames.recorded = recorded_frame(nodes, former, "frame")
+    nodes.put(bucket(nodes, "pushed"))
+    nodes.start([former.node])
+    # Without an agreed bundle, regha-launcher refuses a job that arrives while it reads the local files.
+    former.joins(recorded(nodes, "state"))
+    wait_for("an agreed bundle", lambda: former.node.ctl_json("show", "bundle")[0]["generation"], 60)
+    wait_ready(nodes, former.node)
+    return former
 
 
 def bucket(nodes, name):
@@ -40,7 +54,7 @@ def resume(nodes, node, objects):
     wait_ready(nodes, node)
 
 
-def votes(nodes, former):
+def test_votes(nodes, former):
     """The node grants the earlier release's collector the lease, and records its removal."""
     marker = former.node.root / MARKER
     send_order(nodes, former, "hold")
@@ -52,14 +66,14 @@ def votes(nodes, former):
     send_order(nodes, former, "release")
 
 
-def journal(nodes, former):
+def test_journal(nodes, former):
     """The node deletes what the earlier release went on to delete."""
     resume(nodes, former.node, bucket(nodes, "unlinking"))
     different = [key for key in bucket(nodes, "unlinked").keys() ^ nodes.keys() if "/regha" not in key]
     check("the remaining objects", not different, different)
 
 
-def undo(nodes, former):
+def test_undo(nodes, former):
     """Only gc-deleted has the expired manifest, and only gc-tags has the tag of the image that a client has deleted."""
     check("the expired manifest is gone", not nodes.keys(blob_key(images(nodes)["expired"].digest)))
     for name in ("expired", "deleted"):
@@ -69,7 +83,7 @@ def undo(nodes, former):
         Client(nodes).pull(image)
 
 
-def trash(nodes, former):
+def test_trash(nodes, former):
     """A push has raced with the deletion of its layer, which is now only in gc-trash. The other layer stays deleted."""
     pushed, unused = images(nodes)["expired"], images(nodes)["deleted"]
     objects = bucket(nodes, "freeing")
@@ -82,13 +96,7 @@ def trash(nodes, former):
     check("the unused layer stays deleted", not nodes.keys(blob_key(digest_of(unused.blobs[1]))))
 
 
-def commands(nodes, former):
-    script.verify(former.node, nodes.kept / nodes.directory)
-    missing = node_test.settled(node_test.metrics, nodes)
-    check("metrics", not missing, missing)
-
-
-def requests(nodes, former):
+def test_requests(nodes, former):
     """The earlier release compares the digests and the hash of the retention rules with its own."""
     former.orders.clear()
     Client(nodes).ask("DELETE", f"/v2/ci/app/manifests/{images(nodes)['expired'].digest}", (202,))
@@ -105,18 +113,6 @@ def requests(nodes, former):
         check(f"the request {name}", is_same, f"{found.hex()}, was {kept.hex()}")
 
 
-def run(nodes):
-    former = garage_stage.Former(nodes)
-    former.frames.recorded = recorded_frame(nodes, former, "frame")
-    nodes.put(bucket(nodes, "pushed"))
-    nodes.start([former.node])
-    # Without an agreed bundle, regha-launcher refuses a job that arrives while it reads the local files.
-    former.joins(recorded(nodes, "state"))
-    wait_for("an agreed bundle", lambda: former.node.ctl_json("show", "bundle")[0]["generation"], 60)
-    wait_ready(nodes, former.node)
-    return stage.run_parts((votes, journal, undo, trash, requests, commands), nodes, former)
-
-
-if __name__ == "__main__":
-    garage.find_or_skip("lab/kept/removal")
-    stage.main(run, "removal", removal_stage.Stage)
+def test_commands(nodes, former):
+    script.verify(former.node, nodes.kept / nodes.directory)
+    node_checks.check_settled(node_checks.metrics, nodes)

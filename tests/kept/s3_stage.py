@@ -3,12 +3,10 @@
 import datetime
 import xml.etree.ElementTree
 
-import peers_test
-import speaker
-import stage
 import minio
+from kept import peers_stage, speaker, stage
 from lab import CLIENT
-from machine import wait_for
+from waiting import wait_for
 
 ENDPOINT = f"http://{CLIENT}:9000"
 LOCK, UNTAGGED = (f"kept/docker/registry/v2/regha/gc-{name}" for name in ("lock", "untagged"))
@@ -64,7 +62,7 @@ class Stage(stage.Stage):
                  environment={**stage.SANITIZER, "PATH": "/tmp:/usr/local/sbin:/usr/sbin:/usr/bin", **more})
 
 
-class Former(peers_test.Former):
+class Former(peers_stage.Former):
     """Accepts every gc order. `orders`: {kind: the first one received}. `on_keep` runs before that one is accepted."""
 
     def __init__(self, nodes):

@@ -1,25 +1,38 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A registry on S3 survives an upgrade: storage settings in the environment, the gc files and orders, the join file.
-
-s3_test.py BUILD [RELEASE]. Needs root and MinIO. Exit status 77: skipped.
-"""
+"""A registry on S3 survives an upgrade: storage settings in the environment, the gc files and orders, the join file."""
 import json
 import re
-import sys
 import time
 
-import s3_stage
-import speaker
-import stage
+import pytest
+
 import minio
 from gc_clients import Client, Image, digest_of
-from machine import wait_for
-from s3_stage import LOCK, UNTAGGED, gc, shown
-from stage import check
+from kept import s3_stage, speaker
+from kept.releases import STAGE_MARKS, releases_with
+from kept.s3_stage import LOCK, UNTAGGED, gc, shown
+from kept.stage import check
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 
 DAY_MS = 86_400_000
 
+
+@pytest.fixture(scope="module", params=releases_with("s3"))
+def nodes(request, build):
+    minio.require()
+    with s3_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+@pytest.fixture(scope="module")
+def former(nodes):
+    restore_bucket(nodes)
+    former = s3_stage.Former(nodes)
+    former.frames.recorded = speaker.open_frame(former.frames.key, recorded(nodes, "frame"), former.machine.address,
+                                                former.node.address)
+    return former
 
 
 def now_ms():
@@ -63,7 +76,7 @@ def send_order(nodes, former, name):
     check(f"the order {name} is accepted", result == 0, refusal)
 
 
-def join(nodes, former):
+def test_join(nodes, former):
     """reghactl setup installs every file in the join file, and the result is a valid configuration."""
     node, content = former.machine, sample(nodes, "join")
     (node.root / "run/join").write_bytes(content)
@@ -77,7 +90,7 @@ def join(nodes, former):
         nodes.configure()
 
 
-def environment(nodes, former):
+def test_environment(nodes, former):
     """The registry, the S3 probe and gc use the keys in the environment; the registry and gc also use its root."""
     node = former.node
     node.run("/usr/local/sbin/reghad", "-t")
@@ -92,7 +105,7 @@ def environment(nodes, former):
     check("the result of a dry run", expected.items() <= report.items(), f"{report}, was {expected}")
 
 
-def incoming_orders(nodes, former):
+def test_incoming_orders(nodes, former):
     """The earlier release's collector is refused with the reason."""
     for name in ("ask", "close", "keep"):
         result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
@@ -100,7 +113,7 @@ def incoming_orders(nodes, former):
     check("the registry runs", not shown(former.node)["closed"] and former.node.registry_pid(), shown(former.node))
 
 
-def closed_file(nodes, former):
+def test_closed_file(nodes, former):
     """A node that finds gc-closed keeps its registry read-only until the order with the same token opens it."""
     node, path = former.node, former.node.root / "var/lib/regha/gc-closed"
     node.stop(60)
@@ -112,11 +125,11 @@ def closed_file(nodes, former):
     check("the pause is shown", shown(node)["closed"], shown(node))
     Client(nodes).ask("POST", "/v2/app/blobs/uploads/", (405,))
     send_order(nodes, former, "open")
-    wait_for("gc-closed to be removed", lambda: not path.exists(), 30)
+    wait_for("gc-closed to be removed", lambda: not path.exists())
     s3_stage.wait_ready(nodes, node)
 
 
-def lock_file(nodes, former):
+def test_lock_file(nodes, former):
     """A held lock blocks gc until it expires, and a released one does not."""
     held = sample(nodes, "gc-lock.held")
     nodes.put(LOCK, held, now_ms())
@@ -132,24 +145,9 @@ def lock_file(nodes, former):
     check("a manifest untagged for 10 days outlives a limit of 20", is_stored(nodes, image(nodes, "untagged")))
 
 
-def untagged_file(nodes, former):
+def test_untagged_file(nodes, former):
     """Only gc-untagged shows that the manifest has had no tag for ten days."""
     status, output = gc(former.node, "--untagged", "120h")
     check("gc deletes the untagged image", status == 0 and not is_stored(nodes, image(nodes, "untagged")), output)
     nodes.wait_serving(60)
     Client(nodes).pull(image(nodes, "tagged"))
-
-
-def run(nodes):
-    restore_bucket(nodes)
-    former = s3_stage.Former(nodes)
-    former.frames.recorded = speaker.open_frame(former.frames.key, recorded(nodes, "frame"), former.machine.address,
-                                                former.node.address)
-    return stage.run_parts((join, environment, incoming_orders, closed_file, lock_file, untagged_file), nodes, former)
-
-
-if __name__ == "__main__":
-    if not minio.find():
-        print("skipped: needs MinIO")
-        sys.exit(stage.SKIPPED)
-    stage.main(run, "s3", s3_stage.Stage)

@@ -3,9 +3,8 @@
 import json
 import re
 
-import answers
-import programs
-from stage import SANITIZER, check
+from kept import answers, programs
+from kept.stage import SANITIZER, check
 
 COMMAND_TIMEOUT_S = 240
 EXACT_FIELDS = ("changed", "result", "tls", "own_ca", "login", "damaged_tags")  # scripts branch on their values

@@ -4,13 +4,8 @@
 import pathlib
 import re
 
-import programs
-import s3_stage
-import shared_stage
-import stage
-
-# isort: split
 import minio
+from kept import programs, s3_stage, shared_stage, stage
 
 # `certificate NAMES` writes chain.pem and key.pem, and `resolves NAME` points a name at the VIP.
 PROLOGUE = """

@@ -1,17 +1,13 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Whole command lines of setup have the exit status and the realm that they had in an earlier release.
+"""Whole command lines of setup have the exit status and the realm that they had in an earlier release."""
 
-setup_test.py BUILD [RELEASE]. Needs root and MinIO. Exit status 77: skipped.
-"""
+import pytest
 
-import sys
-
-import setup_stage
-import stage
-
-# isort: split
 import minio
+from kept import setup_stage, stage
+from kept.releases import STAGE_MARKS, releases_with
+
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
 # Where two releases disagree, only one result can stay. {(release, end of the command): the release that counts}
 CONFLICTS = {
@@ -26,6 +22,13 @@ CONFLICTS = {
 }
 
 
+@pytest.fixture(scope="module", params=releases_with("setup.txt"))
+def nodes(request, build):
+    minio.require()
+    with setup_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
 def is_overruled(release, command):
     """The test of the release that counts runs such a line."""
     return any(
@@ -36,7 +39,7 @@ def is_overruled(release, command):
     )
 
 
-def command_lines(nodes):
+def test_command_lines(nodes):
     differences = []
     for command, expected in setup_stage.read_lines(nodes.kept / "setup.txt").items():
         if not is_overruled(nodes.kept.name, command):
@@ -44,10 +47,3 @@ def command_lines(nodes):
             if found != expected:
                 differences.append(f"\n{command}\n    gives {found}, but gave {expected}: {output[-600:]}")
     stage.check("the results", not differences, "".join(differences))
-
-
-if __name__ == "__main__":
-    if not minio.find():
-        print("skipped: needs MinIO")
-        sys.exit(stage.SKIPPED)
-    stage.main(lambda nodes: stage.run_parts((command_lines,), nodes), "setup.txt", setup_stage.Stage)

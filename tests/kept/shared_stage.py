@@ -2,15 +2,17 @@
 """Two lab machines that `reghactl setup` turns into a cluster with a shared configuration, TLS and a login."""
 import json
 import re
+import struct
 
-import programs
-import stage
+from kept import programs, stage
+from kept.script import COMMAND_TIMEOUT_S
 from lab import VIP
-from machine import wait_for
-from script import COMMAND_TIMEOUT_S
+from waiting import wait_for
 
 CONFIG_DIRECTORIES, STATE_DIRECTORY = ("/etc/regha", "/etc/docker/registry"), "/var/lib/regha"
 TICKETS = "run/regha/tickets"
+CERTIFICATE = "/etc/docker/registry/tls.crt"
+TICKET_EXPIRY_OFFSET = 8  # after the message header and the status
 FINAL = b"final\0".hex()  # the argument at the end of a generation that has passed its trial
 
 
@@ -87,3 +89,34 @@ def configuration_files(files):
     """The files of a snapshot that operators see. A later release may rewrite /etc/regha/shared in a new format."""
     return {line: content for line, content in files.items()
             if content is not None and re.search(r" /etc/(?!regha/shared/)", line)}
+
+
+def sample(nodes, name):
+    return nodes.kept / nodes.directory / name
+
+
+def check_installed(node, directory):
+    """The node has the kept configuration files, with their contents, owners and modes."""
+    found, expected = snapshot(node, *CONFIG_DIRECTORIES), configuration_files(load(directory))
+    different = [line for line, content in expected.items() if found.get(line) != content]
+    stage.check(f"{node.name} has the files of {directory.name}", not different, different)
+
+
+def install_ticket(nodes):
+    """Returns its path and content. The expiry is outside the ciphertext, so the test can postpone it."""
+    kept, = sample(nodes, "tickets").iterdir()
+    content = bytearray(kept.read_bytes())
+    struct.pack_into("<I", content, TICKET_EXPIRY_OFFSET, 2**32 - 1)
+    restore(nodes.nodes[0], {f"750 root:regha /{TICKETS}": None, f"640 root:regha /{TICKETS}/{kept.name}": content})
+    return kept, content
+
+
+def check_renewal(nodes):
+    """The cluster commits a change: a new certificate, which the kept CA certificate verifies."""
+    first, second = nodes.nodes[:2]
+    ctl(second, "certificate", "renew")
+    nodes.wait_in_sync()
+    stage.check("the certificate is new", (first.root / CERTIFICATE[1:]).read_bytes() !=
+                sample(nodes, f"n1{CERTIFICATE}").read_bytes())
+    first.run("openssl", "verify", "-no_check_time", "-no-CApath", "-no-CAstore", "-CAfile", "/dev/stdin", CERTIFICATE,
+              text_in=sample(nodes, "n1/etc/regha/ca.crt").read_text())

@@ -1,53 +1,34 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster with a shared configuration survives an upgrade: its state, keys, CA, ticket, join file and commands.
-
-shared_test.py BUILD [RELEASE]. Needs root. Exit status 77: skipped.
-"""
+"""A cluster with a shared configuration survives an upgrade: its state, keys, CA, ticket, join file and commands."""
 import socket
-import struct
 
-import script
-import shared_stage
-import speaker
-import stage
-from machine import wait_for
-from shared_stage import CONFIG_DIRECTORIES, TICKETS, configuration_files, ctl, erase, load, restore, snapshot
-from stage import check
+import pytest
 
-CERTIFICATE = "/etc/docker/registry/tls.crt"
+from kept import script, shared_stage, speaker
+from kept.releases import STAGE_MARKS, releases_with
+from kept.shared_stage import check_installed, check_renewal, ctl, erase, install_ticket, load, restore, sample
+from kept.stage import check
+from waiting import wait_for
+
+pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
+
 JOIN_REQUEST_MAGIC = b"RGJN\1\0\0\0"
-TICKET_EXPIRY_OFFSET = 8  # after the message header and the status
 
 
-def sample(nodes, name):
-    return nodes.kept / nodes.directory / name
+@pytest.fixture(scope="module", params=releases_with("shared"))
+def nodes(request, build):
+    with shared_stage.Stage(request.param, build=build) as nodes:
+        yield nodes
 
 
-def check_installed(node, directory):
-    """The node has the kept configuration files, with their contents, owners and modes."""
-    found, expected = snapshot(node, *CONFIG_DIRECTORIES), configuration_files(load(directory))
-    different = [line for line, content in expected.items() if found.get(line) != content]
-    check(f"{node.name} has the files of {directory.name}", not different, different)
-
-
-def install_ticket(nodes):
-    """Returns its path and content. The expiry is outside the ciphertext, so the test can postpone it."""
-    kept, = sample(nodes, "tickets").iterdir()
-    content = bytearray(kept.read_bytes())
-    struct.pack_into("<I", content, TICKET_EXPIRY_OFFSET, 2**32 - 1)
-    restore(nodes.nodes[0], {f"750 root:regha /{TICKETS}": None, f"640 root:regha /{TICKETS}/{kept.name}": content})
-    return kept, content
-
-
-def first_setup(nodes):
+def test_first_setup(nodes):
     try:
         script.verify(nodes.nodes[0], sample(nodes, "setup"))
     finally:
         erase(nodes.nodes[0])
 
 
-def join_file(nodes):
+def test_join_file(nodes):
     """A join file of version 2 installs every file of the node that wrote it."""
     node = nodes.nodes[1]
     (node.root / "run/join").write_bytes(sample(nodes, "join").read_bytes())
@@ -58,7 +39,7 @@ def join_file(nodes):
         erase(node)
 
 
-def state(nodes):
+def test_state(nodes):
     """n2 has not installed the last generation yet, and must decrypt that generation with the kept admin key."""
     for node in nodes.nodes:
         restore(node, load(sample(nodes, node.name)))
@@ -72,18 +53,11 @@ def state(nodes):
     check("a wrong password is refused", nodes.login_status("alice:wrong") == "401")
 
 
-def renewal(nodes):
-    """The cluster commits a change: a new certificate, which the kept CA certificate verifies."""
-    first, second = nodes.nodes[:2]
-    ctl(second, "certificate", "renew")
-    nodes.wait_in_sync()
-    check("the certificate is new", (first.root / CERTIFICATE[1:]).read_bytes() !=
-          sample(nodes, f"n1{CERTIFICATE}").read_bytes())
-    first.run("openssl", "verify", "-no_check_time", "-no-CApath", "-no-CAstore", "-CAfile", "/dev/stdin", CERTIFICATE,
-              text_in=sample(nodes, "n1/etc/regha/ca.crt").read_text())
+def test_renewal(nodes):
+    check_renewal(nodes)
 
 
-def ticket(nodes):
+def test_ticket(nodes):
     """A new machine fetches the kept ticket, decrypts it with the kept token, and catches up with the cluster."""
     first, second = nodes.nodes
     kept, content = install_ticket(nodes)
@@ -97,11 +71,11 @@ def ticket(nodes):
     nodes.wait_in_sync()
 
 
-def commands(nodes):
+def test_commands(nodes):
     script.verify(nodes.nodes[0], nodes.kept / "shared")
 
 
-def cluster_id(nodes):
+def test_cluster_id(nodes):
     """The commands have rotated the keys, so only the ID shows that the ticket is from this node's cluster."""
     node, key = nodes.nodes[1], "etc/regha/cluster.key"
     nodes.wait_in_sync()
@@ -109,11 +83,3 @@ def cluster_id(nodes):
     install_ticket(nodes)
     # A running node refuses the ticket of another cluster.
     ctl(node, "setup", "--join", "-", "--dry-run", text_in=sample(nodes, "token").read_text())
-
-
-def run(nodes):
-    return stage.run_parts((first_setup, join_file, state, renewal, ticket, commands, cluster_id), nodes)
-
-
-if __name__ == "__main__":
-    stage.main(run, "shared", shared_stage.Stage)

@@ -5,6 +5,7 @@ What is written here is what that commit understands; it stays as it is. Frames 
 """
 import ctypes
 import ctypes.util
+import functools
 import hashlib
 import os
 import socket
@@ -12,7 +13,6 @@ import struct
 import threading
 
 PORT = 9652
-SODIUM = ctypes.CDLL(ctypes.util.find_library("sodium"))
 FRAME = struct.Struct("<BBHQQQQQ")  # type, version, length; from, to, counter, challenge, echo
 HEAD = struct.Struct("<BBHIB16sIiII")  # type, version, length; kind, type, id, uid, result, bytes of the body, patience
 HELLO = b"RGRQ\x01\x00\x00\x00"
@@ -20,15 +20,20 @@ ASK, ANSWER = 1, 2
 VERB, STATE, OFFER, FETCH, COMMIT, GC = range(1, 7)
 
 
+@functools.cache
+def sodium():
+    return ctypes.CDLL(ctypes.util.find_library("sodium"))
+
+
 def derive(cluster_key, number, context):
     subkey = ctypes.create_string_buffer(32)
-    SODIUM.crypto_kdf_derive_from_key(subkey, 32, ctypes.c_uint64(number), context, cluster_key)
+    sodium().crypto_kdf_derive_from_key(subkey, 32, ctypes.c_uint64(number), context, cluster_key)
     return subkey.raw
 
 
 def seal(kind, key, nonce, plain, context=b""):
     sealed = ctypes.create_string_buffer(len(plain) + 16)
-    encrypt = SODIUM[f"crypto_aead_{kind}poly1305_ietf_encrypt"]
+    encrypt = sodium()[f"crypto_aead_{kind}poly1305_ietf_encrypt"]
     encrypt(sealed, None, plain, ctypes.c_ulonglong(len(plain)), context, ctypes.c_ulonglong(len(context)), None,
             nonce, key)
     return sealed.raw
@@ -36,7 +41,7 @@ def seal(kind, key, nonce, plain, context=b""):
 
 def unseal(kind, key, nonce, sealed, context=b""):
     plain = ctypes.create_string_buffer(max(len(sealed) - 16, 1))
-    decrypt = SODIUM[f"crypto_aead_{kind}poly1305_ietf_decrypt"]
+    decrypt = sodium()[f"crypto_aead_{kind}poly1305_ietf_decrypt"]
     if decrypt(plain, None, None, sealed, ctypes.c_ulonglong(len(sealed)), context, ctypes.c_ulonglong(len(context)),
                nonce, key) != 0:
         raise ValueError("it does not open")
@@ -112,7 +117,7 @@ class Link:
         """`ends`: who asks, who is asked."""
         self.connection, self.is_asker, self.numbers = connection, is_asker, [0, 0]
         secret, public, shared = os.urandom(32), ctypes.create_string_buffer(32), ctypes.create_string_buffer(32)
-        SODIUM.crypto_scalarmult_base(public, secret)
+        sodium().crypto_scalarmult_base(public, secret)
         own = HELLO + public.raw
         if is_asker:
             connection.sendall(own)
@@ -121,7 +126,7 @@ class Link:
             raise ValueError("a hello that a former version refuses")
         if not is_asker:
             connection.sendall(own)
-        SODIUM.crypto_scalarmult(shared, secret, other[8:])
+        sodium().crypto_scalarmult(shared, secret, other[8:])
         hellos = own + other if is_asker else other + own
         session = hashlib.blake2b(b"regha request\0" + shared.raw + hellos + host(ends[0], 4) + host(ends[1], 4),
                                   key=derive(cluster_key, 3, b"requests"), digest_size=64).digest()

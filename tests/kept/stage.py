@@ -3,18 +3,17 @@
 import os
 import pathlib
 import socket
-import sys
 import threading
 
-KEPT = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(KEPT.parent / "kit"))
+from cluster import Cluster
+from lab import VIP
+from machine import PYTHON
+from node import SANITIZER
+from paths import TESTS
+from waiting import LabError, wait_for
 
-from cluster import Cluster  # noqa: E402
-from lab import VIP  # noqa: E402
-from machine import PYTHON, LabError, wait_for  # noqa: E402
-from node import SANITIZER  # noqa: E402
-
-SKIPPED, REGISTRY = 77, "/usr/bin/docker-registry"
+KEPT = TESTS / "kept"
+REGISTRY = "/usr/bin/docker-registry"
 HOOK = """#!/bin/sh
 file=$(mktemp /media/hooks/new.XXXXXX)
 { printf '%s\\n' "$@"; echo --; env; } >"$file"
@@ -88,16 +87,16 @@ class Stage(Cluster):
     def start(self, nodes=None):
         for node in nodes or self.nodes:
             self.start_node(node)
-            wait_for(f"{node.name} to answer", lambda: node.ctl("show", "info", check=False).returncode == 0, 20)
+            wait_for(f"{node.name} to answer", lambda: node.ctl("show", "info", check=False).returncode == 0)
 
     def start_in_turn(self):
         """The first node is Active, and its registry serves, before the second one is there."""
         first, second = self.nodes
         self.start([first])
-        wait_for("an Active node", lambda: first.has_address(VIP), 20)
+        wait_for("an Active node", lambda: first.has_address(VIP))
         self.start([second])
         for node in self.nodes:
-            wait_for("what the nodes agree on", lambda: node.ctl_json("show", "bundle")[0]["state"] == "confirmed", 20)
+            wait_for("what the nodes agree on", lambda: node.ctl_json("show", "bundle")[0]["state"] == "confirmed")
         first.ctl("-t", "30s", "wait", "30s", "ready", "images")
         for probe in ("store", "reads"):
             first.ctl("-t", "30s", "wait", "30s", "up", probe)
@@ -107,41 +106,10 @@ class Stage(Cluster):
         node = self.nodes[0]
         node.ctl("disable", "probe", "refused")
         node.kill("docker-registry")
-        wait_for("another registry", lambda: node.ctl_json("show", "registries")[0]["starts"] > 1, 20)
+        wait_for("another registry", lambda: node.ctl_json("show", "registries")[0]["starts"] > 1)
         node.ctl("-t", "30s", "wait", "30s", "ready", "images")
 
 
 def check(claim, true, detail=""):
     if not true:
         raise LabError(f"{claim}: {detail}")
-
-
-def run_parts(parts, nodes, *arguments):
-    """How many failed; the last events of each node are shown then."""
-    failed = 0
-    for part in parts:
-        try:
-            part(nodes, *arguments)
-            print(f"ok {nodes.kept.name} {part.__name__}", flush=True)
-        except LabError as error:
-            failed += 1
-            print(f"FAILED {nodes.kept.name} {part.__name__}: {error}")
-            for node in nodes.nodes:
-                for entry in node.journal.entries[-12:]:
-                    print(f"    {node.name}: {entry.get('MESSAGE')}", flush=True)
-    return failed
-
-
-def main(run, kind, make=Stage):
-    """Ends the program. `run` is given a stage for each former commit that has a folder of that kind.
-
-    The program's arguments are the build and, optionally, the only commit to test."""
-    if os.geteuid() != 0 or not os.path.exists(REGISTRY):
-        print(f"skipped: needs root, for namespaces, and {REGISTRY}")
-        sys.exit(SKIPPED)
-    failed = 0
-    release = sys.argv[2] if len(sys.argv) > 2 else "*"
-    for path in sorted(KEPT.glob(f"{release}/{kind}")) or sys.exit(f"{KEPT}/{release}/{kind} does not exist"):
-        with make(path.parent, build=pathlib.Path(sys.argv[1])) as nodes:
-            failed += run(nodes)
-    sys.exit(1 if failed else 0)

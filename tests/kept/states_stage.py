@@ -4,8 +4,8 @@
 import json
 import pathlib
 
-import recovery_stage
-from recovery_stage import BACKUP, NEW_STORE
+from kept import recovery_stage
+from kept.recovery_stage import BACKUP, NEW_STORE
 
 # The part and the archives that have a node in each state.
 ARCHIVES = {

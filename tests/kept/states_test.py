@@ -1,25 +1,26 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Each special state has its health code and its refusals, and a snapshot from it rebuilds into a serving cluster.
+"""Each special state has its health code and its refusals, and a snapshot from it rebuilds into a serving cluster."""
 
-states_test.py BUILD RELEASE [--all]. Without --all, only the release's snapshot of an adoption. Needs root.
-"""
+import pytest
 
-import json
-import sys
+from kept.formats_record import ADOPT
+from kept.recovery_stage import BACKUP, REBUILD, STORE, check_images, check_push
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
+from kept.states_stage import SNAPSHOT_STATES, Stage
+from waiting import wait_for
 
-import stage
-from formats_record import ADOPT
-from recovery_stage import BACKUP, REBUILD, STORE, check_images, check_push
-from stage import check
-from states_stage import SNAPSHOT_STATES, Stage
-
-# isort: split
-from machine import wait_for
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
 CODES = {state: f"{state}-unfinished" for state in ("adoption", "takeover", "move", "rebuild", "drill")}
 CODES["second site"] = "second-site"
 DRILL = f"reghactl setup -y --restore {BACKUP} --drill --directory /srv/moved --vip 192.0.2.101 --nodes n1=192.0.2.11"
+
+
+@pytest.fixture(scope="module", params=releases_with("states"))
+def nodes(request, build):
+    with Stage(request.param, build=build) as nodes:
+        yield nodes
 
 
 def wait_for_states(nodes, *expected):
@@ -54,18 +55,22 @@ def rebuild(nodes, state, snapshot):
     wait_for_states(nodes)
 
 
-def kept_snapshots(nodes, facts):
-    for state in SNAPSHOT_STATES if "--all" in sys.argv else ["adoption"]:
-        nodes.load(state)
-        rebuild(nodes, state, facts[state])
+@pytest.mark.parametrize(
+    "state", [pytest.param(state, marks=() if state == "adoption" else pytest.mark.long) for state in SNAPSHOT_STATES]
+)
+def test_kept_snapshot(nodes, facts, state):
+    nodes.load(state)
+    rebuild(nodes, state, facts[state])
 
 
-def own_snapshots(nodes, _):
-    for state in SNAPSHOT_STATES:
-        rebuild(nodes, state, nodes.write_snapshot(state))
+@pytest.mark.long
+@pytest.mark.parametrize("state", SNAPSHOT_STATES)
+def test_own_snapshot(nodes, state):
+    rebuild(nodes, state, nodes.write_snapshot(state))
 
 
-def refusals(nodes, facts):
+@pytest.mark.long
+def test_refusals(nodes, facts):
     for state in ("adoption", "move", "second site", "takeover"):
         nodes.enter(state)
         check_refusals(nodes, state)
@@ -77,7 +82,8 @@ def refusals(nodes, facts):
     check_refusals(nodes, "drill")
 
 
-def the_cutover_writes_a_snapshot(nodes, _):
+@pytest.mark.long
+def test_the_cutover_writes_a_snapshot(nodes):
     key = nodes.write_snapshot("adoption")["key"]
     nodes.shell(f"{ADOPT} --cutover")
     nodes.erase()
@@ -85,7 +91,8 @@ def the_cutover_writes_a_snapshot(nodes, _):
     check("the newest snapshot is from after the cutover", STORE in output and "cutover" not in output, output)
 
 
-def an_adoption_for_port_443_rebuilds_with_the_node_proxy(nodes, _):
+@pytest.mark.long
+def test_an_adoption_for_port_443_rebuilds_with_the_node_proxy(nodes):
     """The lab has no nginx, so only the files are checked."""
     config = "/etc/regha/registry/config.yml"
     key = nodes.write_snapshot("adoption")["key"]
@@ -95,21 +102,3 @@ def an_adoption_for_port_443_rebuilds_with_the_node_proxy(nodes, _):
     nodes.shell(f"unshare -m sh -ec 'mount -t tmpfs sbin /usr/sbin; cp /bin/true /usr/sbin/nginx; {REBUILD}'", key)
     text = nodes.path(config).read_text()
     check("the node proxy serves pushes", "nodeproxy: true" in text and "readonly" not in text, text)
-
-
-LONG_PARTS = (
-    own_snapshots,
-    refusals,
-    the_cutover_writes_a_snapshot,
-    an_adoption_for_port_443_rebuilds_with_the_node_proxy,
-)
-
-
-def run(nodes):
-    long_parts = LONG_PARTS if "--all" in sys.argv else []
-    facts = json.loads((nodes.samples / "facts.json").read_text())
-    return stage.run_parts([kept_snapshots, *long_parts], nodes, facts)
-
-
-if __name__ == "__main__":
-    stage.main(run, "states", Stage)

@@ -5,15 +5,11 @@ import json
 import pathlib
 import re
 
-import answers
-import production_record
-import script
-from production_record import ADOPT
-from recovery_record import OLD_CONFIG, Pusher, fill_old_registry
-from recovery_stage import BACKUP, PATHS, PUBLIC_NAME, REBUILD, SETUP, STORE
-
-# isort: split
-from machine import wait_for
+from kept import answers, production_record, script
+from kept.production_record import ADOPT
+from kept.recovery_record import OLD_CONFIG, Pusher, fill_old_registry
+from kept.recovery_stage import BACKUP, PATHS, PUBLIC_NAME, REBUILD, SETUP, STORE
+from waiting import wait_for
 
 HISTORY, MARKER = "/var/lib/regha/client-check", "/run/regha/setup-unfinished"
 OPEN_CONFIG = OLD_CONFIG.partition("auth:")[0]  # Without a terminal, adopt cannot ask for a login.

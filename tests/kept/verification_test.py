@@ -1,26 +1,33 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """This build uses the files that verification_record.py has saved of an earlier release.
 
-regha ignores these files if it cannot read them, so each part checks a result that needs the file.
-verification_test.py BUILD [RELEASE [PART...]]. Needs root. Exit status 77: skipped.
+They are the client check's results and history, the marker of an interrupted setup, and an adoption's sample image.
+regha ignores them if it cannot read them, so each test checks a result that needs the file.
 """
 
-import answers
-import script
-import stage
-from production_record import WITH_DOCKER
-from recovery_stage import REBUILD, check_images
-from recovery_test import run
-from stage import check
-from verification_record import MARKER, Stage
+import pytest
+
+from kept import answers, script
+from kept.production_record import WITH_DOCKER
+from kept.recovery_stage import REBUILD, check_images
+from kept.releases import STAGE_MARKS, releases_with
+from kept.stage import check
+from kept.verification_record import MARKER, Stage
+
+pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
 CLOSE_LOGIN_PORT = """table inet kept {
     chain output { type filter hook output priority 0; tcp dport 5002 reject with tcp reset; }
 }"""
 
 
-def history(nodes, _):
+@pytest.fixture(scope="module", params=releases_with("verification"))
+def nodes(request, build):
+    with Stage(request.param, build=build) as nodes:
+        yield nodes
+
+
+def test_history(nodes):
     """A failed login counts only if it has worked at the same URL and with the same settings."""
     nodes.load("cluster")
     nodes.shell("nft -f -", CLOSE_LOGIN_PORT)
@@ -31,8 +38,8 @@ def history(nodes, _):
         nodes.shell("nft delete table inet kept")
 
 
-def commands(nodes, facts):
-    """Continues with the cluster of history()."""
+def test_commands(nodes, facts):
+    """Continues with the cluster of test_history()."""
     for operation in ("pull", "push"):
         nodes.wait_for_verdict(operation, 1)
     metrics = set(answers.metrics(nodes.nodes[0]))
@@ -42,7 +49,7 @@ def commands(nodes, facts):
     script.verify(nodes.nodes[0], nodes.samples, PASSWORD=facts["password"])
 
 
-def interrupted_rebuild(nodes, facts):
+def test_interrupted_rebuild(nodes, facts):
     """Without the marker, setup refuses to rebuild on a configured node."""
     nodes.load("rebuild")
     nodes.shell(f"{REBUILD}; test ! -e {MARKER}", facts["recovery_key"])
@@ -51,15 +58,9 @@ def interrupted_rebuild(nodes, facts):
     check_images(nodes.log_in(f"admin:{facts['password']}"), facts["images"])
 
 
-def sample_image(nodes, _):
+def test_sample_image(nodes):
     """A reset imports nothing, so only adoption.json names an image that the old registry has."""
     nodes.load("adoption")
     nodes.start_open_project()
     output = nodes.shell(f"{WITH_DOCKER} reghactl reset --yes --force 2>&1")
     check("the pull from the old registry", "After the undo: Pulls work" in output, output)
-
-
-PARTS = (history, commands, interrupted_rebuild, sample_image)
-
-if __name__ == "__main__":
-    stage.main(lambda nodes: run(nodes, PARTS), "verification", Stage)
