@@ -1,12 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Every alert rule fires on what it is for, and is silent on a cluster that is well; of two each counts by itself.
 
-alerts_test.py ROOT writes a table of series as a test for promtool and runs it. A rule without a row
-fails. Needs promtool (package prometheus).
+A table of series becomes a test for promtool (package prometheus). A rule without a row fails.
 """
-import json, pathlib, re, shutil, subprocess, sys, tempfile
+import json, re, subprocess, tempfile
 
+import pytest
+
+from paths import ROOT
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.computes]
+
+RULES = ROOT / "etc/prometheus/alerts.yml"
 NODES = ("n1", "n2", "n3")
 
 def each(metric, values, /, **labels):
@@ -139,16 +144,11 @@ def count_test(changes, wanted, well=WELL):
     return {"interval": "15s", "input_series": series, "promql_expr_test": [{
         "expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "20m", "exp_samples": samples}]}
 
-def main(root):
-    if not shutil.which("promtool"):
-        print("skipped: no promtool (package prometheus)")
-        return 0
-    rules = root / "etc/prometheus/alerts.yml"
-    names = re.findall(r"^ *- alert: (\w+)", rules.read_text(), re.M)
-    missing = sorted(set(names) ^ set(ROWS))
-    if missing:
-        print(f"rules without a row, or rows without a rule: {', '.join(missing)}")
-        return 1
+def test_each_rule_has_a_row():
+    assert set(re.findall(r"^ *- alert: (\w+)", RULES.read_text(), re.M)) == set(ROWS)
+
+@pytest.mark.needs("promtool")
+def test_rules_fire_as_the_rows_say():
     tests = [count_test({}, {})]
     tests += [count_test(changes, {name: count, **dict(*more)}) for name, (changes, count, *more) in ROWS.items()]
     both = {**of("a", WELL), **of("b", WELL)}
@@ -157,10 +157,7 @@ def main(root):
         changes, count, *more = ROWS[name]
         tests.append(count_test(of("b", changes), {name: count, **dict(*more)}, both))
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
-        json.dump({"rule_files": [str(rules.resolve())], "evaluation_interval": "15s", "tests": tests}, file)
+        json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s", "tests": tests}, file)
         file.flush()
         done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True)
-    print(done.stdout + done.stderr)
-    return done.returncode
-
-sys.exit(main(pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".")))
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which files etc/build-packages leaves, with stand-ins for the builds: build_packages_test.py TREE
+"""Which files etc/build-packages leaves, with stand-ins for the builds.
 
 tests/boot/three_commands_test.py runs the real builds on fresh systems.
 """
@@ -7,13 +7,16 @@ tests/boot/three_commands_test.py runs the real builds on fresh systems.
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/build-packages")
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
+
+SCRIPT = ROOT / "etc/build-packages"
 STAND_INS = {
     "apt-get": "exit 100",
     "dpkg-checkbuilddeps": "",
@@ -103,6 +106,3 @@ class BuildPackages(unittest.TestCase):
 
     def test_unknown_source_is_refused(self):
         self.assertEqual(self.build("--garage", "newest", status=2), set())
-
-
-suite.main()

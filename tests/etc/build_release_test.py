@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which files etc/build-release writes, with a stand-in for etc/build-packages: build_release_test.py TREE"""
+"""Which files etc/build-release writes, with a stand-in for etc/build-packages."""
 
 import pathlib
 import shutil
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-SOURCE = pathlib.Path(sys.argv.pop(1))
+from paths import ROOT
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain]
+
 BUILD_PACKAGES = """#!/bin/sh -e
 cd "$(dirname "$0")/.."
 [ "$2" != broken ]
@@ -34,7 +36,7 @@ class BuildRelease(unittest.TestCase):
         for name in ("etc", "debian"):
             (self.tree / name).mkdir()
         for name in ("build-release", "build-version"):
-            shutil.copy(SOURCE / "etc" / name, self.tree / "etc")
+            shutil.copy(ROOT / "etc" / name, self.tree / "etc")
         for name, text in (("build-packages", BUILD_PACKAGES), ("library-sources", LIBRARY_SOURCES)):
             (self.tree / "etc" / name).write_text(text)
             (self.tree / "etc" / name).chmod(0o755)
@@ -110,6 +112,3 @@ class BuildRelease(unittest.TestCase):
 
     def test_unknown_option_is_refused(self):
         self.assertIn("usage:", self.build("--garage", status=2))
-
-
-suite.main()

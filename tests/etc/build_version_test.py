@@ -1,43 +1,49 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A later commit gets a higher version: build_version_test.py TREE"""
+"""A later commit gets a higher version."""
 
 import itertools
-import pathlib
 import shutil
-import subprocess
-import sys
 import tempfile
 
+import pytest
 
-def run(tree, *argv):
-    return subprocess.run(argv, cwd=tree, check=True, capture_output=True, text=True).stdout.strip()
+from paths import ROOT
+from processes import run
+
+pytestmark = pytest.mark.plain
+
+
+def version(tree):
+    return run("etc/build-version", cwd=tree).strip()
 
 
 def commit(tree, changelog):
     (tree / "debian/changelog").write_text(changelog)
-    run(tree, "git", "add", ".")
-    run(tree, "git", "-c", "user.name=test", "-c", "user.email=test@localhost", "commit", "--allow-empty", "-m", "test")
-    return run(tree, "etc/build-version")
+    run("git", "add", ".", cwd=tree)
+    author = ("-c", "user.name=test", "-c", "user.email=test@localhost")
+    run("git", *author, "commit", "--allow-empty", "-m", "test", cwd=tree)
+    return version(tree)
 
 
 def archive_version(tree):
     with tempfile.TemporaryDirectory() as copy:
-        run(tree, "git", "archive", "-o", f"{copy}/source.tar", "HEAD")
-        run(copy, "tar", "-xf", "source.tar")
-        return run(copy, "etc/build-version")
+        run("git", "archive", "-o", f"{copy}/source.tar", "HEAD", cwd=tree)
+        run("tar", "-xf", "source.tar", cwd=copy)
+        return version(copy)
 
 
 def clone_version(tree, *options):
     with tempfile.TemporaryDirectory() as copy:
-        run(tree, "git", "clone", "--no-tags", *options, tree.as_uri(), copy)
-        return run(copy, "etc/build-version")
+        run("git", "clone", "--no-tags", *options, tree.as_uri(), copy, cwd=tree)
+        return version(copy)
 
 
-def check(tree):
+def test_versions_increase(tmp_path):
+    tree = tmp_path
     for name in ("etc", "debian"):
         (tree / name).mkdir()
-    shutil.copy(pathlib.Path(sys.argv[1], "etc/build-version"), tree / "etc")
-    run(tree, "git", "init")
+    shutil.copy(ROOT / "etc/build-version", tree / "etc")
+    run("git", "init", cwd=tree)
     previous = "regha (1.2.3) stable\n"
     opened, released = "regha (1.3.0~dev) UNRELEASED\n" + previous, "regha (1.3.0) stable\n" + previous
     versions = [commit(tree, changelog) for changelog in (previous, previous, opened, opened + "  * Edited.\n")]
@@ -48,8 +54,4 @@ def check(tree):
     assert versions == ["1.2.3", "1.2.3+1", "1.3.0~dev", "1.3.0~dev+1", "1.3.0", "1.3.0+1"], versions
     if shutil.which("dpkg"):
         for earlier, later in itertools.pairwise(versions):
-            run(tree, "dpkg", "--compare-versions", earlier, "lt", later)
-
-
-with tempfile.TemporaryDirectory() as directory:
-    check(pathlib.Path(directory))
+            run("dpkg", "--compare-versions", earlier, "lt", later)

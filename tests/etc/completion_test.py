@@ -1,10 +1,12 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The completion of bash offers what a stand-in for reghactl answers.
+"""The completion of bash offers what a stand-in for reghactl answers."""
+import os, subprocess
 
-REGHA_BIN=PROGRAMS completion_test.py ROOT
-"""
-import os, pathlib, subprocess, sys, tempfile
+import pytest
+
+from paths import PROGRAMS, ROOT, TESTS
+
+pytestmark = [pytest.mark.plain, pytest.mark.usefixtures("build")]
 
 # What reghactl show prints, from the golden files.
 STAND_IN = """#!/bin/sh
@@ -48,25 +50,17 @@ ROWS = (
     ("reghactl show probes nothing", set()),
 )
 
-def offered(root, environment, line):
+def offered(environment, line):
     words = line.split(" ")
-    script = (f'. "{root}/etc/bash-completion/reghactl"; COMP_WORDS=({" ".join(repr(word) for word in words)});'
+    script = (f'. "{ROOT}/etc/bash-completion/reghactl"; COMP_WORDS=({" ".join(repr(word) for word in words)});'
               f" COMP_CWORD={len(words) - 1}; _reghactl; printf '%s\\n' \"${{COMPREPLY[@]}}\"")
     done = subprocess.run(["bash", "-c", script], capture_output=True, text=True, env=environment, check=True)
     return set(done.stdout.split())
 
-def main(root):
-    failed = 0
-    with tempfile.TemporaryDirectory() as folder:
-        program = pathlib.Path(folder, "reghactl")
-        program.write_text(STAND_IN)
-        program.chmod(0o755)
-        environment = dict(os.environ, PATH=f"{folder}:{os.environ['PATH']}", GOLDEN=str(root / "tests/golden"))
-        for line, wanted in ROWS:
-            got = offered(root, environment, line)
-            if got != wanted:
-                print(f"{line!r}: offers {sorted(got)}, not {sorted(wanted)}")
-                failed = 1
-    return failed
-
-sys.exit(main(pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".").resolve()))
+@pytest.mark.parametrize("line, wanted", ROWS, ids=[line for line, _ in ROWS])
+def test_offers(tmp_path, line, wanted):
+    program = tmp_path / "reghactl"
+    program.write_text(STAND_IN)
+    program.chmod(0o755)
+    environment = dict(os.environ, PATH=f"{tmp_path}:{os.environ['PATH']}", GOLDEN=TESTS / "golden", REGHA_BIN=PROGRAMS)
+    assert offered(environment, line) == wanted

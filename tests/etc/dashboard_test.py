@@ -1,11 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The dashboard and the alert rules ask for metrics and labels that there are, in right PromQL.
 
-dashboard_test.py ROOT reads what there is from the golden file of /metrics. The syntax is promtool's
-to judge (package prometheus).
+The golden file of /metrics says what there is. The syntax is promtool's to judge (package prometheus).
 """
-import json, pathlib, re, shutil, subprocess, sys, tempfile
+import json, re, subprocess, tempfile
+
+import pytest
+
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
 
 # What Prometheus adds, and what Grafana puts in.
 ALWAYS = {"job", "instance", "cluster", "le", "alertname", "alertstate"}
@@ -43,21 +47,15 @@ def findings(root):
         for label in sorted(used - labels):
             yield f"{where}: no metric of it has the label {label}: {text}"
 
-def syntax(root):
-    if not shutil.which("promtool"):
-        print("skipped the syntax: no promtool (package prometheus)")
-        return 0
-    rules = [{"record": f"q{number}", "expr": text} for number, (_, text, _) in enumerate(queries(root))]
+def test_metrics_and_labels_exist():
+    found = list(findings(ROOT))
+    assert not found, "\n".join(found)
+
+@pytest.mark.needs("promtool")
+def test_syntax():
+    rules = [{"record": f"q{number}", "expr": text} for number, (_, text, _) in enumerate(queries(ROOT))]
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
         json.dump({"groups": [{"name": "dashboard", "rules": rules}]}, file)
         file.flush()
         done = subprocess.run(["promtool", "check", "rules", file.name], capture_output=True, text=True)
-    print(done.stdout + done.stderr if done.returncode else "")
-    return done.returncode
-
-def main(root):
-    found = list(findings(root))
-    print("\n".join(found))
-    return 1 if found else syntax(root)
-
-sys.exit(main(pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ".")))
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/distribution-package compiles only the pinned source with the pinned Go: distribution_package_test.py TREE
+"""etc/distribution-package compiles only the pinned source with the pinned Go.
 
 Go is a stand-in here. The lab's registry comes from a real run.
 """
 
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/distribution-package").resolve()
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
+
+SCRIPT = ROOT / "etc/distribution-package"
 GO = """#!/bin/sh
 case $1:$2 in
 env:GOVERSION) echo "${FIXED_VERSION-$GOTOOLCHAIN}" ;;
@@ -45,6 +48,3 @@ class DistributionPackage(unittest.TestCase):
 
     def test_failed_download_names_the_cause(self):
         self.assertRegex(self.refusal(ERROR="no such host"), "cannot download .*: no such host")
-
-
-suite.main()

@@ -1,19 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""tests/demo and tests/check refuse unsuitable hosts, show progress, and keep a cluster: first_try_test.py TREE"""
+"""tests/demo and tests/check refuse unsuitable hosts, show progress, and keep a cluster."""
 
-import os
 import pathlib
 import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-TREE = pathlib.Path(sys.argv.pop(1)).resolve()
+from paths import TESTS
+from processes import run
+
+pytestmark = [pytest.mark.root, pytest.mark.plain]
+
 UBUNTU = """printf 'ID=ubuntu\nPRETTY_NAME="Ubuntu 24.04"\nVERSION_CODENAME=noble\n' >release;"""
 NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups"
 # The words that precede a command to simulate a host, and a part of the refusal
@@ -49,11 +51,6 @@ playground.keep({"n1": node}, ["env", "EVENTS=client"], "an example")
 """
 
 
-def run(*words, **options):
-    return subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False, **options)
-
-
-@unittest.skipUnless(os.geteuid() == 0, "needs root")
 class Hosts(unittest.TestCase):
     def setUp(self):
         """In this copy, bootstrap only reports its argument."""
@@ -61,13 +58,13 @@ class Hosts(unittest.TestCase):
         self.tree.chmod(0o755)
         (self.tree / "tests").mkdir()
         for name in ("bootstrap", "check", "demo", "preflight"):
-            shutil.copy(TREE / "tests" / name, self.tree / "tests")
+            shutil.copy(TESTS / name, self.tree / "tests")
         (self.tree / "tests/bootstrap").write_text('#!/bin/sh\necho "installs $1"; exit 9\n')
 
     def run_on(self, host, command):
         (self.tree / "release").write_text('ID=debian\nVERSION_ID="12"\n')
         script = f"unset REGHA_ANY_SYSTEM; mount --bind release /etc/os-release; {host} {command}"
-        return run("unshare", "--mount", "bash", "-ec", script, cwd=self.tree)
+        return run("unshare", "--mount", "bash", "-ec", script, cwd=self.tree, check=False, stderr=subprocess.STDOUT)
 
     def test_refusal_precedes_the_installation(self):
         for host, reason in HOSTS:
@@ -101,17 +98,17 @@ class Hosts(unittest.TestCase):
 
     def test_remedy_is_the_documented_command(self):
         command = re.search(r" +sudo podman .*\n.*\n", self.run_on(UBUNTU, "tests/demo").stdout)[0]
-        self.assertIn(command, (TREE / "tests/README.md").read_text())
+        self.assertIn(command, (TESTS / "README.md").read_text())
 
     def test_machines_do_not_follow_another_distribution(self):
-        command = f"cd {TREE}/tests/boot; {sys.executable} -c 'from nspawn_machine import *; print(codename())'"
+        command = f"cd {TESTS}/boot; {TESTS}/python -c 'from nspawn_machine import *; print(codename())'"
         self.assertEqual(self.run_on(UBUNTU, command).stdout, "bookworm\n")
 
 
 class Output(unittest.TestCase):
     def start(self, program):
-        options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "cwd": TREE / "tests"}
-        self.child = self.enterContext(subprocess.Popen([sys.executable, "-c", program], **options))
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "cwd": TESTS}
+        self.child = self.enterContext(subprocess.Popen([TESTS / "python", "-c", program], **options))
         self.addCleanup(self.child.send_signal, signal.SIGINT)
 
     def read_until(self, pattern):
@@ -133,18 +130,15 @@ class Output(unittest.TestCase):
 
     def test_kept_cluster_follows_the_printed_commands(self):
         def enter(name):
-            return run("sh", directory / name, "printenv", "EVENTS").stdout.strip()
+            return run("sh", directory / name, "printenv", "EVENTS", check=False, stderr=subprocess.STDOUT).strip()
 
         self.start(PLAYGROUND)
         directory = pathlib.Path(self.read_until(r"sudo sh (\S+)/power on")[1])
         self.assertEqual((enter("n1"), enter("client")), ("[]", "client"))
-        self.assertEqual(run("sh", directory / "power", "off", "n7").returncode, 2)
+        self.assertEqual(run("sh", directory / "power", "off", "n7", check=False).returncode, 2)
         for state, expected in (("off", "n1 is off"), ("off", "n1 is off"), ("on", "[0, 1]")):
             run("sh", directory / "power", state, "n1")
             self.read_until(f"n1 is {state}")
             self.assertEqual(enter("n1"), expected)
         self.child.send_signal(signal.SIGINT)
         self.assertEqual((self.child.wait(), directory.exists()), (0, False))
-
-
-suite.main()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/garage-package patches and packages only what has the expected checksum: garage_package_test.py TREE
+"""etc/garage-package patches and packages only what has the expected checksum.
 
 The programs here are stand-ins. tests/boot/first_pull_garage_test.py packages and installs the real Garage.
 """
@@ -13,15 +13,18 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tarfile
 import tempfile
 import threading
 import unittest
 
-import suite
+import pytest
 
-SCRIPT = pathlib.Path(sys.argv.pop(1), "etc/garage-package").resolve()
+from paths import ROOT
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain]
+
+SCRIPT = ROOT / "etc/garage-package"
 GARAGE = """#!/bin/sh
 touch "$HAS_RUN"
 printf '{\\n  "info": {\\n    "version": "v2.3.1"\\n  }\\n}\\n'
@@ -132,7 +135,7 @@ class GaragePackage(unittest.TestCase):
         (package,) = self.output.iterdir()
         return subprocess.check_output(["dpkg-deb", "--field", package, "Depends"], text=True)
 
-    @unittest.skipUnless(shutil.which("dpkg-shlibdeps"), "needs dpkg-dev")
+    @pytest.mark.needs("dpkg-shlibdeps")
     def test_package_depends_on_the_libraries_of_the_program(self):
         (self.inputs / "dpkg-shlibdeps").unlink()
         self.machine["ARCHITECTURE"] = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
@@ -309,6 +312,3 @@ class GaragePackage(unittest.TestCase):
     def test_other_program_is_refused(self):
         self.program.write_text("#!/bin/sh\n")
         self.assert_refused([self.program, sha256("#!/bin/sh\n")], "not Garage 2")
-
-
-suite.main()

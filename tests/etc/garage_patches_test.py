@@ -1,28 +1,47 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The patches apply to Garage's real crates, and survive etc/garage-branch: garage_patches_test.py TREE [--unit-tests]
+"""The patches apply to Garage's real crates, and survive etc/garage-branch.
 
-Only --unit-tests compiles anything. etc/garage-patches/README.md names the tests of a running Garage.
+Only the long case compiles anything. etc/garage-patches/README.md names the tests of a running Garage.
 """
 
 import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 
-TREE = pathlib.Path(sys.argv[1]).resolve()
-SCRIPT = TREE / "etc/garage-package"
-SKIPPED = 77
+import pytest
+
+from paths import ROOT
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain]
+
+SCRIPT = ROOT / "etc/garage-package"
 TESTED_CRATES = ("garage_api_s3", "garage_block", "garage_net", "garage_rpc", "garage_table")
+
+
+@pytest.fixture(scope="module")
+def source():
+    """The patched crates."""
+    if "cargo" in subprocess.check_output([SCRIPT, "--build-depends", "--crate"], text=True):
+        pytest.skip("needs a recent Rust")
+    with tempfile.TemporaryDirectory() as directory:
+        name = subprocess.check_output([SCRIPT, "--unpack"], cwd=directory, text=True).strip()
+        yield pathlib.Path(directory, name)
 
 
 def read_patches(directory):
     return {path.name: path.read_text() for path in directory.glob("*.edits")}
 
 
-def check_branch(directory, source):
-    etc, repository = shutil.copytree(TREE / "etc", directory / "etc"), directory / "branch"
+def test_source_names_and_includes_its_patches(source):
+    suffix = re.search(r'PATCHED_SUFFIX "(.*)"', (ROOT / "supervisord/settings/managed_store.h").read_text())[1]
+    assert suffix in source.name, f"reghad would not recognize {source.name} as patched"
+    assert read_patches(source / "patched") == read_patches(ROOT / "etc/garage-patches")
+
+
+def test_patches_return_unchanged_from_the_branch(source):
+    etc, repository = shutil.copytree(ROOT / "etc", source.parent / "etc"), source.parent / "branch"
     patches = read_patches(etc / "garage-patches")
 
     def save():
@@ -46,27 +65,9 @@ def check_branch(directory, source):
     assert read_patches(etc / "garage-patches") == patches
 
 
-def run_unit_tests(source):
+@pytest.mark.long
+def test_unit_tests_of_the_patched_crates(source):
     """Cargo resolves the tests' dependencies only for the members of a workspace."""
     with open(source / "Cargo.toml", "a") as manifest:
         manifest.write('\n[workspace]\nmembers = ["patched/garage_*"]\n')
     subprocess.run(["cargo", "test", "--lib", *(f"--package={name}" for name in TESTED_CRATES)], cwd=source, check=True)
-
-
-def main():
-    if "cargo" in subprocess.check_output([SCRIPT, "--build-depends", "--crate"], text=True):
-        print("skipped: no recent Rust is installed")
-        return SKIPPED
-    with tempfile.TemporaryDirectory() as directory:
-        name = subprocess.check_output([SCRIPT, "--unpack"], cwd=directory, text=True).strip()
-        suffix = re.search(r'PATCHED_SUFFIX "(.*)"', (TREE / "supervisord/settings/managed_store.h").read_text())[1]
-        assert suffix in name, f"reghad would not recognize {name} as patched"
-        source = pathlib.Path(directory, name)
-        assert read_patches(source / "patched") == read_patches(TREE / "etc/garage-patches")
-        check_branch(pathlib.Path(directory), source)
-        if "--unit-tests" in sys.argv:
-            run_unit_tests(source)
-    return 0
-
-
-sys.exit(main())

@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/garage-unit, on the files that an earlier release's setup wrote: garage_unit_test.py TREE"""
+"""etc/garage-unit, on the files that an earlier release's setup wrote."""
 
 import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tarfile
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-SOURCE = pathlib.Path(sys.argv.pop(1))
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
+
 UNIT, CONFIG = "etc/systemd/system/garage.service", "etc/regha/regha.conf"
 PATHS = ("/usr/bin/garage", "/var/lib/garage")
 CORRECTION = "# A later release's correction.\n"
@@ -21,7 +23,7 @@ CORRECTION = "# A later release's correction.\n"
 class GarageUnit(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        with tarfile.open(SOURCE / "tests/kept/5e29ecbc/store/n1.tar.xz") as disk:
+        with tarfile.open(ROOT / "tests/kept/5e29ecbc/store/n1.tar.xz") as disk:
             cls.kept = {name: disk.extractfile(name).read().decode() for name in (CONFIG, UNIT)}
 
     def setUp(self):
@@ -32,8 +34,8 @@ class GarageUnit(unittest.TestCase):
             (self.root / name).write_text(text)
         self.libexec = self.root / "usr/local/lib/regha"
         self.libexec.mkdir(parents=True)
-        shutil.copy(SOURCE / "etc/garage-unit", self.libexec)
-        self.template = pathlib.Path(shutil.copy(SOURCE / "etc/systemd/garage.service.in", self.libexec))
+        shutil.copy(ROOT / "etc/garage-unit", self.libexec)
+        self.template = pathlib.Path(shutil.copy(ROOT / "etc/systemd/garage.service.in", self.libexec))
         self.unit = self.root / UNIT
 
     def run_script(self, *arguments, status=0):
@@ -90,7 +92,3 @@ class GarageUnit(unittest.TestCase):
         self.template.unlink()
         self.run_script("write", *PATHS, status=2)
         self.assertEqual(self.unit.read_text(), self.kept[UNIT])
-
-
-if __name__ == "__main__":
-    suite.main()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""etc/join-nodes and etc/install-and-join, with stand-ins for the programs that they run: join_nodes_test.py TREE
+"""etc/join-nodes and etc/install-and-join, with stand-ins for the programs that they run.
 
 tests/boot/three_commands_test.py uses the real programs.
 """
@@ -9,13 +9,16 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
-import suite
+import pytest
 
-ETC = pathlib.Path(sys.argv.pop(1), "etc")
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
+
+ETC = ROOT / "etc"
 # The only real programs in PATH; a minimal system has no tar.
 TOOLS = ("cat", "dirname", "mkdir", "mktemp", "realpath", "rm", "sh", "stat", "tail", "uname")
 TOKEN = "regha1-" + "Ab_-" * 9 + "Cd.2"
@@ -180,7 +183,7 @@ class JoinNodes(unittest.TestCase):
         self.assertIn("has no regha_2_all.deb", self.join("n2", status=0))
         self.assertEqual((self.joined(), self.installed("n2")), ({"n2"}, []))
 
-    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    @pytest.mark.root
     def test_package_of_another_user_counts_only_in_that_users_directory(self):
         os.chown(self.stage / "garage_2_all.deb", 65534, -1)
         self.assertIn("belongs to another user", self.join("n2", status=0))
@@ -193,6 +196,3 @@ class JoinNodes(unittest.TestCase):
             self.assertIn("usage", self.join(*hosts, status=2))
             self.assertEqual(self.calls, "")
         self.assertIn("must hold the join line", self.join("n2", status=1, line="regha1-cut\n"))
-
-
-suite.main()

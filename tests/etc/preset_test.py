@@ -1,22 +1,26 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Debian's package keeps a new docker-registry.service disabled, and an existing one enabled: preset_test.py TREE"""
+"""Debian's package keeps a new docker-registry.service disabled, and an existing one enabled."""
 
 import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 
-TREE = pathlib.Path(sys.argv[1])
+import pytest
+
+from paths import ROOT
+
+pytestmark = [pytest.mark.plain, pytest.mark.needs("deb-systemd-helper", "systemctl")]
+
 UNIT = "docker-registry.service"
 
 
 def unpack_regha(root):
-    for line in (TREE / "debian/install").read_text().splitlines():
+    for line in (ROOT / "debian/install").read_text().splitlines():
         source, directory = line.split()
         (root / directory).mkdir(parents=True)
-        shutil.copy(TREE / source, root / directory)
+        shutil.copy(ROOT / source, root / directory)
 
 
 def configure_registry(root):
@@ -40,9 +44,10 @@ def is_enabled_after(*steps):
         return (root / "etc/systemd/system/multi-user.target.wants" / UNIT).is_symlink()
 
 
-if not shutil.which("deb-systemd-helper") or not shutil.which("systemctl"):
-    print("skipped: needs deb-systemd-helper and systemctl")
-    sys.exit(77)
-assert not is_enabled_after(unpack_regha, configure_registry)
-assert not is_enabled_after(unpack_regha, configure_registry, configure_registry)
-assert is_enabled_after(configure_registry, unpack_regha, configure_registry)
+def test_new_unit_stays_disabled():
+    assert not is_enabled_after(unpack_regha, configure_registry)
+    assert not is_enabled_after(unpack_regha, configure_registry, configure_registry)
+
+
+def test_existing_unit_stays_enabled():
+    assert is_enabled_after(configure_registry, unpack_regha, configure_registry)

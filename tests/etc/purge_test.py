@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`apt purge` deletes the registry's secrets that setup wrote, and names those that it keeps: purge_test.py TREE"""
+"""`apt purge` deletes the registry's secrets that setup wrote, and names those that it keeps."""
 
 import os
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 
-TREE = pathlib.Path(sys.argv[1])
-GENERATOR = TREE / "supervisord/tools/setup/model/config.c"
+import pytest
+
+from paths import ROOT
+
+pytestmark = pytest.mark.plain
+
+GENERATOR = ROOT / "supervisord/tools/setup/model/config.c"
 HEADERS = re.findall(r'"(# Registry configuration [^"\\]*)', GENERATOR.read_text())
 CONFIG = """
 storage: {s3: {secretkey: secret}}
@@ -18,6 +22,7 @@ auth: {htpasswd: {path: /etc/docker/registry/htpasswd}}
 """
 KEY = "-----BEGIN PRIVATE KEY-----\n"
 FILES = {"tls.crt": "", "tls.key": KEY, "tls.key.unpublished1": KEY, "htpasswd": "a:$2b$04$x\n", "token.key": KEY}
+EVERYTHING = {*FILES, "config.yml"}
 
 
 def purge(header, enables_unit=False):
@@ -32,13 +37,19 @@ def purge(header, enables_unit=False):
         for name, text in {**FILES, "config.yml": header + CONFIG}.items():
             (directory / name).write_text(text)
         environment = {"PATH": os.environ["PATH"], "DPKG_ROOT": root}
-        output = subprocess.check_output(["sh", TREE / "debian/postrm", "purge"], env=environment, text=True)
+        output = subprocess.check_output(["sh", ROOT / "debian/postrm", "purge"], env=environment, text=True)
         return {path.name for path in directory.iterdir()}, set(re.findall(r"registry/(\S+), which holds", output))
 
 
-assert len(HEADERS) == 2, HEADERS
-for header in HEADERS:
-    assert purge(header) == ({"token.key"}, {"token.key"}), "only a file that config.yml does not name may stay"
-everything = {*FILES, "config.yml"}
-assert purge("# The operator's own file") == (everything, everything - {"tls.crt"})
-assert purge(HEADERS[0], enables_unit=True) == (everything, everything - {"tls.crt"})
+def test_files_of_setup_are_deleted():
+    assert len(HEADERS) == 2, HEADERS
+    for header in HEADERS:
+        assert purge(header) == ({"token.key"}, {"token.key"}), "only a file that config.yml does not name may stay"
+
+
+def test_files_of_the_operator_stay():
+    assert purge("# The operator's own file") == (EVERYTHING, EVERYTHING - {"tls.crt"})
+
+
+def test_files_of_an_enabled_registry_stay():
+    assert purge(HEADERS[0], enables_unit=True) == (EVERYTHING, EVERYTHING - {"tls.crt"})

@@ -1,53 +1,52 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Lines of shell that each systemd and each installation meets in its own way: scripts_test.py TREE"""
+"""Lines of shell that each systemd and each installation meets in its own way."""
 import os
 import pathlib
 import shlex
 import subprocess
-import sys
 import tempfile
 
-TREE = pathlib.Path(sys.argv[1])
+import pytest
 
+from paths import ROOT
+from processes import run
 
-def expect(condition, text):
-    if not condition:
-        sys.exit(text)
+pytestmark = pytest.mark.plain
 
 
 def status(argv, **environment):
-    return subprocess.run(argv, check=False, env={"PATH": os.environ["PATH"], **environment}).returncode
+    return run(*argv, check=False, env={"PATH": os.environ["PATH"], **environment}).returncode
 
 
-def stand_in_comes_for_good_only():
+def test_stand_in_comes_for_good_only():
     """From systemd 254 on OnFailure= comes at each automatic restart, until 250 it says no status."""
-    unit = (TREE / "etc/systemd/regha-orphan.service").read_text()
+    unit = (ROOT / "etc/systemd/regha-orphan.service").read_text()
     line = next(line for line in unit.splitlines() if line.startswith("ExecCondition="))
     argv = shlex.split(line.partition("=")[2].replace("$$", "$"))
     for words, comes in (({}, True), ({"MONITOR_EXIT_STATUS": "78"}, True), ({"MONITOR_EXIT_STATUS": "KILL"}, False),
                          ({"MONITOR_EXIT_STATUS": "1"}, False)):
-        expect((status(argv, **words) == 0) == comes, f"regha-orphan.service with {words}: wanted {comes}")
+        assert (status(argv, **words) == 0) == comes, f"regha-orphan.service with {words}: wanted {comes}"
 
 
-def bus_learns_of_polkit():
+def test_bus_learns_of_polkit():
     """tests/bootstrap starts no service, but the two without which no registry ever starts."""
-    text = (TREE / "tests/bootstrap").read_text()
+    text = (ROOT / "tests/bootstrap").read_text()
     policy = text.partition("<<'END'\n")[2].partition("END\n")[0]
     for service, allowed in (("dbus", 0), ("dbus.service", 0), ("polkit.service", 0), ("docker-registry", 101), ("frr", 101)):
         found = status(["/bin/sh", "-c", policy, "policy-rc.d", service, "restart"])
-        expect(found == allowed, f"policy-rc.d says {found} to {service}")
+        assert found == allowed, f"policy-rc.d says {found} to {service}"
 
 
-def change_of_the_package_kind_is_reported():
+def test_change_of_the_package_kind_is_reported():
     with tempfile.TemporaryDirectory() as root:
         def warns(action):
-            done = subprocess.run([TREE / "etc/self-contained/preinst", action], check=True, capture_output=True,
+            done = subprocess.run([ROOT / "etc/self-contained/preinst", action], check=True, capture_output=True,
                                   env={"PATH": os.environ["PATH"], "DPKG_ROOT": root})
             return b"openssl.cnf" in done.stderr
 
-        expect(warns("upgrade") and not warns("install"), "only the replacement of a native package has a warning")
+        assert warns("upgrade") and not warns("install"), "only the replacement of a native package has a warning"
         pathlib.Path(root, "usr/lib/regha/runtime").mkdir(parents=True)
-        expect(not warns("upgrade"), "an upgrade within one kind has a warning")
+        assert not warns("upgrade"), "an upgrade within one kind has a warning"
 
 
 def credentials(version, folder):
@@ -56,43 +55,37 @@ def credentials(version, folder):
     fake.write_text(f"#!/bin/sh\necho 'systemd {version} ({version}.11-1)'\necho '+PAM -X'\n")
     fake.chmod(0o755)
     out.mkdir()
-    done = subprocess.run([TREE / "etc/systemd/regha-credentials", out, out, out, folder / "regha"], check=True,
+    done = subprocess.run([ROOT / "etc/systemd/regha-credentials", out, out, out, folder / "regha"], check=True,
                           env={"PATH": f"{folder}:{os.environ['PATH']}"}, stdout=subprocess.PIPE)
-    expect(done.stdout == b"", "a generator that speaks")
+    assert done.stdout == b"", "a generator that speaks"
     drop_in = out / "reghad.service.d/credentials.conf"
     return drop_in.read_text().splitlines() if drop_in.exists() else None
 
 
-def each_secret_has_a_line_where_systemd_is_old():
+def test_each_secret_has_a_line_where_systemd_is_old():
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         (folder / "regha/credentials/a folder").mkdir(parents=True)
         for secret in ("puller", "store.key", "no name", ".hidden"):
             (folder / "regha/credentials" / secret).write_text("me:secret")
-        expect(credentials(252, folder) is None and credentials(257, folder) is None, "a newer systemd needs no lines")
+        assert credentials(252, folder) is None and credentials(257, folder) is None, "a newer systemd needs no lines"
         lines = credentials(249, folder)
         wanted = ["[Service]", "LoadCredential="]
         for credential, path in (("cluster.key", "cluster.key"), ("probe_puller", "credentials/puller"),
                                  ("probe_store.key", "credentials/store.key")):
             wanted += [f"LoadCredential={credential}:{folder}/regha/{path}", f"SetCredential={credential}:none"]
-        expect(lines == wanted, f"with systemd 249: {lines}")
+        assert lines == wanted, f"with systemd 249: {lines}"
 
 
-def further_registry_units_get_the_drop_ins_of_the_second():
+def test_further_registry_units_get_the_drop_ins_of_the_second():
     with tempfile.TemporaryDirectory() as name:
         units, out = pathlib.Path(name, "units"), pathlib.Path(name, "out")
         out.mkdir()
-        generator = [TREE / "etc/systemd/regha-registry-slots", out, out, out, units]
+        generator = [ROOT / "etc/systemd/regha-registry-slots", out, out, out, units]
         subprocess.run(generator, check=True)
-        expect(not list(out.iterdir()), "links without a drop-in")
+        assert not list(out.iterdir()), "links without a drop-in"
         (units / "regha-registry@images:2.service.d").mkdir(parents=True)
         (units / "regha-registry@images:2.service.d/directory.conf").write_text("[Unit]\n")
         subprocess.run(generator, check=True)
         found = sorted(path.parent.name for path in out.glob("*/directory.conf"))
-        expect(found == [f"regha-registry@images:{slot}.service.d" for slot in range(3, 10)], f"drop-ins: {found}")
-
-
-for test in (stand_in_comes_for_good_only, bus_learns_of_polkit, each_secret_has_a_line_where_systemd_is_old,
-             further_registry_units_get_the_drop_ins_of_the_second, change_of_the_package_kind_is_reported):
-    test()
-    print("ok", test.__name__.replace("_", " "))
+        assert found == [f"regha-registry@images:{slot}.service.d" for slot in range(3, 10)], f"drop-ins: {found}"

@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Each program that uses libsodium first disables core dumps and initializes it: secrets_test.py PROGRAMS PRELOAD"""
+"""Each program that uses libsodium first disables core dumps and initializes it."""
 
-import pathlib
 import re
 import subprocess
-import sys
+
+import pytest
+
+from paths import PROGRAMS
+
+pytestmark = pytest.mark.plain
 
 BUILD_TOOLS = {"regha-manual"}
 
@@ -14,8 +18,9 @@ def uses_libsodium(program):
     return re.search(r" U (sodium|crypto|randombytes)_", symbols)
 
 
-def main(directory, preload):
-    programs = [path for path in pathlib.Path(directory).glob("regha*") if path.name not in BUILD_TOOLS]
+def test_programs_initialize_libsodium_first(plain_build):
+    preload = plain_build / "tests/etc/libfailing_sodium.so"
+    programs = [path for path in PROGRAMS.glob("regha*") if path.name not in BUILD_TOOLS]
     programs = sorted(filter(uses_libsodium, programs))
     assert {"reghad", "regha-admin", "regha-setup", "regha-import"} <= {path.name for path in programs}
     for program in programs:
@@ -24,7 +29,3 @@ def main(directory, preload):
         )
         expected = (1, "dumpable 0\n", f"{program.name}: cannot initialize libsodium\n")
         assert (done.returncode, done.stdout, done.stderr) == expected, f"main() must call secrets_init() first: {done}"
-        print("ok", program.name)
-
-
-main(*sys.argv[1:])

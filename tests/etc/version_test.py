@@ -1,26 +1,29 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The programs and the RPM have the version that debian/changelog sets: version_test.py REGHACTL TREE"""
-import pathlib
+"""The programs and the RPM have the version that debian/changelog sets."""
 import re
 import subprocess
-import sys
 
-REGHACTL, TREE = sys.argv[1:3]
+import pytest
+
+from paths import PROGRAMS, ROOT
+
+pytestmark = pytest.mark.plain
+
+REGHACTL = PROGRAMS / "reghactl"
 
 
 def find_version(path, pattern):
-    return re.search(pattern, pathlib.Path(TREE, path).read_text(), re.MULTILINE)[1]
+    return re.search(pattern, (ROOT / path).read_text(), re.MULTILINE)[1]
 
 
-def main():
+@pytest.mark.usefixtures("build")
+def test_versions_agree():
     versions = {"debian/changelog": find_version("debian/changelog", r"^regha \(([^)]+)"),
                 "rpm/regha.spec": find_version("rpm/regha.spec", r"^Version: +(\S+)"),
                 "reghactl": subprocess.check_output([REGHACTL, "--version"], text=True).split()[1].partition("+")[0]}
-    if len(set(versions.values())) != 1:
-        sys.exit(f"the versions differ: {versions}")
+    assert len(set(versions.values())) == 1, f"the versions differ: {versions}"
+
+
+def test_only_an_unreleased_version_ends_in_dev():
     is_unreleased = find_version("debian/changelog", r"^regha \S+ (\w+)") == "UNRELEASED"
-    if is_unreleased != versions["debian/changelog"].endswith("~dev"):
-        sys.exit("in debian/changelog, the version must end in ~dev if and only if the entry is UNRELEASED")
-
-
-main()
+    assert is_unreleased == find_version("debian/changelog", r"^regha \(([^)]+)").endswith("~dev")
