@@ -19,11 +19,6 @@ function(regha_fuzz name runs)
   set_tests_properties(fuzz/${name} PROPERTIES TIMEOUT 2400 LABELS slow)
 endfunction()
 
-# Checks that the fuzzer finds planted off-by-one errors.
-add_test(NAME fuzz/planted COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/planted_test.py
-  ${CMAKE_BINARY_DIR})
-set_tests_properties(fuzz/planted PROPERTIES TIMEOUT 1200 LABELS slow)
-
 regha_fuzz(probe_plain 600000 probes_pure)
 regha_fuzz(probe_request 1500000 probes_pure)
 regha_fuzz(probe_transaction 100000 probes_pure)

@@ -1,16 +1,18 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """An off-by-one that somebody plants in the decoder of packets, compiled as this build compiles it, is found by its
-fuzz target within a minute of computing. With the folder of the build."""
+fuzz target within a minute of computing. REGHA_BUILD must be a build of the preset fuzz."""
 import json
 import pathlib
 import shlex
 import subprocess
-import sys
 import tempfile
-import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+import pytest
+
+from paths import ROOT
+
+pytestmark = pytest.mark.slow
+
 WITHIN_S = 60
 DECODER = ROOT / "vrrp/protocol/packet.c"
 SOURCES = ("tests/fuzz/vrrp_packet_fuzz.c", "vrrp/message.c", "supervisord/base/net/address.c", "supervisord/base/ipc/wire.c")
@@ -25,6 +27,13 @@ PLANTS = {
     "one address more than counted": ("for (size_t i = 0; i < count; i++) {\n        const struct address address =",
                                       "for (size_t i = 0; i <= count; i++) {\n        const struct address address ="),
 }
+
+
+@pytest.fixture
+def fuzz_build(build):
+    if "REGHA_FUZZ:BOOL=ON" not in (build / "CMakeCache.txt").read_text():
+        pytest.skip("needs a build with REGHA_FUZZ in REGHA_BUILD")
+    return build
 
 
 def compile_decoder(build, source, target):
@@ -54,26 +63,13 @@ def fuzz(program, folder, seconds):
                           stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
 
 
-def main():
-    build = pathlib.Path(sys.argv[1])
+@pytest.mark.parametrize("name", PLANTS)
+def test_is_found(fuzz_build, name):
+    right, wrong = PLANTS[name]
     source = DECODER.read_text()
-    failed = 0
-    for name, (right, wrong) in PLANTS.items():
-        if source.count(right) != 1:
-            print(f"FAILED {name}: its place in vrrp/protocol/packet.c is no longer there")
-            failed += 1
-            continue
-        with tempfile.TemporaryDirectory(prefix="regha-planted-") as path:
-            folder = pathlib.Path(path)
-            program = make(build, folder, source.replace(right, wrong))
-            begun = time.monotonic()
-            run = fuzz(program, folder, WITHIN_S)
-            spent = time.monotonic() - begun
-        found = run.returncode != 0 and "ERROR: AddressSanitizer" in run.stderr
-        failed += not found
-        print(f"{'ok' if found else 'FAILED'} {name}: {'found' if found else 'not found'} in {spent:.1f} s", flush=True)
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert source.count(right) == 1, "its place in vrrp/protocol/packet.c is no longer there"
+    with tempfile.TemporaryDirectory(prefix="regha-planted-") as path:
+        folder = pathlib.Path(path)
+        program = make(fuzz_build, folder, source.replace(right, wrong))
+        run = fuzz(program, folder, WITHIN_S)
+    assert run.returncode != 0 and "ERROR: AddressSanitizer" in run.stderr, run.stderr[-1000:]
