@@ -1,24 +1,28 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A container as a registry's command: Debian's podman without root, and an image of nothing but the registry's binary.
 
-container_test.py LAUNCHER WANT: as real_test.py, on whose stage it plays. The command is that of etc/regha-container.conf. The image is
-made here, from files of this host, without any network. Exit status 77 where podman is not installed or may not run containers here; the reason is printed.
+The command is that of etc/regha-container.conf. The image is made here, from files of this host, without any network.
 """
-import base64, crypt, http.client, os, pathlib, re, shutil, signal, subprocess, sys, time
+import base64, http.client, os, pathlib, re, shutil, signal, subprocess, time, warnings
 
-import real_test as real
-from real_test import check, wait_for
+import pytest
+
+import launcher_stage as real
+from launcher_stage import check
+from paths import ROOT
+from processes import run
+from waiting import PATIENCE_S, LabError, wait_for
+
+with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+    import crypt
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.needs("podman")]
 
 PODMAN = "/usr/bin/podman"
 USER = 990  # docker-registry on this stage
 IMAGE = "localhost/registry:lab"
-EXAMPLE = (pathlib.Path(__file__).resolve().parents[2] / "etc/regha-container.conf").read_text()  # the stage has a /tmp of its own
+EXAMPLE = (ROOT / "etc/regha-container.conf").read_text()  # the stage has a /tmp of its own
 PASSWORD = "lab"
-
-
-class Skipped(Exception):
-    pass
 
 
 def libraries(program):
@@ -31,14 +35,11 @@ def environment(home):
     return {"HOME": str(home), "XDG_RUNTIME_DIR": str(home), "TMPDIR": str(home), "PATH": "/usr/bin:/bin"}
 
 
-def podman(home, *words, check_it=True):
+def podman(home, *words):
     """As the registry's user, and as unprivileged as the launcher's child will be."""
     command = ["/usr/bin/setpriv", f"--reuid={USER}", f"--regid={USER}", "--clear-groups", "--no-new-privs",
                "--bounding-set=-all", "--inh-caps=-all", PODMAN, "--cgroup-manager=cgroupfs", "--storage-driver=vfs", *words]
-    done = subprocess.run(command, env=environment(home), cwd="/", capture_output=True, text=True, timeout=120)
-    if check_it and done.returncode != 0:
-        raise Skipped(f"podman {words[0]} does not work here: {(done.stderr.strip().splitlines() or ['?'])[-1]}")
-    return done.stdout
+    run(*command, env=environment(home), cwd="/", seconds=120, name=f"podman {words[0]}")
 
 
 def unify_cgroups():
@@ -60,6 +61,20 @@ def make_image(stage, home):
     podman(home, "run", "--rm", "--network", "host", "--cgroups=disabled", IMAGE, real.REGISTRY, "--version")
 
 
+@pytest.fixture(scope="module", autouse=True)
+def home(stage):
+    """That of the registry's user, with the image."""
+    home = stage.folder / "home"
+    home.mkdir()
+    os.chown(home, USER, USER)
+    try:
+        unify_cgroups()
+        make_image(stage, home)
+    except (LabError, subprocess.SubprocessError) as why:
+        pytest.skip(f"podman may not run containers here: {why}")
+    return home
+
+
 def example(stage):
     """The command of the example, with what only this stage needs: another image, and a folder for the storage."""
     command = re.search(r"command = \((.*?)\);", EXAMPLE, re.DOTALL).group(1)
@@ -78,7 +93,7 @@ def goal(stage, home, **more):
 def ask(method, path, body=None, password=PASSWORD):
     """The status and where it goes on; 0: nobody answers."""
     word = base64.b64encode(f"puller:{password}".encode()).decode()
-    connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=real.PATIENCE_S)
+    connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=PATIENCE_S)
     try:
         connection.request(method, path, body, {"Authorization": f"Basic {word}", "Content-Type": "application/octet-stream"})
         answer = connection.getresponse()
@@ -105,11 +120,11 @@ def processes(name):
 
 
 def ready(claim, begun):
-    wait_for(claim, is_there, 30)
-    print(f"  ok {claim}: after {(time.monotonic() - begun) * 1000:.0f} ms", flush=True)
+    wait_for(claim, is_there)
+    print(f"{claim}: after {(time.monotonic() - begun) * 1000:.0f} ms")
 
 
-def play(stage, want, home):
+def test_container(stage, want, home):
     stage.policy(f"registry docker-registry {PODMAN}")
     hashed = crypt.crypt(PASSWORD, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
     (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
@@ -120,7 +135,7 @@ def play(stage, want, home):
     print("a start")
     begun = time.monotonic()
     want.send(wanted)
-    pid = int(want.state("podman runs", state="running", seconds=30)["pid"])
+    pid = int(want.state("podman runs", state="running")["pid"])
     ready("the container serves", begun)
     inside = processes("docker-registry")
     check("it is the real registry, and nobody's root", len(inside) == 1 and real.proc_status(inside[0], "Uid") == [str(USER)] * 4)
@@ -143,8 +158,8 @@ def play(stage, want, home):
     print("podman is killed")
     begun = time.monotonic()
     os.kill(pid, signal.SIGKILL)
-    pid = int(want.state("another one is started", state="running", starts=2, seconds=30)["pid"])
-    wait_for("what was left is replaced", lambda: processes("docker-registry") not in ([], inside), 30)
+    pid = int(want.state("another one is started", state="running", starts=2)["pid"])
+    wait_for("what was left is replaced", lambda: processes("docker-registry") not in ([], inside))
     ready("it serves again", begun)
     inside = processes("docker-registry")
     check("one registry, not two", len(inside) == 1)
@@ -154,7 +169,7 @@ def play(stage, want, home):
     for conmon in processes("conmon"):
         os.kill(conmon, signal.SIGKILL)
     begun = time.monotonic()
-    want.state("podman ends, and is started again", state="running", starts=3, seconds=30)
+    want.state("podman ends, and is started again", state="running", starts=3)
     wait_for("what was left is replaced", lambda: processes("docker-registry") not in ([], inside), 60)  # it takes 20 s
     ready("it serves again", begun)
 
@@ -168,33 +183,6 @@ def play(stage, want, home):
     print("TERM")
     begun = time.monotonic()
     want.send({**wanted, "run": 0})
-    want.state("it ends", state="stopped", cause="asked", seconds=30)
+    want.state("it ends", state="stopped", cause="asked")
     print(f"  after {(time.monotonic() - begun) * 1000:.0f} ms")
-    wait_for("nothing of it is left", lambda: not processes("docker-registry") and not processes("conmon"), 10)
-
-
-def run():
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    real.prepare(folder)
-    os.chmod(folder, 0o755)
-    home = folder / "home"
-    home.mkdir()
-    os.chown(home, USER, USER)
-    stage = real.Stage(folder)
-    try:
-        unify_cgroups()
-        make_image(stage, home)
-    except (Skipped, subprocess.SubprocessError) as why:
-        print(f"skipped: {why}", flush=True)
-        os._exit(real.SKIPPED)
-    stage.start()
-    want = real.Want()
-    play(stage, want, home)
-    stage.end(signal.SIGTERM)
-
-
-if __name__ == "__main__":
-    if not os.path.exists(PODMAN):
-        print("skipped: podman is not installed")
-        sys.exit(real.SKIPPED)
-    sys.exit(real.main(run))
+    wait_for("nothing of it is left", lambda: not processes("docker-registry") and not processes("conmon"))

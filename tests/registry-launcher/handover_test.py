@@ -1,13 +1,14 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A registry that drains while the next one serves: a restart with an upload under way, and what may come between.
+"""A registry that drains while the next one serves: a restart with an upload under way, and what may come between."""
+import http.client, os, signal, socket, time
 
-handover_test.py LAUNCHER WANT [WORD]: as real_test.py, on whose stage it plays; WORD: only the tests with that in their name.
-"""
-import http.client, os, pathlib, signal, socket, sys, time
+import pytest
 
-import real_test as real
-from real_test import check, is_alive, wait_for
+import launcher_stage as real
+from launcher_stage import OFTEN_S, check, is_alive
+from waiting import PATIENCE_S, wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized]
 
 LONG_MS = 120_000  # a drain that no test waits for
 # A program that listens at the ports of its arguments. At TERM it closes so many of them, and it ends at USR1.
@@ -18,6 +19,25 @@ LISTENS = ("import os,signal,socket,sys,time; closed, *ports = map(int, sys.argv
            "signal.sigwait([signal.SIGTERM]); [one.close() for one in listeners[:closed]]; time.sleep(1000)")
 
 
+@pytest.fixture
+def want(stage):
+    """Each test has a launcher of its own, whose counters begin at 0."""
+    records = real.RUNTIME / "launcher"
+    stage.start()
+    try:
+        want = real.Want(stage.want_program)
+        yield want
+        want.send()
+        wait_for("all is stopped", lambda: not is_listening(real.PORT))
+        wait_for("and forgotten", lambda: not list(records.glob("*.state")))
+        want.close()
+        check("the launcher ends well", stage.end(signal.SIGTERM) == 0)
+    finally:
+        stage.kill_all()
+        for path in records.glob("*.state"):
+            path.unlink()
+
+
 class Upload:
     """A PATCH that the registry has begun to read."""
 
@@ -25,7 +45,7 @@ class Upload:
 
     def __init__(self):
         self.rest = self.BODY
-        self.connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=real.PATIENCE_S)
+        self.connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=PATIENCE_S)
         self.connection.request("POST", "/v2/x/blobs/uploads/")
         begun = self.connection.getresponse()
         begun.read()
@@ -86,23 +106,24 @@ def stop_program(want, goal):
 
 
 def test_upload(stage, want):
-    print("a restart with an upload under way")
+    """A restart with an upload under way."""
     goal, old = start_registry(stage, want, "100s")
     upload = Upload()
     begun = time.monotonic()
     want.send({**goal, "serial": 2})
-    wait_for("another process", lambda: int(want.status["registry"]["pid"]) not in (0, old))
-    wait_for("serves", real.is_there)
+    wait_for("another process", lambda: int(want.status["registry"]["pid"]) not in (0, old), every=OFTEN_S)
+    wait_for("serves", real.is_there, every=OFTEN_S)
     gap = time.monotonic() - begun
     check("while the old one is still there", is_alive(old), f"after {gap * 1000:.0f} ms")
     want.state("both are shown", state="running", draining_pid=old)
     status = upload.finish()
     check("the upload on the old one succeeds", status == 202, status)
     want.state("then the old one is gone", state="running", draining_pid=0, exits_asked=1, exits_exited=0)
+    return f"the next process served after {gap * 1000:.0f} ms"
 
 
 def test_busy_to_the_end(stage, want):
-    print("an upload that takes longer than the registry's own drain")
+    """An upload that takes longer than the registry's own drain."""
     goal, old = start_registry(stage, want, "1s", budget=1)
     upload = Upload()
     want.send({**goal, "serial": 2})
@@ -114,7 +135,7 @@ def test_busy_to_the_end(stage, want):
 
 
 def test_never_ends(stage, want):
-    print("one that never ends, and a launcher that is killed meanwhile")
+    """One that never ends, and a launcher that is killed meanwhile."""
     goal, old = start_program(stage, want, 1, [real.PORT], drain_ms=10000)
     begun = time.monotonic()
     want.send({**goal, "serial": 2})
@@ -130,7 +151,7 @@ def test_never_ends(stage, want):
 
 
 def test_keeps_its_port(stage, want):
-    print("one that keeps its port to its end")
+    """One that keeps its port to its end."""
     goal, old = start_program(stage, want, 0, [real.PORT], drain_ms=LONG_MS)
     want.send({**goal, "serial": 2})
     want.state("the next one waits for the port", state="starting", pid=0, draining_pid=old)
@@ -141,7 +162,7 @@ def test_keeps_its_port(stage, want):
 
 
 def test_keeps_its_debug_port(stage, want):
-    print("the next process starts without the debug server while the old one has that port")
+    """The next process starts without the debug server while the old one has that port."""
     debug = f"127.0.0.1:{real.PORT + 1}"
     goal, old = start_registry(stage, want, f"100s, debug: {{addr: '{debug}'}}", debug=debug)
     wait_for("the debug server", lambda: is_listening(real.PORT + 1))
@@ -157,7 +178,7 @@ def test_keeps_its_debug_port(stage, want):
 
 
 def test_progress_decides(stage, want):
-    print("a slow upload outlives draintimeout and a stalled upload of a later process")
+    """A slow upload outlives draintimeout and a stalled upload of a later process."""
     goal, slow_pid = start_registry(stage, want, "1s", override_drain=1, stall_ms=5000)
     slow = Upload()
     want.send({**goal, "serial": 2})
@@ -165,14 +186,14 @@ def test_progress_decides(stage, want):
     wait_for("it serves", real.is_there)
     stalled = Upload()
     want.send({**goal, "serial": 3})
-    wait_for("the stalled process to be killed", lambda: slow.send_a_byte() and not is_alive(stalled_pid))
+    wait_for("the stalled process to be killed", lambda: slow.send_a_byte() and not is_alive(stalled_pid), every=OFTEN_S)
     check("the slow upload succeeds", slow.finish() == 202)
     check("the stalled connection is closed", isinstance(stalled.finish(), OSError))
     want.state("each exit is counted", state="running", draining_pid=0, starts=3, exits_killed=1, exits_asked=1)
 
 
 def test_all_slots_in_use(stage, want):
-    print("a restart waits for a slot, and a new launcher finds all processes")
+    """A restart waits for a slot, and a new launcher finds all processes."""
     goal, pid = start_registry(stage, want, "100s")
     uploads, pids = [], []
     for serial in range(2, 10):
@@ -180,7 +201,7 @@ def test_all_slots_in_use(stage, want):
         pids.append(pid)
         want.send({**goal, "serial": serial})
         wait_for("another process", lambda: all(map(Upload.send_a_byte, uploads)) and
-                 int(want.status["registry"]["pid"]) not in (0, pid) and real.is_there())
+                 int(want.status["registry"]["pid"]) not in (0, pid) and real.is_there(), every=OFTEN_S)
         pid = int(want.status["registry"]["pid"])
     stage.end(signal.SIGKILL, want)
     stage.start()
@@ -191,12 +212,12 @@ def test_all_slots_in_use(stage, want):
     check("all nine processes run", all(map(is_alive, [*pids, pid])) and real.is_there())
     check("an upload succeeds", uploads.pop(2).finish() == 202)
     wait_for("the deferred restart", lambda: all(map(Upload.send_a_byte, uploads)) and
-             int(want.status["registry"]["pid"]) not in (0, pid))
+             int(want.status["registry"]["pid"]) not in (0, pid), every=OFTEN_S)
     check("the other uploads succeed", [upload.finish() for upload in uploads] == [202] * 7)
 
 
 def test_wanted_again(stage, want):
-    print("wanted again while it drains")
+    """Wanted again while it drains."""
     goal, old = start_registry(stage, want, "100s")
     upload = Upload()
     want.send({**goal, "run": 0})
@@ -205,24 +226,3 @@ def test_wanted_again(stage, want):
     want.state("the next one does not wait for it", state="running", draining_pid=old)
     status = upload.finish()
     check("the upload succeeds", status == 202, status)
-
-
-def run(tests):
-    """Each test has a launcher of its own, whose counters begin at 0."""
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    real.prepare(folder)
-    stage = real.Stage(folder)
-    for test in tests:
-        stage.start()
-        want = real.Want()
-        test(stage, want)
-        want.send()
-        wait_for("all is stopped", lambda: not is_listening(real.PORT))
-        wait_for("and forgotten", lambda: not list((real.RUNTIME / "launcher").glob("*.state")))
-        want.close()
-        check("the launcher ends well", stage.end(signal.SIGTERM) == 0)
-
-
-if __name__ == "__main__":
-    tests = real.select_tests(globals())
-    sys.exit(real.main(lambda: run(tests)))

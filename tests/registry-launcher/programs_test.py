@@ -1,13 +1,14 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Programs of the operator's, run by a real regha-launcher: hooks as keepalived's notify scripts, commands of probes.
+"""Programs of the operator's, run by a real regha-launcher: hooks as keepalived's notify scripts, commands of probes."""
+import contextlib, os, pathlib, signal, subprocess, tempfile, time
 
-programs_test.py LAUNCHER WANT [WORD]: as real_test.py, on whose stage it plays; WORD: only the tests with that in their name.
-"""
-import contextlib, os, pathlib, signal, subprocess, sys, tempfile, time
+import pytest
 
-import real_test as real
-from real_test import check, wait_for
+import launcher_stage as real
+from launcher_stage import OFTEN_S, check
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.steps]
 
 MASTER, BACKUP, FAULT, STOP = 1, 2, 3, 4
 STOPPED, STARTING, RUNNING = 5, 6, 7  # of a registry
@@ -67,7 +68,7 @@ def finish(want):
 
 
 def test_notify(stage, want):
-    print("an unmodified notify script of keepalived's")
+    """An unmodified notify script of keepalived's."""
     notify = script(stage, "notify.sh", NOTIFY)
     stage.policy(f"@hook nobody {notify}")
     want.send(hook([notify], BACKUP, 100))
@@ -92,7 +93,7 @@ def test_notify(stage, want):
 
 
 def test_environment(stage, want):
-    print("what a hook finds")
+    """What a hook finds."""
     program = script(stage, "env.sh", "#!/bin/sh\nid -un > /tmp/noted.new; env | sort >> /tmp/noted.new; cat >> /tmp/noted.new; "
                      "mv /tmp/noted.new /tmp/noted\n")
     stage.policy(f"@hook nobody {program}")
@@ -108,7 +109,7 @@ def test_environment(stage, want):
 
 
 def test_registry(stage, want):
-    print("a notify script for a registry, beside a virtual router of that name")
+    """A notify script for a registry, beside a virtual router of that name."""
     notify = script(stage, "notify.sh", NOTIFY)
     other = script(stage, "registry.sh", NOTIFY_REGISTRY)
     stage.policy(f"@hook nobody {notify}\n@hook nobody {other}")
@@ -124,7 +125,7 @@ def test_registry(stage, want):
 
 
 def test_order(stage, want):
-    print("a slow hook: one at a time, the newest wins")
+    """A slow hook: one at a time, the newest wins."""
     slow = script(stage, "slow.sh", "#!/bin/sh\necho begin $3 >> /tmp/noted\n"
                   "until [ -e /tmp/go-on ]; do sleep 0.02; done; echo end $3 >> /tmp/noted\n")
     second = script(stage, "second.sh", "#!/bin/sh\necho second $3 >> /tmp/noted\n")
@@ -141,7 +142,7 @@ def test_order(stage, want):
 
 
 def test_refused(stage, want):
-    print("a hook that may not run, fails, hangs, talks")
+    """A hook that may not run, fails, hangs, talks."""
     fails = script(stage, "fails.sh", "#!/bin/sh\necho some words\nexit 3\n")
     hangs = script(stage, "hangs.sh", "#!/bin/sh\nsleep 1000 & wait\n")
     talks = script(stage, "talks.sh", "#!/bin/sh\nyes 0123456789 | head -c 1000000\n")
@@ -150,7 +151,6 @@ def test_refused(stage, want):
     def told(name, program, words, **more):
         want.send(hook([program], MASTER, 1, name=name, **more), end="partial")
         wait_for(f"{name}: {words}", lambda: words in want.hooks.get(name, {}).get("words", ""))
-        print(f"  ok {name}: {want.hooks[name]['words']}", flush=True)
 
     told("fails", fails, "terminated with status 3")
     wait_for("its words are in the journal", lambda: any("output of a hook" in line and "some words" in line for line in stage.log_lines))
@@ -169,14 +169,14 @@ def test_refused(stage, want):
 
 
 def test_commands(stage, want):
-    print("the command of a probe")
+    """The command of a probe."""
     program = script(stage, "check.sh", "#!/bin/sh\necho first line\necho second line\nexit $1\n")
     hangs = script(stage, "hangs.sh", "#!/bin/sh\necho before\nsleep 1000\n")
     stage.policy(f"@exec nobody {program}\n@exec nobody {hangs}")
 
     def ended(serial, command, timeout_ms=5000):
         want.send(f"exec probe {serial} {timeout_ms} {command}", end="partial")
-        wait_for(f"attempt {serial}", lambda: want.execs.get("probe", {}).get("serial") == str(serial))
+        wait_for(f"attempt {serial}", lambda: want.execs.get("probe", {}).get("serial") == str(serial), every=OFTEN_S)
         return tuple(want.execs["probe"][key] for key in ("end", "code", "words"))
 
     check("up", ended(1, f"{program}|0") == ("0", "0", "first line"))
@@ -186,9 +186,10 @@ def test_commands(stage, want):
     begun = time.monotonic()
     for serial in range(5, 25):
         ended(serial, f"{program}|0")
-    print(f"  {(time.monotonic() - begun) * 1000 / 20:.1f} ms an attempt, from the order to its end")
+    attempt_ms = (time.monotonic() - begun) * 1000 / 20
     real.check_loop(want.stalls)
     want.send()
+    return f"{attempt_ms:.1f} ms an attempt, from the order to its end"
 
 
 @contextlib.contextmanager
@@ -212,7 +213,7 @@ def frozen(pid):
 
 
 def test_stuck(stage, want):
-    print("a command that cannot be killed")
+    """A command that cannot be killed."""
     stage.policy("@exec nobody /bin/sleep\n@exec nobody /bin/true")
     want.execs.clear()
     find = lambda: subprocess.run(["pgrep", "-u", "nobody", "-x", "sleep"], capture_output=True, text=True).stdout.split()
@@ -228,7 +229,7 @@ def test_stuck(stage, want):
 
 
 def test_room(stage, want):
-    print("as many commands as there may be, and one more")
+    """As many commands as there may be, and one more."""
     stage.policy("@exec nobody /bin/true")
     want.execs.clear()
     want.send(*(f"exec probe{at} 1 30000 /bin/true" for at in range(EXECS_MAX)), end="partial")
@@ -243,26 +244,10 @@ def test_room(stage, want):
 
 
 def test_stop(stage, want):
-    print("the launcher's own end")
+    """The launcher's own end."""
     notify = script(stage, "notify.sh", NOTIFY)
     stage.policy(f"@hook nobody {notify}")
     want.send(hook([notify], MASTER, 100))
     wait_for("it is told", lambda: notes() == ["INSTANCE registry master 150"])
     stage.end(signal.SIGTERM)
     check("is told before it ends", notes()[1:] == ["INSTANCE registry stop 150"], notes())
-
-
-def run(tests):
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    real.prepare(folder)
-    os.chmod(folder, 0o755)
-    stage = real.Stage(folder)
-    stage.start()
-    want = real.Want()
-    for test in tests:
-        test(stage, want)
-
-
-if __name__ == "__main__":
-    tests = real.select_tests(globals())
-    sys.exit(real.main(lambda: run(tests)))

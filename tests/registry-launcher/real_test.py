@@ -1,171 +1,25 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-launcher with a real docker-registry: started, killed, left alone, refused, drained.
+"""regha-launcher with a real docker-registry: started, killed, left alone, refused, drained."""
+import contextlib, hashlib, os, pathlib, signal, socket, statistics, subprocess, threading, time
 
-real_test.py LAUNCHER WANT runs in network, mount and process namespaces of its own (root), and prints a line per
-claim. Exit status 1: a claim failed; 77: skipped, with the reason.
-"""
-import contextlib, hashlib, http.client, os, pathlib, shutil, signal, socket, statistics, subprocess, sys, threading, time
+import pytest
 
-import selection
+from launcher_stage import OFTEN_S, PORT, PYTHON, REGISTRY, RUNTIME, check, check_loop, is_alive, is_there, proc, proc_status
+from waiting import wait_for
 
-SKIPPED = 77
-REGISTRY, PYTHON = "/usr/bin/docker-registry", "/usr/bin/python3"
-RUNTIME = pathlib.Path("/run/regha")
-PATIENCE_S = 30  # a limit is never less: a busy machine may need it
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.steps]
+
 NOEXEC = pathlib.Path("/proc/sys/vm/memfd_noexec")  # since Linux 6.3
-PORT = 5055
-LAUNCHER, WANT = (sys.argv + ["", ""])[1:3]
 IGNORES_TERM = "import signal,time; signal.signal(signal.SIGTERM, signal.SIG_IGN); time.sleep(1000)"
 MOVES_CHILD = ("import os,time; child = os.fork(); child or os.setsid(); child and open('/tmp/regha-left','w').write('x'); "
                "time.sleep(1000)")
 LEAVES_CHILD = MOVES_CHILD.replace("child or os.setsid(); ", "")
 
 
-class Failed(Exception):
-    pass
-
-
-def check(claim, true, detail=""):
-    if not true:
-        raise Failed(f"{claim}: {detail}")
-    print(f"  ok {claim}{': ' + str(detail) if detail != '' else ''}", flush=True)
-
-
-def check_loop(stalls):
-    """Whatever it would wait for takes longer; a busy machine, or a fork under a sanitizer, does not."""
-    check("the loop was never held up", int(stalls.get("worst_ns", 0)) < 1_000_000_000,
-          f"{stalls.get('stalls', 0)} stalls, worst {stalls.get('worst')} {stalls.get('worst_ns')} ns")
-
-
-def wait_for(claim, condition, seconds=PATIENCE_S):
-    seconds = max(seconds, PATIENCE_S)
-    begun = time.monotonic()
-    while time.monotonic() < begun + seconds:
-        if value := condition():
-            return value
-        time.sleep(0.002)
-    raise Failed(f"{claim}: not within {seconds} s")
-
-
-def is_there(port=PORT, timeout=PATIENCE_S):
-    try:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
-        connection.request("GET", "/v2/")
-        return connection.getresponse().status == 200
-    except (OSError, http.client.HTTPException):
-        return False
-
-
-class Want:
-    """The other end of the channel: what reghad is for the launcher."""
-
-    def __init__(self):
-        self.process = subprocess.Popen([WANT], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self.status, self.capture, self.stalls, self.is_ready, self.seen = {}, {}, {}, False, []
-        self.hooks, self.execs, self.sent_at = {}, {}, 0
-        threading.Thread(target=self._read, daemon=True).start()
-        wait_for("the channel is ready", lambda: self.is_ready)
-
-    def _read(self):
-        for line in self.process.stdout:
-            kind, *fields = line.rstrip("\n").split("\t")
-            values = dict(field.split("=", 1) for field in fields)
-            if kind == "status":
-                self.status[values["name"]] = values
-                self.seen.append(values)
-            elif kind == "capture":
-                self.capture[values["name"]] = values
-            elif kind == "process":
-                self.stalls = values
-            elif kind in ("hook", "exec"):
-                (self.hooks if kind == "hook" else self.execs)[values["name"]] = values
-            elif kind in ("ready", "lost"):
-                self.is_ready = kind == "ready"
-
-    def send(self, *goals, end="end"):
-        lines = [goal if isinstance(goal, str) else "goal " + "\t".join(f"{key}={value}" for key, value in goal.items()) for goal in goals]
-        wait_for("the channel is ready", lambda: self.is_ready)  # states come before that, and goals would be lost
-        self.sent_at = len(self.seen)
-        self.process.stdin.write("\n".join([*lines, end]) + "\n")
-        self.process.stdin.flush()
-
-    def state(self, claim, seconds=PATIENCE_S, name="registry", text="", passing=False, **fields):
-        """Wait until the status has these fields; `text` must be in its detail. `passing`: or had them since send()."""
-        def is_it(status):
-            return text in status.get("detail", "") and all(status.get(key) == str(value) for key, value in fields.items())
-
-        def matches():
-            seen = [status for status in self.seen[self.sent_at:] if status["name"] == name] if passing else []
-            return next(filter(is_it, [*seen, self.status.get(name, {})]), None)
-        try:
-            found = wait_for(claim, matches, seconds)
-        except Failed:
-            raise Failed(f"{claim}: wanted {fields} {text!r}, is {self.status.get(name)}") from None
-        print(f"  ok {claim}: {found['state']}, cause {found['cause']}, {found['detail'] or '-'}", flush=True)
-        return found
-
-    def close(self):
-        self.process.stdin.close()
-        self.process.wait()
-
-
-class Stage:
-    def __init__(self, folder):
-        self.folder, self.launcher, self.log_lines = folder, None, []
-        self.config = folder / "config.yml"
-        self.write_config()
-        reader, self.log_fd = os.pipe()
-        threading.Thread(target=self._read_log, args=(os.fdopen(reader),), daemon=True).start()
-
-    def _read_log(self, file):
-        for line in file:
-            self.log_lines.append(line.rstrip("\n"))
-            if "--show-log" in sys.argv:
-                print("    |", line.rstrip("\n"), flush=True)
-
-    def is_logging(self):
-        """Whether twenty more requests appear in the log."""
-        lines = len(self.log_lines)
-        return wait_for("requests in the log", lambda: sum("GET /v2/" in line for line in self.log_lines[lines:]) >= 20)
-
-    def write_config(self, text=None):
-        self.config.write_text(text or f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: "
-                               f"{self.folder}/storage}}}}\nhttp: {{addr: '127.0.0.1:{PORT}'}}\n")
-
-    def policy(self, line=f"registry docker-registry {REGISTRY}", mode=0o644):
-        path = RUNTIME / "policy"
-        path.write_text(f"# local policy\n{line}\n")
-        path.chmod(mode)
-
-    def start(self, prepare=None):
-        self.launcher = subprocess.Popen([LAUNCHER, "--log-level", "debug"], stdin=subprocess.DEVNULL, stdout=self.log_fd,
-                                         stderr=self.log_fd, env={"AWS_CA_BUNDLE": "/nonexistent", "PATH": "/usr/bin"},
-                                         preexec_fn=prepare)
-
-    def end(self, number, want=None):
-        self.launcher.send_signal(number)
-        status = self.launcher.wait(PATIENCE_S)
-        if want:
-            wait_for("the channel is lost", lambda: not want.is_ready)
-            want.status.clear()
-        return status
-
-    def goal(self, **other):
-        return {"name": "registry", "config": self.config, "argv": f"{REGISTRY}|serve|{{bundle}}/registry.yml", "backend": 1,
-                "environment": "REGISTRY_HTTP_SECRET=lab|HOME=/nonexistent", "listen": f"127.0.0.1:{PORT}", "drain_ms": 3000,
-                "budget": 3, "window_ms": 60000, "first_ms": 100, "max_ms": 10000, "run": 1, "serial": 1, **other}
-
-    def program(self, text, **other):
-        return self.goal(argv=f"{PYTHON}|-c|{text}", listen="", **other)
-
-
-def proc(pid, file):
-    return pathlib.Path(f"/proc/{pid}/{file}").read_text()
-
-
-def proc_status(pid, key):
-    return next(line.split(":", 1)[1].split() for line in proc(pid, "status").splitlines() if line.startswith(key + ":"))
+@pytest.fixture(scope="module", autouse=True)
+def no_executable_memfds(stage):
+    if NOEXEC.exists():
+        NOEXEC.write_text("2")  # of this process namespace; the kernel seals more than it is asked for
 
 
 def open_files(pid):
@@ -180,19 +34,12 @@ def zombies(parent):
     return [pid for pid in proc(parent, f"task/{parent}/children").split() if not is_alive(pid)]
 
 
-def is_alive(pid):
-    try:
-        return proc_status(pid, "State")[0] not in "ZX"
-    except (FileNotFoundError, ProcessLookupError):  # gone before it was opened, or while it was read
-        return False
-
-
 class Requests:
     """GET /v2/ fifty times a second, and how many failed: none by being slow."""
 
     def __init__(self):
         self.count, self.failed, self.stopping = 0, [], False
-        self.thread = threading.Thread(target=self._run)
+        self.thread = threading.Thread(target=self._run, daemon=True)
         self.thread.start()
 
     def _run(self):
@@ -208,7 +55,7 @@ class Requests:
 
 
 def test_start(stage, want):
-    print("a start")
+    """A start."""
     stage.policy()
     stage.write_config()
     want.send(stage.goal())
@@ -249,27 +96,28 @@ def test_start(stage, want):
 
 
 def test_killed(stage, want):
-    print("the registry is killed")
+    """The registry is killed."""
     spans, descriptors = [], len(os.listdir(f"/proc/{stage.launcher.pid}/fd"))
     for turn in range(12):
         pid = int(want.status["registry"]["pid"])
         want.send(stage.goal(serial=1, budget=30, first_ms=0))
         begun = time.monotonic()
         os.kill(pid, signal.SIGKILL)
-        wait_for("it is back", lambda: int(want.status["registry"]["pid"]) not in (0, pid) and is_there(timeout=0.2))
+        wait_for("it is back", lambda: int(want.status["registry"]["pid"]) not in (0, pid) and is_there(timeout=0.2),
+                 every=OFTEN_S)
         spans.append((time.monotonic() - begun) * 1000)
         want.state("reported", state="running", cause="signalled", code=9, text="signal 9 (KILL)")
-    check("from SIGKILL to 200", max(spans) < 20_000,
-          f"median {statistics.median(spans):.1f} ms, worst {max(spans):.1f} ms of {len(spans)}")
+    check("from SIGKILL to 200", max(spans) < 20_000, spans)
     wait_for("no descriptor is left open by any of it",
              lambda: len(os.listdir(f"/proc/{stage.launcher.pid}/fd")) <= descriptors)
     check("no descriptor and no zombie is left by any of it",
           wait_for("no zombie is left", lambda: not zombies(stage.launcher.pid)), f"{descriptors} descriptors")
     check("exits are counted by cause", want.status["registry"]["exits_signalled"] == "12")
+    return f"from SIGKILL to 200: median {statistics.median(spans):.1f} ms, worst {max(spans):.1f} ms of {len(spans)}"
 
 
 def test_launcher_killed(stage, want):
-    print("the launcher is killed under requests")
+    """The launcher is killed under requests."""
     pid = int(want.status["registry"]["pid"])
     requests = Requests()
     wait_for("requests are made", lambda: requests.count > 10)
@@ -298,7 +146,7 @@ def test_launcher_killed(stage, want):
 
 
 def test_upgraded(stage, want):
-    print("the next launcher understands no goal of the one before")
+    """The next launcher understands no goal of the one before."""
     pid = int(want.status["registry"]["pid"])
     stage.end(signal.SIGKILL, want)
     path = RUNTIME / "launcher/registry.state"
@@ -315,7 +163,7 @@ def test_upgraded(stage, want):
 
 
 def test_restart(stage, want):
-    print("restart, stop, start")
+    """Restart, stop, start."""
     pid = int(want.status["registry"]["pid"])
     want.send(stage.goal(serial=77))
     want.send(stage.goal(serial=78))
@@ -329,6 +177,7 @@ def test_restart(stage, want):
     want.process.wait()
     time.sleep(0.3)
     check("without anyone who wants, nothing changes", is_there())
+    want.start()
 
 
 def test_not_in_set(stage, want):
@@ -344,7 +193,7 @@ def test_not_in_set(stage, want):
 
 
 def test_crash_loop(stage, want):
-    print("one that exits at once")
+    """One that exits at once."""
     stage.write_config("version: nonsense\n")
     want.seen.clear()
     want.send(stage.goal(budget=3))
@@ -360,7 +209,7 @@ def test_crash_loop(stage, want):
 
 
 def test_refusals(stage, want):
-    print("what is refused")
+    """What is refused."""
     stage.policy("registry docker-registry /nonexistent/docker-registry")
     want.send(stage.goal(argv="/nonexistent/docker-registry|serve"))
     want.state("a missing binary", state="failed", cause="no-binary",
@@ -387,13 +236,13 @@ def test_refusals(stage, want):
     want.send(stage.goal())
     want.state("a policy that others may write", state="failed", cause="refused", text="only root can write")
     stage.policy()
-    want.state("it is tried again by itself", state="running", seconds=8)
+    want.state("it is tried again by itself", state="running")
     want.send(stage.goal(run=0))
     want.state("stopped", state="stopped")
 
 
 def test_port(stage, want):
-    print("a port that is taken")
+    """A port that is taken."""
     holder = subprocess.Popen([PYTHON, "-m", "http.server", str(PORT), "--bind", "127.0.0.1"], user=990, group=990,
                               stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     wait_for("somebody listens", lambda: socket.socket().connect_ex(("127.0.0.1", PORT)) == 0)
@@ -404,13 +253,13 @@ def test_port(stage, want):
     check("it spends no budget", want.status["registry"]["state"] == "failed")
     holder.kill()
     holder.wait()
-    want.state("it starts when the port is free", state="running", seconds=5)
+    want.state("it starts when the port is free", state="running")
     want.send(stage.goal(run=0))
     want.state("stopped", state="stopped")
     with socket.create_server(("127.0.0.1", PORT)):
-        want.state("one that does not run says that it could not", state="stopped", cause="port-taken", seconds=15,
+        want.state("one that does not run says that it could not", state="stopped", cause="port-taken",
                    text=f"port {PORT} is in use by a process of user root")
-    want.state("and no longer than that", state="stopped", cause="none", seconds=15)
+    want.state("and no longer than that", state="stopped", cause="none")
     with socket.create_server(("127.0.0.1", PORT)):
         want.send(stage.goal())
         want.state("somebody else's process is named as far as can be seen", state="failed", cause="port-taken",
@@ -423,7 +272,7 @@ def test_port(stage, want):
 
 
 def test_drain(stage, want):
-    print("drain")
+    """Drain."""
     stage.policy(f"registry docker-registry {PYTHON}")
     want.send(stage.program(IGNORES_TERM, drain_ms=400))
     pid = int(want.state("one that ignores TERM runs", state="running")["pid"])
@@ -436,7 +285,7 @@ def test_drain(stage, want):
 
 
 def test_files(stage, want):
-    print("its files")
+    """Its files."""
     stage.policy()
     secret = stage.folder / "htpasswd"
     secret.write_text("a:b\n")
@@ -449,12 +298,12 @@ def test_files(stage, want):
     first = want.state("runs", state="running", captured_error="")["digest"]
     wait_for("it serves", is_there)
     wait_for("the end of its certificate is told",
-             lambda: abs(int(want.status["registry"]["certificate_end_s"]) - month) < 600, 13)
+             lambda: abs(int(want.status["registry"]["certificate_end_s"]) - month) < 600)
     folder = RUNTIME / "bundle/registry" / first
     check("a file beside its configuration is in its bundle", (folder / "1-htpasswd").read_text() == "a:b\n")
     secret.write_text("a:c\n")
     changed = wait_for("a changed file is seen", lambda: want.status["registry"]["captured_digest"] not in ("", first) and
-                       want.status["registry"], 13)
+                       want.status["registry"])
     check("the running one keeps its identity", changed["digest"] == first)
     secret.unlink()
     os.mkfifo(secret)
@@ -484,7 +333,7 @@ def test_files(stage, want):
 
 
 def test_full(stage, want):
-    print("a full /run")
+    """A full /run."""
     launcher = RUNTIME / "launcher"
     filler = launcher / "filler"
     stage.policy()
@@ -505,7 +354,7 @@ def test_full(stage, want):
 
 
 def test_cgroup(stage, want):
-    print("what a registry leaves behind")
+    """What a registry leaves behind."""
     stage.policy(f"registry docker-registry {PYTHON}")
     marker = pathlib.Path("/tmp/regha-left")
     for name, cgroup in (("by its process group", None), ("by its cgroup, wherever it moved", make_cgroup(stage))):
@@ -521,8 +370,7 @@ def test_cgroup(stage, want):
         if cgroup:
             check("in a cgroup of its own", proc(pid, "cgroup").rstrip().endswith("/regha-registry-registry"))
         os.kill(pid, signal.SIGKILL)
-        wait_for("the child goes", lambda: not is_alive(child))
-        check(f"its child is ended, {name}", True)
+        wait_for(f"its child is ended, {name}", lambda: not is_alive(child))
         want.send(stage.program(text, run=0))
         want.state("stopped", state="stopped")
         if cgroup:
@@ -535,10 +383,10 @@ def test_cgroup(stage, want):
 def make_cgroup(stage):
     root = next((pathlib.Path(line.split()[4]) for line in open("/proc/self/mountinfo") if " - cgroup2 " in line), None)
     if root is None:
-        print("  skipped: no cgroup2 here", flush=True)
         return None
     folder = root / f"regha-launcher-test-{stage.folder.name}"
     folder.mkdir()
+    stage.cgroups.append(folder)
     for path in (folder, folder / "cgroup.procs"):
         os.chown(path, 991, 991)
     return folder
@@ -558,17 +406,17 @@ def make_memory_cgroup(stage):
         else:
             continue
         folder.mkdir()
+        stage.cgroups.append(folder)
         (folder / limit).write_text("67108864")
         return folder
     return None
 
 
 def test_out_of_memory(stage, want):
-    print("out of memory")
+    """Out of memory."""
     folder = make_memory_cgroup(stage)
     if folder is None:
-        print("  skipped: no memory controller here", flush=True)
-        return
+        pytest.skip("needs the memory controller of cgroups")
     stage.policy(f"registry docker-registry {PYTHON}")
     stage.start(lambda: (folder / "cgroup.procs").write_text("0"))
     wait_for("the channel is back", lambda: want.is_ready)
@@ -581,7 +429,7 @@ def test_out_of_memory(stage, want):
 
 
 def test_end(stage, want):
-    print("the launcher ends")
+    """The launcher ends."""
     stage.start()
     wait_for("the channel is back", lambda: want.is_ready)
     stage.policy()
@@ -597,117 +445,3 @@ def test_end(stage, want):
     status = stage.end(signal.SIGTERM, want)
     check("SIGTERM stops it first, then ends", not is_alive(pid) and status == 0, f"status {status}")
     check("nothing is left in its folder", os.listdir(RUNTIME / "launcher") == [], os.listdir(RUNTIME / "launcher"))
-
-
-def keep_programs():
-    """The tree may be below /tmp, which is about to be another one."""
-    global LAUNCHER, WANT
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "none", "/mnt"], check=True)
-    LAUNCHER, WANT = (shutil.copy(program, "/mnt") for program in (LAUNCHER, WANT))
-
-
-def prepare(folder):
-    keep_programs()
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8m", "none", "/run"], check=True)
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=1777", "none", "/tmp"], check=True)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    folder.mkdir()
-    for file, lines in (("passwd", ["regha:x:992:992::/:/bin/false", "regha-launcher:x:991:991::/:/bin/false", "toor:x:0:0::/:/bin/false"]),
-                        ("group", ["regha:x:992:regha-launcher", "regha-launcher:x:991:", "docker-registry:x:990:"])):
-        kept = [line for line in pathlib.Path("/etc", file).read_text().splitlines()
-                if not line.startswith(("regha", "docker-registry", "toor"))]
-        if file == "passwd":
-            kept.append("docker-registry:x:990:990::/:/bin/false")
-        (folder / file).write_text("\n".join(kept + lines) + "\n")
-        subprocess.run(["mount", "--bind", folder / file, f"/etc/{file}"], check=True)
-    (folder / "storage").mkdir()
-    os.chown(folder / "storage", 990, 990)
-    (RUNTIME / "launcher").mkdir(parents=True)
-    os.chown(RUNTIME / "launcher", 991, 991)
-    (RUNTIME / "bundle").mkdir()
-    os.chown(RUNTIME / "bundle", 991, 991)
-
-
-def run():
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    prepare(folder)
-    if NOEXEC.exists():
-        NOEXEC.write_text("2")  # of this process namespace; the kernel seals more than it is asked for
-    stage = Stage(folder)
-    stage.start()
-    want = Want()
-    test_start(stage, want)
-    test_killed(stage, want)
-    test_launcher_killed(stage, want)
-    test_upgraded(stage, want)
-    test_restart(stage, want)
-    want = Want()
-    test_not_in_set(stage, want)
-    test_crash_loop(stage, want)
-    test_refusals(stage, want)
-    test_port(stage, want)
-    test_drain(stage, want)
-    test_files(stage, want)
-    test_full(stage, want)
-    test_cgroup(stage, want)
-    test_out_of_memory(stage, want)
-    test_end(stage, want)
-
-
-def inside(run):
-    """Process 1 of its namespace reaps what the launchers leave, as an init does."""
-    child = os.fork()
-    if child == 0:
-        try:
-            run()
-        except Failed as failed:
-            print(f"FAILED {failed}", flush=True)
-            os._exit(1)
-        os._exit(0)
-    pid, status = os.wait()
-    while pid != child:
-        pid, status = os.wait()
-    clean_up()
-    return os.waitstatus_to_exitcode(status)
-
-
-def clean_up():
-    """The namespace takes the rest along, but not cgroups."""
-    try:
-        os.kill(-1, signal.SIGKILL)
-        while True:
-            os.wait()
-    except (ProcessLookupError, ChildProcessError):
-        pass
-    for line in open("/proc/self/mountinfo"):
-        if " - cgroup" in line:
-            # Unlike rglob(), os.walk() skips the cgroups that other tests remove meanwhile.
-            folders = [pathlib.Path(path) for path, _, _ in os.walk(line.split()[4])]
-            for folder in (each for each in folders if each.match(f"regha-*-test-regha-{os.environ['REGHA_TEST_TAG']}")):
-                for path in (*folder.glob("*/"), folder):
-                    path.rmdir()
-
-
-def select_tests(namespace):
-    """The functions `test_*` whose name contains the optional third argument."""
-    word = sys.argv[3] if sys.argv[3:] and not sys.argv[3].startswith("--") else ""
-    return [namespace[name] for name in selection.by_word([name for name in namespace if name.startswith("test_")], word)]
-
-
-def main(run):
-    if "--inside" in sys.argv:
-        return inside(run)
-    if os.geteuid() != 0:
-        print("skipped: needs root for namespaces")
-        return SKIPPED
-    if not os.path.exists(REGISTRY):
-        print(f"skipped: {REGISTRY} is not installed")
-        return SKIPPED
-    # Built trees may be where another user may not look; /tmp inside is another one.
-    os.environ["REGHA_TEST_TAG"] = str(os.getpid())
-    os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--",
-                                  sys.executable, *sys.argv, "--inside"])
-
-
-if __name__ == "__main__":
-    sys.exit(main(run))

@@ -1,36 +1,36 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-launcher where pidfd_open is not available: it starts, ends and adopts registries all the same, and says so once.
-
-refused_test.py LAUNCHER WANT LIBRARY: as real_test.py, on whose stage it plays; LIBRARY is tests/vrrp/net/refusing.c.
-"""
+"""regha-launcher where pidfd_open is not available: it starts, ends and adopts registries all the same, and says so once."""
 import os
 import pathlib
 import signal
-import sys
 
-import real_test as real
-from real_test import check, wait_for
+import pytest
 
+import launcher_stage as real
+from launcher_stage import check
+from waiting import wait_for
 
-def refuse(library):
-    """A launcher that begins so, beside the one that real_test.py has copied."""
-    launcher = pathlib.Path(real.LAUNCHER).with_name("refused")
-    launcher.write_text(f"#!/bin/sh\nLD_PRELOAD={library} REGHA_REFUSE=pidfd exec {real.LAUNCHER} \"$@\"\n")
-    launcher.chmod(0o755)
-    real.LAUNCHER = launcher
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.plain]
 
 
-def run():
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    kept = pathlib.Path(sys.argv[3]).read_bytes()  # which may be below /tmp, and that is another one then
-    real.prepare(folder)
-    library = folder / "refusing.so"
-    library.write_bytes(kept)
-    refuse(library)
-    stage = real.Stage(folder)
-    stage.start()
-    want = real.Want()
+@pytest.fixture(scope="module")
+def library(plain_build):
+    """Built of tests/vrrp/net/refusing.c. The build may be below /tmp, which the stage hides."""
+    return (plain_build / "tests/vrrp/net/librefusing.so").read_bytes()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def refuse(library, stage):
+    """The launcher starts through a script that preloads the library."""
+    preloaded = stage.folder / "refusing.so"
+    preloaded.write_bytes(library)
+    script = pathlib.Path(stage.launcher_program).with_name("refused")
+    script.write_text(f"#!/bin/sh\nLD_PRELOAD={preloaded} REGHA_REFUSE=pidfd exec {stage.launcher_program} \"$@\"\n")
+    script.chmod(0o755)
+    stage.launcher_program = script
+
+
+def test_without_pidfd(stage, want):
     stage.policy()
     want.send(stage.goal())
     pid = int(want.state("it starts", state="running")["pid"])
@@ -48,8 +48,3 @@ def run():
     want.send(stage.goal(run=0))
     want.state("it is stopped", state="stopped", pid=0)
     check("nobody serves", not real.is_there())
-    stage.end(signal.SIGTERM)
-
-
-if __name__ == "__main__":
-    sys.exit(real.main(run))

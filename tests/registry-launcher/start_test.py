@@ -1,17 +1,23 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""How a registry may be started: several on one node, with a file of secrets, read-only, without purging.
+"""How a registry may be started: several on one node, with a file of secrets, read-only, without purging."""
+import http.client, os, shutil, signal, time
 
-start_test.py LAUNCHER WANT [WORD]: as real_test.py, on whose stage it plays; WORD: only the tests with that in their name.
-"""
-import http.client, os, pathlib, shutil, signal, sys, time
+import pytest
 
-import real_test as real
-from real_test import check, wait_for
+import launcher_stage as real
+from launcher_stage import check
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.steps]
 
 SECRET = "do-not-tell-anybody"
 OTHER_PORT = real.PORT + 1
 USER = 990  # docker-registry on this stage
+
+
+@pytest.fixture(autouse=True)
+def default_config(stage):
+    stage.write_config()
 
 
 def request(method, path, port=real.PORT):
@@ -34,7 +40,9 @@ def purges(stage):
 
 
 def test_several(stage, want):
-    print("two registries on one node")
+    """Two registries on one node."""
+    (stage.folder / "other").mkdir()
+    os.chown(stage.folder / "other", USER, USER)
     user = "docker-registry"
     stage.policy(f"registry {user} {real.REGISTRY}\nother {user} {real.REGISTRY}")
     want.send(stage.goal(), other(stage))
@@ -58,7 +66,7 @@ def test_several(stage, want):
 
 
 def test_own_bundle(stage, want):
-    print("a goal that names what the launcher captured itself: nobody sends the bytes")
+    """A goal that names what the launcher captured itself: nobody sends the bytes."""
     stage.policy()
     want.send(stage.goal(run=0))
     digest = wait_for("its files are read", lambda: want.status.get("registry", {}).get("captured_digest"))
@@ -86,7 +94,7 @@ def secrets(stage, text, mode=0o600):
 
 
 def test_environment_file(stage, want):
-    print("a file of secrets")
+    """A file of secrets."""
     stage.policy()
     path = secrets(stage, f"# of the store\nAWS_SECRET_ACCESS_KEY={SECRET}\n\nAWS_REGION=eu\n")
     goal = stage.goal(environment_file=path, files=path)
@@ -115,7 +123,7 @@ def test_environment_file(stage, want):
 
 
 def test_read(stage, want):
-    print("files that are read when somebody asks, not within ten seconds")
+    """Files that are read when somebody asks, not within ten seconds."""
     stage.policy()
     want.send(stage.goal(run=0))
     digest = wait_for("they are read", lambda: want.status.get("registry", {}).get("captured_digest"))
@@ -134,7 +142,7 @@ def test_read(stage, want):
 
 
 def test_variants(stage, want):
-    print("read-only, without purging: the same registry all the same")
+    """Read-only, without purging: the same registry all the same."""
     stage.policy(f"variant docker-registry {real.REGISTRY}")
     sections = {"no section": "", "a section": ", maintenance: {uploadpurging: {enabled: true, age: 168h, interval: 24h, "
                 "dryrun: false}, readonly: {enabled: false}}"}
@@ -166,22 +174,3 @@ def test_variants(stage, want):
     want.send()
     wait_for("it is gone", lambda: not real.is_there())
     want.status.clear()
-
-
-def run(tests):
-    folder = pathlib.Path("/tmp", f"regha-{os.environ['REGHA_TEST_TAG']}")
-    real.prepare(folder)
-    (folder / "other").mkdir()
-    os.chown(folder / "other", USER, USER)
-    stage = real.Stage(folder)
-    stage.start()
-    want = real.Want()
-    for test in tests:
-        stage.write_config()
-        test(stage, want)
-    stage.end(signal.SIGTERM)
-
-
-if __name__ == "__main__":
-    tests = real.select_tests(globals())
-    sys.exit(real.main(lambda: run(tests)))

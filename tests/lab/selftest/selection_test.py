@@ -15,10 +15,6 @@ bench/share.py typo
 bench/vrrp_heal.py BIN 1 cut typo
 interop/run.py BIN frr typo
 probes/web_test.py PRINT --only typo
-registry-launcher/handover_test.py LAUNCHER WANT typo
-registry-launcher/programs_test.py LAUNCHER WANT typo
-registry-launcher/start_test.py LAUNCHER WANT typo
-registry-launcher/systemd_test.py BUILD WANT start typo
 supervisord/setup/cluster_test.py BIN typo
 supervisord/setup/switch_test.py BIN typo
 vrrp/guard_test.py BIN by_hand typo

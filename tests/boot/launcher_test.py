@@ -1,24 +1,21 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-launcher with a real systemd: the registry as a unit of its own, in a machine of tests/boot.
+"""regha-launcher with a real systemd: the registry as a unit of its own."""
+import contextlib, os, pathlib, shutil, signal, statistics, subprocess, threading, time
 
-systemd_test.py BUILD WANT [TEST...] prints a line per claim. Exit status 1: a claim failed; 77: skipped, with the reason.
-"""
-import contextlib, os, pathlib, shutil, signal, statistics, subprocess, sys, threading, time
+import pytest
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "boot"))
-import selection
-from nspawn_machine import Machine, MachineError, wait_for
+from boot.nspawn_machine import Machine
+from launcher_stage import check
+from paths import ROOT
+from waiting import LabError, wait_for
 
-SKIPPED = 77
-BUILD, WANT, *ONLY = sys.argv[1:]
+pytestmark = [pytest.mark.steps, pytest.mark.needs("systemd-nspawn")]
+
 REGISTRY, UNIT, PORT = "/usr/bin/docker-registry", "regha-registry@registry.service", 5055
 SECOND = "regha-registry@registry:2.service"
 CONFIG = "/etc/regha/registry.yml"
 YAML = f"version: 0.1\nstorage: {{filesystem: {{rootdirectory: /var/lib/docker-registry}}}}\nhttp: {{addr: ':{PORT}'}}\n"
 HOLD = "/etc/regha/hold"  # while it is there no launcher starts
-TREE = pathlib.Path(__file__).resolve().parent.parent.parent
 HOME = "/var/lib/docker-registry"
 PODMAN_ENVIRONMENT = (f"HOME={HOME}", "PATH=/usr/bin:/bin")
 PODMAN = ("/usr/bin/podman", "--cgroup-manager=cgroupfs", "run", "--rm", "--replace", "--name", "registry", "--network", "host",
@@ -42,16 +39,6 @@ while head -c 1024 /dev/zero; read -rt 0.2; [ $? -gt 128 ]; do :; done |
     curl -s -o /dev/null -w '%{{http_code}}' -X PATCH -T - -H 'Expect: 100-continue' -H 'Content-Type: application/octet-stream' "$at"
 """
 HELD_UP_NS = 1_000_000_000  # what it would wait for takes longer, a busy machine does not
-
-
-class Failed(Exception):
-    pass
-
-
-def check(claim, true, detail=""):
-    if not true:
-        raise Failed(f"{claim}: {detail}")
-    print(f"  ok {claim}{': ' + str(detail) if detail != '' else ''}", flush=True)
 
 
 class Want:
@@ -91,15 +78,58 @@ class Want:
         self.process.stdin.write("goal " + "\t".join(f"{key}={value}" for key, value in goal.items()) + "\nend\n")
         self.process.stdin.flush()
 
-    def state(self, claim, text="", seconds=15, **fields):
+    def state(self, claim, text="", seconds=30, **fields):
         def matches():
             return text in self.status.get("detail", "") and all(self.status.get(k) == str(v) for k, v in fields.items())
         try:
             wait_for(claim, matches, seconds, 0.002)
-        except MachineError:
-            raise Failed(f"{claim}: wanted {fields} {text!r}, is {self.status}") from None
-        print(f"  ok {claim}: {self.status['state']}, cause {self.status['cause']}, {self.status['detail'] or '-'}", flush=True)
+        except LabError:
+            raise LabError(f"{claim}: wanted {fields} {text!r}, is {self.status}") from None
         return dict(self.status)
+
+
+def print_journal(machine):
+    if machine.leader:
+        print(machine.output("journalctl", "--no-pager", "-n", "60", "--output=short-monotonic")[1])
+
+
+@pytest.fixture(scope="module")
+def machine(plain_build):
+    """The machine has no runtime for sanitizers."""
+    machine = Machine(print)
+    try:
+        machine.open()
+        machine.write(CONFIG, YAML)
+        # The policy is written by hand here.
+        machine.write("/etc/systemd/system/regha-launcher.service.d/test.conf", "[Service]\nExecStartPre=\n"
+                      f"ExecStartPre=/bin/sh -c 'while test -e {HOLD}; do sleep 0.05; done'\n")
+        shutil.copy(plain_build / "tests/registry_want", machine.root / "root/want")
+        machine.boot()
+        machine.install(plain_build)
+        machine.run("sh", "-ec", "systemctl daemon-reload; systemd-sysusers; systemd-tmpfiles --create")
+        write_policy(machine)
+        machine.run("systemctl", "start", "regha-launcher")
+        yield machine
+    except Exception:
+        print_journal(machine)
+        raise
+    finally:
+        machine.close()
+
+
+@pytest.fixture(scope="module")
+def want(machine):
+    want = Want(machine)
+    yield want
+    want.process.kill()
+
+
+@pytest.fixture(autouse=True)
+def journal_after_failure(request, machine):
+    failed_before = request.session.testsfailed
+    yield
+    if request.session.testsfailed > failed_before:
+        print_journal(machine)
 
 
 def serves(machine):
@@ -143,12 +173,12 @@ def test_killed(machine, want):
         pid = int(want.status["pid"])
         machine.run("kill", "-9", pid)
         killed = time.monotonic()
-        wait_for("another process", lambda: int(want.status["pid"]) not in (0, pid), 5, 0.001)
+        wait_for("another process", lambda: int(want.status["pid"]) not in (0, pid), every=0.001)
         spans.append((time.monotonic() - killed) * 1000)
         want.state("killed", state="running", cause="signalled", code=9)
-    check("from SIGKILL to the new process", max(spans) < 20_000,
-          f"median {statistics.median(spans):.1f} ms, worst {max(spans):.1f} ms of {len(spans)}")
+    check("from SIGKILL to the new process", max(spans) < 20_000, spans)
     wait_for("it serves", lambda: serves(machine))
+    return f"from SIGKILL to the new process: median {statistics.median(spans):.1f} ms, worst {max(spans):.1f} ms of {len(spans)}"
 
 
 def test_launcher(machine, want):
@@ -230,7 +260,7 @@ def test_bus(machine, want):
     machine.run("systemctl", "restart", "dbus")
     check("a restart of the bus is nothing to the registry", machine.pid(UNIT) == pid)
     machine.run("kill", "-9", pid)
-    wait_for("another process", lambda: int(want.status["pid"]) not in (0, pid), 30)
+    wait_for("another process", lambda: int(want.status["pid"]) not in (0, pid))
     want.state("its end is mended once the bus is back", state="running")
     machine.run("systemctl", "kill", "--kill-whom=main", "--signal=STOP", "dbus")
     pid = int(want.status["pid"])
@@ -255,7 +285,7 @@ def host_pid(machine, pid):
                 return int(status.parent.name)
         except OSError:
             continue
-    raise Failed(f"no process {pid} in the machine")
+    raise LabError(f"no process {pid} in the machine")
 
 
 def registry_is_there(machine, pid):
@@ -323,11 +353,11 @@ def test_container(machine, want):
     write_policy(machine, "registry docker-registry /usr/bin/podman")
     container = {"argv": "|".join(PODMAN), "environment": "|".join(PODMAN_ENVIRONMENT), "drain_ms": 8000}
     want.send(**container, budget=1)
-    want.state("without a drop-in podman may not run", state="failed", cause="exited", seconds=30)
+    want.state("without a drop-in podman may not run", state="failed", cause="exited")
     want.send(**container, run=0)
     want.state("stopped", state="stopped")
     drop_in = f"/etc/systemd/system/{UNIT}.d/container.conf"
-    machine.write(drop_in, (TREE / "etc/systemd/regha-container-unit.conf").read_text())
+    machine.write(drop_in, (ROOT / "etc/systemd/regha-container-unit.conf").read_text())
     machine.run("systemctl", "daemon-reload")
     want.send(**container)
     pid = int(want.state("with it podman runs", state="running", backend=2)["pid"])
@@ -356,7 +386,7 @@ def test_permission(machine, want):
     want.send(run=0)
     want.state("without polkitd it says what a start would meet", state="stopped", cause="refused", text="install polkitd")
     machine.run("systemctl", "unmask", "--runtime", "polkit")
-    want.state("and takes it back by itself", state="stopped", cause="none", seconds=30)
+    want.state("and takes it back by itself", state="stopped", cause="none")
     check("no unit was made for it", "nobody" not in machine.run("systemctl", "list-units", "--all", "regha-registry@*"))
     want.send()
     want.state("it runs again", state="running", backend=2)
@@ -379,48 +409,3 @@ def test_stop(machine, want):
 def write_policy(machine, line=f"registry docker-registry {REGISTRY}"):
     """Through the machine: its /run is not in the folder below its root."""
     machine.run("sh", "-c", f"echo '{line}' >/run/regha/policy")
-
-
-TESTS = selection.by_names((test_start, test_killed, test_launcher, test_starting, test_failures, test_bus, test_hand_over,
-                            test_exec, test_container, test_permission, test_stop), ONLY)
-
-
-def run():
-    machine = Machine(lambda text: print("  ", text, flush=True))
-    want = None
-    try:
-        machine.open()
-        machine.write(CONFIG, YAML)
-        # The policy is written by hand here.
-        machine.write("/etc/systemd/system/regha-launcher.service.d/test.conf", "[Service]\nExecStartPre=\n"
-                      f"ExecStartPre=/bin/sh -c 'while test -e {HOLD}; do sleep 0.05; done'\n")
-        shutil.copy(WANT, machine.root / "root/want")
-        machine.boot()
-        machine.install(BUILD)
-        machine.run("sh", "-ec", "systemctl daemon-reload; systemd-sysusers; systemd-tmpfiles --create")
-        write_policy(machine)
-        machine.run("systemctl", "start", "regha-launcher")
-        want = Want(machine)
-        for test in TESTS:
-            print(test.__name__.replace("test_", "").replace("_", " "))
-            test(machine, want)
-        return 0
-    except (Failed, MachineError, subprocess.CalledProcessError) as failed:
-        print(f"FAILED {failed}", flush=True)
-        if machine.leader:
-            print(machine.output("journalctl", "--no-pager", "-n", "60", "--output=short-monotonic")[1])
-        return 1
-    finally:
-        if want:
-            want.process.kill()
-        machine.close()
-
-
-def main():
-    if os.geteuid() != 0 or not shutil.which("systemd-nspawn"):
-        print("skipped: needs root and systemd-nspawn")
-        return SKIPPED
-    return run()
-
-
-sys.exit(main())
