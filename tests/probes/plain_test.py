@@ -1,14 +1,14 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Probes that speak no HTTP against what they are for: a real Redis, addresses, files, and file systems that hang.
+"""Probes that speak no HTTP against what they are for: a real Redis, addresses, files, and file systems that hang."""
+import os, pathlib, signal, socket, subprocess, threading, time
 
-plain_test.py PRINT runs in network and mount namespaces of its own (root), and prints a line per claim. Exit status
-1: a claim failed; 77: skipped, with the reason.
-"""
-import os, pathlib, signal, socket, subprocess, sys, threading, time
+import pytest
 
-sys.dont_write_bytecode = True
-from real_test import SKIPPED, Failed, Printer, Stage  # noqa: E402
+from probes.stage import Printer
+from processes import run
+from waiting import LabError, wait_for
+
+pytestmark = [pytest.mark.isolated("net"), pytest.mark.sanitized]
 
 FAST = "interval=200ms timeout=150ms"
 PASSWORD = "of-a-test"
@@ -16,7 +16,7 @@ RANGE = pathlib.Path("/proc/sys/net/ipv4/ping_group_range")
 
 
 def shell(text):
-    subprocess.run(["/bin/sh", "-ec", text], check=True)
+    run("/bin/sh", "-ec", text)
 
 
 def helpers():
@@ -32,29 +32,17 @@ def helpers():
     return found
 
 
-def wait(claim, condition, seconds=30):
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Failed(claim)
-        time.sleep(0.02)
-    print(f"  ok {claim}", flush=True)
-
-
 def redis(stage, name, port, *options):
     return stage.spawn(name, "/usr/bin/redis-server", "--port", str(port), "--bind", "127.0.0.1", "--save", "",
                        "--dir", str(stage.folder), *options)
 
 
-def openssl(*words):
-    subprocess.run(["/usr/bin/openssl", *map(str, words)], check=True, capture_output=True)
-
-
-def check_redis_tls(stage):
+@pytest.mark.needs("redis-server")
+def test_redis_tls(stage):
     """A Redis that speaks nothing but TLS, and lets nobody in who shows no certificate."""
     key, certificate = stage.folder / "redis.key", stage.folder / "redis.pem"
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=redis", "-addext",
-            "subjectAltName=DNS:redis.example", "-keyout", key, "-out", certificate)
+    run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=redis", "-addext",
+        "subjectAltName=DNS:redis.example", "-keyout", key, "-out", certificate)
     redis(stage, "redis-tls", 0, "--tls-port", "6390", "--tls-cert-file", str(certificate), "--tls-key-file", str(key),
           "--tls-ca-cert-file", str(certificate))
     slow = "interval=500ms timeout=5s"
@@ -68,7 +56,7 @@ def check_redis_tls(stage):
     printer.wait("other", "its name is another one", health="down", reason="tls")
     printer.wait("unknown", "nobody vouches for it", health="down", reason="tls")
     printer.wait("stranger", "it wants a certificate", health="down")
-    return printer.stop()
+    printer.stop()
 
 
 def garbage_server(port):
@@ -84,13 +72,10 @@ def garbage_server(port):
     threading.Thread(target=serve, daemon=True).start()
 
 
-def check_redis(stage):
-    credentials = stage.folder / "credentials"
-    credentials.mkdir()
-    for name, password in (("right", PASSWORD), ("wrong", "is-not-it")):
-        (credentials / name).write_text(f"default:{password}\n")
-        (credentials / name).chmod(0o600)
-    os.environ["CREDENTIALS_DIRECTORY"] = str(credentials)
+@pytest.mark.needs("redis-server")
+def test_redis(stage):
+    stage.secret("right", "default", PASSWORD)
+    stage.secret("wrong", "default", "is-not-it")
     garbage_server(6400)
     printer = Printer(stage.program, f"name=open type=redis url=redis://127.0.0.1:6379 {FAST}",
                       f"name=nobody type=redis url=redis://127.0.0.1:6380 {FAST}",
@@ -108,7 +93,7 @@ def check_redis(stage):
     printer.wait("missing", "no such credentials", outcome="unknown", text="cannot run the check")
     printer.wait("web", "a web server", outcome="failure", reason="content", text="is not from Redis")
     if any(PASSWORD in line.text or "is-not-it" in line.text for line in printer.lines):
-        raise Failed("a password is told")
+        raise LabError("a password is told")
     plain.send_signal(signal.SIGSTOP)
     printer.wait("open", "a frozen Redis", health="down", reason="timeout")
     plain.send_signal(signal.SIGCONT)
@@ -116,17 +101,29 @@ def check_redis(stage):
     files = len(os.listdir(f"/proc/{printer.process.pid}/fd"))
     plain.kill()
     printer.wait("open", "killed", health="down", reason="refused")
-    return printer, files
+    wait_for("no descriptor is left open", lambda: len(os.listdir(f"/proc/{printer.process.pid}/fd")) <= files)
+    printer.stop()
 
 
-def check_ping(stage):
+@pytest.fixture
+def neighbour():
+    shell("mount -t tmpfs none /run && mkdir /run/netns && "
+          "ip netns add away && ip link add here type veth peer name there netns away && "
+          "ip address add 192.0.2.1/24 dev here && ip -6 address add fd00::1/64 dev here nodad && "
+          "ip link set here up && ip -n away address add 192.0.2.2/24 dev there && "
+          "ip -n away -6 address add fd00::2/64 dev there nodad && "
+          "ip -n away -6 address add fe80::2/64 dev there nodad && ip -n away link set there up && "
+          # Who is gone is asked for by ARP within seconds instead of a minute.
+          "cd /proc/sys/net/ipv4/neigh/here && echo 500 > base_reachable_time_ms && echo 1 > delay_first_probe_time")
+
+
+def test_ping(stage, neighbour):
     RANGE.write_text("1 0")
     probes = [f"name=four type=ping url=ping://192.0.2.2 {FAST}", f"name=six type=ping url=ping://[fd00::2] {FAST}",
               f"name=link type=ping url=ping://[fe80::2%here] {FAST}",
               f"name=silent type=ping url=ping://192.0.2.3 {FAST}", f"name=no-way type=ping url=ping://198.51.100.1 {FAST}",
               f"name=no-link type=ping url=ping://[fe80::2%elsewhere] {FAST}"]
     # As another user: root may always ping.
-    os.environ.pop("CREDENTIALS_DIRECTORY", None)
     shut = Printer("/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--bounding-set=-all",
                    stage.program, *probes[:2])
     for name in ("four", "six"):
@@ -150,11 +147,9 @@ def check_ping(stage):
                    f"name=silent type=ping url=ping://192.0.2.3 {FAST}")
     mute.wait("mute", "who drops each echo is there by ARP", health="up", text="ARP")
     mute.wait("silent", "who is not there is not", health="down")
-    begun = len(mute.lines)
-    while len(mute.lines) < begun + 60:  # through all that becomes of an entry
-        time.sleep(0.05)
+    mute.wait_attempts(60)  # through all that becomes of an entry
     if any(line.outcome != "success" for line in mute.lines if line.name == "mute" and "stalled" not in line.text):
-        raise Failed("an entry that is being renewed counts as lost")
+        raise LabError("an entry that is being renewed counts as lost")
     shell("ip -n away address del 192.0.2.2/24 dev there")
     mute.wait("mute", "and then is gone", health="down")
     shell("ip -n away address add 192.0.2.2/24 dev there")
@@ -163,7 +158,7 @@ def check_ping(stage):
     mute.wait("mute", "what the kernel remembers of a network that is gone does not count", health="down",
               reason="unreachable")
     mute.stop()
-    return printer
+    printer.stop()
 
 
 def hanging_file_system(folder):
@@ -174,11 +169,18 @@ def hanging_file_system(folder):
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.mount(b"hanging", str(folder).encode(), b"fuse", 0,
                   f"fd={device},rootmode=40000,user_id=0,group_id=0".encode()) < 0:
-        raise Failed(f"no FUSE to be had: {os.strerror(ctypes.get_errno())}")
+        raise LabError(f"no FUSE to be had: {os.strerror(ctypes.get_errno())}")
     return device
 
 
-def check_readonly(stage):
+@pytest.fixture
+def unmount(stage):
+    yield
+    for name in ("mount", "stuck", "store"):
+        subprocess.run(["umount", "-l", str(stage.folder / name)], check=False, stderr=subprocess.DEVNULL)
+
+
+def test_readonly(stage, unmount):
     """The mounts are those of this test's own namespace."""
     store = stage.folder / "store"
     store.mkdir()
@@ -191,10 +193,10 @@ def check_readonly(stage):
     printer.wait("store", "a sandbox in which all mounts are", health="up", text="has free space")
     shell(f"mount -o remount,ro {store}")
     printer.wait("store", "a read-only file system, seen from there", health="down", text="read-only")
-    return printer.stop()
+    printer.stop()
 
 
-def check_files(stage):
+def test_files(stage, unmount):
     plain, mount, stuck = (stage.folder / name for name in ("plain", "mount", "stuck"))
     mount.mkdir()
     printer = Printer(stage.program, f"name=plain type=file url=file://{plain} {FAST}",
@@ -207,25 +209,25 @@ def check_files(stage):
     shell(f"mount -t tmpfs none {mount}")
     printer.wait("plain", "a file", health="up", text="exists")
     printer.wait("mount", "a mount", health="up", text="mounted")
-    printer.wait("young", "it grew old", outcome="failure", reason="content", text="expected at most 1", seconds=15)
+    printer.wait("young", "it grew old", outcome="failure", reason="content", text="expected at most 1")
     plain.write_text("y")
     printer.wait("young", "it was written", outcome="success")
     mine = helpers()
     if len(mine) != 4:
-        raise Failed(f"4 probes have {len(mine)} processes")
+        raise LabError(f"4 probes have {len(mine)} processes")
     for pid in mine:
         os.kill(pid, signal.SIGSTOP)
     printer.wait("other", "its process does not go on", health="down", reason="timeout", text="did not respond")
     if sorted(helpers()) != sorted(mine):
-        raise Failed("another process was sent after one that is stuck")
+        raise LabError("another process was sent after one that is stuck")
     for pid in mine:
         os.kill(pid, signal.SIGCONT)
     printer.wait("other", "it goes on", health="up")
     for pid in mine:
         os.kill(pid, signal.SIGKILL)
     printer.wait("other", "it was killed, another one looks", outcome="success")
-    stalls = printer.stop()
-    wait("their processes end with the program", lambda: not helpers())
+    printer.stop()
+    wait_for("their processes end with the program", lambda: not helpers())
     device = hanging_file_system(stuck)
     hanging = Printer(stage.program, f"name=stuck type=file url=file://{stuck} mount=true {FAST}",
                       f"name=other type=file url=file://{stage.folder} {FAST}")
@@ -233,56 +235,10 @@ def check_files(stage):
     hanging.wait("other", "another one does not", health="up")
     count = len(helpers())
     if count != 2:
-        raise Failed(f"2 probes have {count} processes")
+        raise LabError(f"2 probes have {count} processes")
     begun = time.monotonic()
-    worst = hanging.stop()
+    hanging.stop()
     if time.monotonic() - begun > 5:
-        raise Failed("the end waits for the file system")
-    print(f"  ok the end waits for nobody: {helpers()} is left to the kernel", flush=True)
+        raise LabError("the end waits for the file system")
     os.close(device)
-    wait("and ends once the file system lets it go", lambda: not helpers())
-    return stalls, worst
-
-
-def inside(program):
-    shell("mount --make-rprivate / && mount -t tmpfs none /run && mkdir /run/netns && ip link set lo up && "
-          "ip netns add away && ip link add here type veth peer name there netns away && "
-          "ip address add 192.0.2.1/24 dev here && ip -6 address add fd00::1/64 dev here nodad && "
-          "ip link set here up && ip -n away address add 192.0.2.2/24 dev there && "
-          "ip -n away -6 address add fd00::2/64 dev there nodad && "
-          "ip -n away -6 address add fe80::2/64 dev there nodad && ip -n away link set there up && "
-          # Who is gone is asked for by ARP within seconds instead of a minute.
-          "cd /proc/sys/net/ipv4/neigh/here && echo 500 > base_reachable_time_ms && echo 1 > delay_first_probe_time")
-    stage = Stage(program)
-    try:
-        printer, files = check_redis(stage)
-        wait("no descriptor is left open", lambda: len(os.listdir(f"/proc/{printer.process.pid}/fd")) <= files)
-        results = [printer.stop(), check_redis_tls(stage), check_ping(stage).stop(), *check_files(stage),
-                   check_readonly(stage)]
-        print(f"  loops: {max(result[1] for result in results):.1f} ms the worst callback", flush=True)
-    finally:
-        for name in ("mount", "stuck", "store"):  # what is mounted there goes with this namespace
-            subprocess.run(["umount", "-l", str(stage.folder / name)], check=False, stderr=subprocess.DEVNULL)
-        stage.clean()
-
-
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root for namespaces of its own")
-        return SKIPPED
-    if "--inside" not in sys.argv:
-        os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
-    if not pathlib.Path("/usr/bin/redis-server").exists():
-        print("skipped: no redis-server to be had")
-        return 1 if os.environ.get("CI") == "true" else SKIPPED
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    try:
-        inside(sys.argv[1])
-    except Failed as failed:
-        print(f"FAILED {failed}")
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    wait_for("and ends once the file system lets it go", lambda: not helpers())

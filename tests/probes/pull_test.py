@@ -1,20 +1,27 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Probes that pull: from real registries on a real MinIO, with redirects, a password and TLS.
+"""Probes that pull: from real registries on a real MinIO, with redirects, a password and TLS."""
+import contextlib, json, socket, ssl, subprocess
 
-pull_test.py PRINT runs in a network namespace of its own (root), and prints a line per claim. Exit status 1: a claim
-failed; 77: skipped, with the reason.
-"""
-import json, os, signal, socket, ssl, subprocess, sys
+import pytest
 
-from real_test import ACCOUNT, SKIPPED, Failed, Printer, Stage, ask, push_nothing
-from web_test import Server, authority, crypt, issued, secret, signed
+import registry
+from probes.servers import ACCOUNT, Server, ask, authority, bcrypt, issued, push_nothing, signed
+from probes.stage import Printer, Stage
+from processes import run
+from waiting import LabError
 
-import minio, registry
+pytestmark = [pytest.mark.isolated("net"), pytest.mark.sanitized, pytest.mark.steps]
 
 HERE = "192.0.2.1"  # no loopback address, as a virtual one is none
 PULL = "type=registry pull=true read=library/any tls_verify=false interval=300ms timeout=20s"
 IMAGE, INDEX = (f"application/vnd.docker.distribution.manifest.{kind}v2+json" for kind in ("", "list."))
+
+
+@pytest.fixture(scope="module")
+def stage(build, distribution):
+    run("ip", "address", "add", f"{HERE}/32", "dev", "lo")
+    with contextlib.closing(Stage()) as stage:
+        yield stage
 
 
 def serve(stage, port, store=HERE, storage=(), http=(), **more):
@@ -28,10 +35,10 @@ def serve(stage, port, store=HERE, storage=(), http=(), **more):
     stage.spawn(str(port), registry.program(), "serve", str(path), OTEL_TRACES_EXPORTER="none")
 
 
-def fill(stage, program):
-    """MinIO with an image, and an index of it."""
-    secret(stage, "store", *ACCOUNT.values())
-    stage.spawn("minio", program, "server", "--quiet", "--address", ":9000", str(stage.folder / "drive"), **ACCOUNT)
+def test_without_the_image(stage, minio):
+    """Leaves MinIO with an image, and an index of it."""
+    stage.secret("store", *ACCOUNT.values())
+    stage.spawn("minio", minio, "server", "--quiet", "--address", ":9000", str(stage.folder / "drive"), **ACCOUNT)
     serve(stage, 5000)
     printer = Printer(stage.program, f"name=empty url=http://{HERE}:5000 {PULL}", "name=store type=s3 bucket=registry "
                       f"url=http://{HERE}:9000 read_key=a credentials=store interval=300ms timeout=20s")
@@ -63,9 +70,9 @@ def guarded(stage):
         return 200, {}, b"{}"
 
     Server(answer, HERE, 8443, context)
-    secret(stage, "puller", "puller", "word")
+    stage.secret("puller", "puller", "word")
     passwords = stage.folder / "htpasswd"
-    passwords.write_text(f"puller:{crypt.crypt('word', crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=2 ** 4))}\n")
+    passwords.write_text(f"puller:{bcrypt('word', rounds=2 ** 4)}\n")
     tls = {"certificate": str(pem), "key": str(key)}
     serve(stage, 5002, storage={"redirect": {"disable": True}}, http={"tls": tls})
     serve(stage, 5003, http={"tls": {**tls, "clientcas": [str(ours[1])]}},
@@ -74,7 +81,7 @@ def guarded(stage):
     return f"credentials=puller cert_file={client_pem} key_file={client_key}", shown
 
 
-def pulls(stage):
+def test_pulls(stage):
     serve(stage, 5001, "127.0.0.1")
     proofs, shown = guarded(stage)
     rows = [("redirect", "http", 5000, "", "up", f"pulled a blob from {HERE}:9000"),
@@ -91,13 +98,12 @@ def pulls(stage):
     logged = (stage.folder / "5002.log").read_text()
     printer.stop()
     if shown != {(None, False)}:
-        raise Failed(f"the server of a redirect was shown (password, certificate): {shown}")
+        raise LabError(f"the server of a redirect was shown (password, certificate): {shown}")
     if logged:
-        raise Failed(f"the registry logs of the probes: {logged}")
-    print("  ok a redirect gets no credentials, and the registry logs nothing")
+        raise LabError(f"the registry logs of the probes: {logged}")
 
 
-def silent_resolver(stage):
+def test_silent_resolver(stage):
     """The name of the blobs' server hangs in the resolver; the registry is asked on all the same."""
     (stage.folder / "resolv.conf").write_text(f"nameserver {HERE}\noptions timeout:30 attempts:2\n")
     subprocess.run(["/usr/bin/mount", "--bind", stage.folder / "resolv.conf", "/etc/resolv.conf"], check=True)
@@ -108,30 +114,3 @@ def silent_resolver(stage):
         for _ in range(3):
             printer.wait("far", "a name that hangs", health="up", text="redirected to blobs.example: no response")
         printer.stop()
-
-
-def main():
-    program = minio.find() if os.geteuid() == 0 else None
-    if program is None:
-        print("skipped: needs root and MinIO")
-        return 1 if os.environ.get("CI") == "true" else SKIPPED
-    if "--inside" not in sys.argv:
-        registry.program()  # Its build needs the network.
-        os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    subprocess.run(["/usr/sbin/ip", "-batch", "-"], input=f"link set lo up\naddress add {HERE}/32 dev lo\n", text=True, check=True)
-    stage = Stage(sys.argv[1])
-    try:
-        fill(stage, program)
-        pulls(stage)
-        silent_resolver(stage)
-    except Failed as failed:
-        print(f"FAILED {failed}")
-        return 1
-    finally:
-        stage.clean()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,93 +1,21 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Probes that must convince whom they ask: a real MinIO by signatures, real docker-registries by a password file and
-by tokens of a server that signs them, a TLS server by a client certificate; and stand-ins for what those do seldom.
+by tokens of a server that signs them, a TLS server by a client certificate; and stand-ins for what those do seldom."""
+import base64, hashlib, hmac, http.server, json, re, signal, ssl, subprocess, threading, time
+import urllib.parse
 
-web_test.py PRINT [--only WORD] runs in network and mount namespaces of its own (root), and prints a line per claim.
-Exit status 1: a claim failed; 77: skipped, with the reason.
-"""
-import base64, hashlib, hmac, http.server, json, os, re, signal, socket, ssl, subprocess, sys, threading, time
-import urllib.parse, warnings
+import pytest
 
-import real_test
-import selection
-from real_test import ACCOUNT, SKIPPED, Failed, Printer
+import harbor_program
+from probes.servers import ACCOUNT, Server, authority, bcrypt, issued, signed
+from probes.stage import Printer, without_stalls
+from processes import run
+from waiting import LabError, wait_for
 
-warnings.filterwarnings("ignore", category=DeprecationWarning)
-import crypt
+pytestmark = [pytest.mark.isolated("net"), pytest.mark.plain, pytest.mark.serial, pytest.mark.usefixtures("distribution")]
 
 FAST = "interval=200ms timeout=1s"
 PATIENT = "interval=200ms timeout=20s"  # a write that times out can leave a version behind
-
-
-def openssl(*arguments, **options):
-    return subprocess.run(["/usr/bin/openssl", *map(str, arguments)], check=True, capture_output=True, **options).stdout
-
-
-def secret(stage, name, user, password, mode=0o600):
-    folder = stage.folder / "credentials"
-    folder.mkdir(exist_ok=True)
-    path = folder / name
-    path.write_text(f"{user}:{password}\n")
-    path.chmod(mode)
-    os.environ["CREDENTIALS_DIRECTORY"] = str(folder)
-
-
-class Server:
-    """An HTTP server whose `answer(request)` returns (status, headers, body), or None: no answer at all."""
-
-    def __init__(self, answer, address="127.0.0.1", port=0, context=None):
-        self.accepted, self.requests, self.names = 0, 0, []
-        server = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def setup(self):
-                super().setup()
-                server.accepted += 1
-
-            def respond(self):
-                server.requests += 1
-                length = int(self.headers.get("Content-Length", 0))
-                self.payload = self.rfile.read(length)
-                found = answer(self)
-                if found is None:
-                    threading.Event().wait()
-                status, headers, body = found
-                self.send_response(status)
-                for name, value in headers.items():
-                    self.send_header(name, value)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                if self.command != "HEAD":
-                    self.wfile.write(body)
-
-            do_GET = do_HEAD = do_PUT = respond
-
-            def log_message(self, *_):
-                pass
-
-        class Listener(http.server.ThreadingHTTPServer):
-            address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
-            daemon_threads = True
-            request_queue_size = 128  # a dropped SYN is repeated only after the probe's timeout
-
-            def handle_error(self, *_):
-                pass
-
-            def get_request(self):
-                plain, peer = super().get_request()
-                return (context.wrap_socket(plain, server_side=True, do_handshake_on_connect=False) if context else plain,
-                        peer)
-
-        self.listener = Listener((address, port), Handler)
-        self.port = self.listener.server_address[1]
-        threading.Thread(target=self.listener.serve_forever, daemon=True).start()
-
-    def stop(self):
-        self.listener.shutdown()
-        self.listener.server_close()
 
 
 def sign_again(request, secret_key, region):
@@ -110,77 +38,68 @@ def s3_error(status, code):
     return status, {"Content-Type": "application/xml"}, f"<Error><Code>{code}</Code></Error>".encode()
 
 
-def signed(method, path, body="", headers=()):
-    """What MinIO answers to its own administrator."""
-    content = ["-H", "Content-Type: text/xml", "-d", body] if body else []
-    content += [word for header in headers for word in ("-H", header)]
-    return subprocess.run(["/usr/bin/curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", ":".join(ACCOUNT.values()),
-                           "-H", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}", "-X", method, *content,
-                           f"http://127.0.0.1:9000/{path}"], check=True, capture_output=True, text=True).stdout
-
-
-def versions(stage, minio):
+@without_stalls
+def test_versions(stage, minio):
     """A bucket that keeps what is written over does not grow by the probe."""
     drive = stage.folder / "drive"
     drive.mkdir()
-    secret(stage, "store", *ACCOUNT.values())
+    stage.secret("store", *ACCOUNT.values())
     stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address", "127.0.0.1:9001",
                 str(drive), **ACCOUNT)
     printer = Printer(stage.program, "name=keeps type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read "
                       f"write_key=regha/write credentials=store {PATIENT}")
-    printer.wait("keeps", "a store without the bucket", 30, text="NoSuchBucket")
+    printer.wait("keeps", "a store without the bucket", text="NoSuchBucket")
     signed("PUT", "registry")
     signed("PUT", "registry?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
-    printer.wait("keeps", "read, write, and delete what was written", 20, health="up", text="write 200 in")
-    begun = len(printer.lines)
-    while len(printer.lines) < begun + 10:
-        time.sleep(0.05)
+    printer.wait("keeps", "read, write, and delete what was written", health="up", text="write 200 in")
+    printer.wait_attempts(10)
     result = printer.stop()
     kept = signed("GET", "registry?versions=").count("<Version>")
     if kept > 1:  # the last attempt may have been cut
-        raise Failed(f"{kept} versions are kept")
-    print(f"  ok {kept} versions are kept", flush=True)
+        raise LabError(f"{kept} versions are kept")
     return result
 
 
-def retention(stage, minio):
+@without_stalls
+def test_retention(stage, minio):
     """A bucket with default retention is writable, and keeps one version of the probe's object at most."""
     drive = stage.folder / "drive"
     drive.mkdir()
-    secret(stage, "store", *ACCOUNT.values())
+    stage.secret("store", *ACCOUNT.values())
     stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address", "127.0.0.1:9001",
                 str(drive), **ACCOUNT)
     probe = f"type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read credentials=store {PATIENT}"
     printer = Printer(stage.program, f"name=read {probe}")
-    printer.wait("read", "a store without the bucket", 30, text="NoSuchBucket")
+    printer.wait("read", "a store without the bucket", text="NoSuchBucket")
     printer.stop()
     signed("PUT", "registry", headers=["x-amz-bucket-object-lock-enabled: true"])
     signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>"
            "<DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>")
     printer = Printer(stage.program, f"name=locked write_key=regha/write {probe}")
     for _ in range(3):
-        printer.wait("locked", "dry-run writes while the version stays", 20, health="up", reason="denied", text="dry-run write in")
+        printer.wait("locked", "dry-run writes while the version stays", health="up", reason="denied", text="dry-run write in")
     kept = re.findall("<VersionId>(.*?)</VersionId>", signed("GET", "registry?versions="))
     if len(kept) != 1:
-        raise Failed(f"{len(kept)} versions are kept")
+        raise LabError(f"{len(kept)} versions are kept")
     signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", '{"quota": 1, "size": 1, "quotatype": "hard"}')
-    printer.wait("locked", "a dry-run write notices a full bucket", 20, outcome="failure", text="QuotaExceeded")
+    printer.wait("locked", "a dry-run write notices a full bucket", outcome="failure", text="QuotaExceeded")
     signed("PUT", "minio/admin/v3/set-bucket-quota?bucket=registry", "{}")
     signed("PUT", "registry?object-lock=", "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
            "</ObjectLockConfiguration>")
     signed("DELETE", f"registry/regha/write?versionId={kept[0]}", headers=["x-amz-bypass-governance-retention: true"])
-    printer.wait("locked", "real writes once the version is gone", 20, health="up", text="write 200 in")
+    printer.wait("locked", "real writes once the version is gone", health="up", text="write 200 in")
     return printer.stop()
 
 
-def store(stage, minio):
+@without_stalls
+def test_store(stage, minio):
     drive = stage.folder / "drive"
     drive.mkdir()
     user, password = ACCOUNT.values()
-    secret(stage, "store", user, password)
-    secret(stage, "wrong", user, "not-the-password")
-    secret(stage, "nobody", "no-such-user", password)
-    secret(stage, "open", user, password, 0o644)
+    stage.secret("store", user, password)
+    stage.secret("wrong", user, "not-the-password")
+    stage.secret("nobody", "no-such-user", password)
+    stage.secret("open", user, password, 0o644)
     common = f"type=s3 url=http://127.0.0.1:9000 bucket=registry read_key=regha/read {FAST}"
     printer = Printer(stage.program, f"name=both write_key=regha/write credentials=store {common}",
                       f"name=read credentials=store {common}", f"name=head method=HEAD credentials=store {common}",
@@ -193,9 +112,9 @@ def store(stage, minio):
     printer.wait("both", "no store", health="down", reason="refused")
     server = stage.spawn("minio", minio, "server", "--quiet", "--address", "127.0.0.1:9000", "--console-address",
                          "127.0.0.1:9001", str(drive), **ACCOUNT)
-    printer.wait("both", "a store without the bucket", 30, outcome="failure", text="NoSuchBucket")
+    printer.wait("both", "a store without the bucket", outcome="failure", text="NoSuchBucket")
     signed("PUT", "registry")
-    printer.wait("both", "read and write", 20, health="up", text="read 404 in")
+    printer.wait("both", "read and write", health="up", text="read 404 in")
     printer.wait("read", "that there is no such object is an answer", health="up", text="NoSuchKey")
     printer.wait("head", "to HEAD, too", health="up", text="404 in")
     printer.wait("there", "what was written is read", health="up", text="200 in")
@@ -210,13 +129,14 @@ def store(stage, minio):
     server.send_signal(signal.SIGSTOP)
     printer.wait("read", "MinIO is frozen", health="down", reason="timeout", text="no response in 1 s")
     server.send_signal(signal.SIGCONT)
-    printer.wait("both", "and thaws", 20, health="up", text="read 404 in")
+    printer.wait("both", "and thaws", health="up", text="read 404 in")
     return printer.stop()
 
 
-def odd_stores(stage, _):
+@without_stalls
+def test_odd_stores(stage):
     """What a store does seldom, and any store's idea of a signature."""
-    secret(stage, "store", "access", "a+secret/with=signs")
+    stage.secret("store", "access", "a+secret/with=signs")
     seen = {"signatures": 0, "wrong": [], "puts": 0}
 
     def answer(request):
@@ -247,8 +167,7 @@ def odd_stores(stage, _):
     printer.wait("forbidden", "keys that may not write", health="unknown", reason="denied", text="AccessDenied")
     printer.wait("skewed", "clocks that differ", health="down", reason="denied", text="clock")
     if seen["wrong"] or seen["signatures"] < 10:
-        raise Failed(f"signatures: {seen}")
-    print(f"  ok {seen['signatures']} signatures are right, {seen['puts']} of writes", flush=True)
+        raise LabError(f"signatures: {seen}")
     result = printer.stop()
     server.stop()
     return result
@@ -259,8 +178,8 @@ class Tokens:
 
     def __init__(self, stage, port=0):
         self.key, self.certificate = stage.folder / "token.key", stage.folder / "token.pem"
-        openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=tokens", "-keyout", self.key,
-                "-out", self.certificate)
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=tokens", "-keyout", self.key,
+            "-out", self.certificate)
         self.life_s, self.mode, self.given, self.scopes = 3600, "well", 0, set()
         self.server = Server(self.answer, port=port)
         self.realm = f"http://127.0.0.1:{self.server.port}/token"
@@ -276,7 +195,7 @@ class Tokens:
                   "jti": str(self.given), "access": [{"type": kind, "name": name, "actions": actions.split(",")}]}
         head = encode(json.dumps({"typ": "JWT", "alg": "RS256", "x5c": [chain]}).encode())
         text = head + "." + encode(json.dumps(claims).encode())
-        return text + "." + encode(openssl("dgst", "-sha256", "-sign", self.key, input=text.encode()))
+        return text + "." + encode(subprocess.check_output(["openssl", "dgst", "-sha256", "-sign", self.key], input=text.encode()))
 
     def answer(self, request):
         if self.mode == "fails":
@@ -291,10 +210,11 @@ class Tokens:
         return 200, {"Content-Type": "application/json"}, json.dumps(body).encode()
 
 
-def password_file(stage, *_):
-    secret(stage, "puller", "puller", "pass:word")
-    secret(stage, "wrong", "puller", "password")
-    hashed = crypt.crypt("pass:word", crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=2 ** 5))
+@without_stalls
+def test_password_file(stage):
+    stage.secret("puller", "puller", "pass:word")
+    stage.secret("wrong", "puller", "password")
+    hashed = bcrypt("pass:word", rounds=2 ** 5)
     (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
     files = f"  filesystem: {{rootdirectory: {stage.folder}/files}}"
     debug = f"  debug: {{addr: '127.0.0.1:5003'}}\nhealth: {{file: [{{file: {stage.folder}/ill, interval: 200ms}}]}}\n"
@@ -305,7 +225,7 @@ def password_file(stage, *_):
                       f"name=wrong credentials=wrong {common}", f"name=lost credentials=lost {common}",
                       f"name=blob read={blob} credentials=puller {common}",
                       f"name=health debug_url=http://127.0.0.1:5003 credentials=puller {common}")
-    printer.wait("good", "a password is shown, and storage is read", 20, health="up", depth="deep", text="MANIFEST_UNKNOWN")
+    printer.wait("good", "a password is shown, and storage is read", health="up", depth="deep", text="MANIFEST_UNKNOWN")
     printer.wait("none", "without one nothing is read", health="up", depth="shallow", text="authentication required")
     printer.wait("wrong", "a wrong one", health="up", depth="shallow", text="credentials rejected")
     printer.wait("lost", "one that is not there", health="up", depth="shallow", text="credentials are unreadable")
@@ -321,9 +241,10 @@ def password_file(stage, *_):
     return printer.stop()
 
 
-def tokens(stage, *_):
-    secret(stage, "puller", "puller", "pass:word")
-    secret(stage, "wrong", "puller", "password")
+@without_stalls
+def test_tokens(stage):
+    stage.secret("puller", "puller", "pass:word")
+    stage.secret("wrong", "puller", "password")
     server = Tokens(stage)
     files = f"  filesystem: {{rootdirectory: {stage.folder}/files}}"
     auth = (f"auth: {{token: {{realm: '{server.realm}', service: lab-registry, issuer: lab, rootcertbundle: "
@@ -331,13 +252,10 @@ def tokens(stage, *_):
     stage.registry("bearer", 5004, files, auth)
     common = f"type=registry url=http://127.0.0.1:5004 read=library/any:latest {FAST}"
     printer = Printer(stage.program, f"name=good credentials=puller {common}")
-    printer.wait("good", "a token is fetched, and storage is read", 20, health="up", depth="deep", text="MANIFEST_UNKNOWN")
-    begun = len(printer.lines)
-    while len(printer.lines) < begun + 10:
-        time.sleep(0.05)
+    printer.wait("good", "a token is fetched, and storage is read", health="up", depth="deep", text="MANIFEST_UNKNOWN")
+    printer.wait_attempts(10)
     if server.given != 1 or server.scopes != {"repository:library/any:pull"}:
-        raise Failed(f"{server.given} tokens for {server.scopes}")
-    print("  ok one token serves ten reads, and is for that repository only", flush=True)
+        raise LabError(f"{server.given} tokens for {server.scopes}")
     server.mode = "fails"
     printer.wait("good", "who has a token does not miss the server", health="up", depth="deep")
     printer.stop()
@@ -346,40 +264,20 @@ def tokens(stage, *_):
     server.mode, server.life_s, server.given = "well", 4, 0
     printer.wait("late", "then there is", health="up", depth="deep", text="MANIFEST_UNKNOWN")
     printer.wait("wrong", "but not for everybody", health="up", depth="shallow", text="(credentials rejected)")
-    begun, at = time.monotonic(), len(printer.lines)
-    while server.given < 3:
-        if time.monotonic() > begun + 30:
-            raise Failed(f"{server.given} tokens in 30 s")
-        time.sleep(0.05)
+    at = len(printer.lines)
+    wait_for("three tokens", lambda: server.given >= 3)
     shallow = [line for line in printer.lines[at:] if line.name == "late" and line.depth != "deep"]
     if shallow:
-        raise Failed(f"renewed too late: {shallow}")
-    print(f"  ok tokens of 4 s are renewed before they end: {server.given} in {time.monotonic() - begun:.0f} s", flush=True)
+        raise LabError(f"renewed too late: {shallow}")
     server.server.stop()
     server.server.listener.socket.close()
-    printer.wait("late", "the token server is gone, and the last token ends", 20, health="up", depth="shallow",
+    printer.wait("late", "the token server is gone, and the last token ends", health="up", depth="shallow",
                  text="the token request failed")
     return printer.stop()
 
 
-def authority(stage, name):
-    key, pem = stage.folder / f"{name}.key", stage.folder / f"{name}.pem"
-    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2", "-subj",
-            f"/CN={name}", "-keyout", key, "-out", pem)
-    return key, pem
-
-
-def issued(stage, name, issuer, extension):
-    key, request, pem, extra = (stage.folder / f"{name}.{end}" for end in ("key", "csr", "pem", "ext"))
-    openssl("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj", f"/CN={name}",
-            "-keyout", key, "-out", request)
-    extra.write_text(extension)
-    openssl("x509", "-req", "-in", request, "-CA", issuer[1], "-CAkey", issuer[0], "-CAcreateserial", "-days", "2",
-            "-extfile", extra, "-out", pem)
-    return key, pem
-
-
-def certificates(stage, *_):
+@without_stalls
+def test_certificates(stage):
     ours, theirs = authority(stage, "ours"), authority(stage, "theirs")
     server_key, server_pem = issued(stage, "server", ours, "subjectAltName=DNS:store.example\n")
     client_key, client_pem = issued(stage, "client", ours, "extendedKeyUsage=clientAuth\n")
@@ -405,15 +303,13 @@ def certificates(stage, *_):
     keyless.write_text(client_pem.read_text())
     shown = f"cert_file={client_pem} key_file={client_key}"
     printer = Printer(stage.program, f"name=good {named} {shown}")
-    printer.wait("good", "IPv6, own CA, its name, our certificate", 20, health="up", text="200 in")
-    begun, accepted, requests = len(printer.lines), server.accepted, server.requests
-    while len(printer.lines) < begun + 10:
-        time.sleep(0.05)
+    printer.wait("good", "IPv6, own CA, its name, our certificate", health="up", text="200 in")
+    accepted, requests = server.accepted, server.requests
+    printer.wait_attempts(10)
     if server.requests - requests < 9 or server.accepted - accepted > 2:
-        raise Failed(f"{server.requests - requests} requests on {server.accepted - accepted} connections")
-    print(f"  ok {server.requests} requests on {server.accepted} connection(s)", flush=True)
+        raise LabError(f"{server.requests - requests} requests on {server.accepted - accepted} connections")
     if names != {"store.example"} or hosts != {f"store.example:{server.port}"}:
-        raise Failed(f"names {names}, hosts {hosts}")
+        raise LabError(f"names {names}, hosts {hosts}")
     printer.stop()
     renewed = stage.folder / "renewed.pem"
     renewed.write_text(theirs[1].read_text())
@@ -421,7 +317,7 @@ def certificates(stage, *_):
     printer = Printer(stage.program, f"name=renewed {named.replace(str(ours[1]), str(renewed))} {shown}")
     printer.wait("renewed", "a former authority", health="down", reason="tls")
     renewed.write_text(ours[1].read_text())
-    printer.wait("renewed", "the new one in the same file", 30, health="up")
+    printer.wait("renewed", "the new one in the same file", health="up")
     printer.stop()
     printer = Printer(stage.program, f"name=one-file {named} cert_file={together}", f"name=none {named}",
                       f"name=stranger {named} cert_file={stranger_pem} key_file={stranger_key}",
@@ -430,7 +326,7 @@ def certificates(stage, *_):
                       f"name=unnamed {url} {shown}", f"name=other-host {named} {shown} host=other.example",
                       f"name=json {named} {shown} json=/status json_value=up header=X-Role:primary",
                       f"name=unverified {url} {shown} tls_verify=false")
-    printer.wait("one-file", "certificate and key in one file", 20, health="up")
+    printer.wait("one-file", "certificate and key in one file", health="up")
     # With TLS 1.3 the refusal comes after the request has been written: an alert, or the connection's end first.
     printer.wait("none", "no certificate", health="down")
     printer.wait("stranger", "another authority's", health="down")
@@ -441,15 +337,16 @@ def certificates(stage, *_):
     printer.wait("json", "a header and JSON", health="up")
     printer.wait("unverified", "without a look at its certificate", health="up")
     if "other.example" not in hosts:
-        raise Failed(f"hosts {hosts}")
+        raise LabError(f"hosts {hosts}")
     result = printer.stop()
     server.stop()
     return result
 
 
-def foreign_tokens(stage, *_):
+@without_stalls
+def test_foreign_tokens(stage):
     """A probe that does not look at its registry's certificate shows the password to nobody else unseen."""
-    secret(stage, "puller", "puller", "pass:word")
+    stage.secret("puller", "puller", "pass:word")
     ours = authority(stage, "ours")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     key, pem = issued(stage, "server", ours, "subjectAltName=IP:127.0.0.2\n")
@@ -481,7 +378,7 @@ def foreign_tokens(stage, *_):
     printer.wait("own", "the registry's own is not", health="up", depth="deep", text="200 in")
     printer.stop()
     if shown["foreign"] or not shown["own"]:
-        raise Failed(f"passwords were shown: {shown}")
+        raise LabError(f"passwords were shown: {shown}")
     printer = Printer(stage.program, f"name=trusted ca_file={ours[1]} {urls[1]} {common}")
     printer.wait("trusted", "one that is trusted gives tokens", health="up", depth="deep", text="200 in")
     result = printer.stop()
@@ -490,7 +387,8 @@ def foreign_tokens(stage, *_):
     return result
 
 
-def pages(stage, *_):
+@without_stalls
+def test_pages(stage):
     health = {"status": "unhealthy", "components": [
         {"name": "core", "status": "healthy"}, {"name": "database", "status": "unhealthy", "error": "connection refused"},
         {"name": "redis", "status": "unhealthy"}]}
@@ -528,11 +426,11 @@ def pages(stage, *_):
     return result
 
 
-def harbor_image(stage, *_):
-    import harbor_program
+@without_stalls
+def test_harbor_image(stage):
     harbor_program.FAULT = fault = stage.folder / "fault"
     fault.write_text("")
-    secret(stage, "harbor", "robot$probe", "secret")
+    stage.secret("harbor", "robot$probe", "secret")
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), harbor_program.Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     printer = Printer(stage.program, f"name=harbor type=harbor url=http://127.0.0.1:{server.server_port} "
@@ -548,39 +446,3 @@ def harbor_image(stage, *_):
     result = printer.stop()
     server.shutdown()
     return result
-
-
-CHAPTERS = (pages, harbor_image, certificates, foreign_tokens, odd_stores, password_file, tokens, versions, retention, store)
-
-
-def inside(minio, names):
-    subprocess.run(["/usr/sbin/ip", "link", "set", "lo", "up"], check=True)
-    for chapter in CHAPTERS:
-        if chapter.__name__ in names:
-            real_test.chapter(chapter, minio)
-
-
-def main():
-    word = sys.argv[sys.argv.index("--only") + 1] if "--only" in sys.argv else ""
-    names = selection.by_word([chapter.__name__ for chapter in CHAPTERS], word)
-    if os.geteuid() != 0:
-        print("skipped: needs root for namespaces of its own")
-        return SKIPPED
-    import minio
-    found = minio.find()  # out here: where there is none yet, its source comes from the network
-    if found is None:
-        print("skipped: no MinIO to be had")
-        return 1 if os.environ.get("CI") == "true" else SKIPPED
-    if "--inside" not in sys.argv:
-        os.execv("/usr/bin/unshare", ["unshare", "--net", "--mount", "--", sys.executable, *sys.argv, "--inside"])
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    try:
-        inside(found, names)
-    except Failed as failed:
-        print(f"FAILED {failed}")
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

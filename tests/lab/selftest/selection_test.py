@@ -14,7 +14,6 @@ bench/guard_silence.py BIN --only typo
 bench/share.py typo
 bench/vrrp_heal.py BIN 1 cut typo
 interop/run.py BIN frr typo
-probes/web_test.py PRINT --only typo
 supervisord/setup/cluster_test.py BIN typo
 supervisord/setup/switch_test.py BIN typo
 vrrp/guard_test.py BIN by_hand typo

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What the probes ask: a scripted HTTP server, certificates, and the contents of MinIO and a registry."""
+
+import hashlib
+import http.server
+import json
+import socket
+import threading
+import urllib.error
+import urllib.request
+import warnings
+
+from processes import run
+from waiting import LabError
+
+with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+    import crypt
+
+ACCOUNT = {"MINIO_ROOT_USER": "probe-test", "MINIO_ROOT_PASSWORD": "probe-test-password"}
+NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
+
+
+class Server:
+    """An HTTP server whose `answer(request)` returns (status, headers, body), or None: no answer at all."""
+
+    def __init__(self, answer, address="127.0.0.1", port=0, context=None):
+        self.accepted, self.requests, self.names = 0, 0, []
+        server = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def setup(self):
+                super().setup()
+                server.accepted += 1
+
+            def respond(self):
+                server.requests += 1
+                length = int(self.headers.get("Content-Length", 0))
+                self.payload = self.rfile.read(length)
+                found = answer(self)
+                if found is None:
+                    threading.Event().wait()
+                status, headers, body = found
+                self.send_response(status)
+                for name, value in headers.items():
+                    self.send_header(name, value)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                if self.command != "HEAD":
+                    self.wfile.write(body)
+
+            do_GET = do_HEAD = do_PUT = respond
+
+            def log_message(self, *_):
+                pass
+
+        class Listener(http.server.ThreadingHTTPServer):
+            address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
+            daemon_threads = True
+            request_queue_size = 128  # a dropped SYN is repeated only after the probe's timeout
+
+            def handle_error(self, *_):
+                pass
+
+            def get_request(self):
+                plain, peer = super().get_request()
+                if not context:
+                    return plain, peer
+                return context.wrap_socket(plain, server_side=True, do_handshake_on_connect=False), peer
+
+        self.listener = Listener((address, port), Handler)
+        self.port = self.listener.server_address[1]
+        threading.Thread(target=self.listener.serve_forever, daemon=True).start()
+
+    def stop(self):
+        self.listener.shutdown()
+        self.listener.server_close()
+
+
+def ask(method, url, body=None, headers=(), seconds=30):
+    request = urllib.request.Request(url, data=body, method=method, headers=dict(headers))
+    try:
+        with urllib.request.urlopen(request, timeout=seconds) as answer:
+            return answer.status, dict(answer.headers)
+    except urllib.error.HTTPError as error:
+        return error.code, dict(error.headers)
+
+
+def push_nothing(base):
+    """An image of no layers, by the registry's own API."""
+    digest = "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"  # of {}
+    _, headers = ask("POST", f"{base}/v2/library/any/blobs/uploads/", b"")
+    _, headers = ask("PATCH", headers["Location"], b"{}", {"Content-Type": "application/octet-stream"})
+    place = headers["Location"]
+    ask("PUT", place + ("&" if "?" in place else "?") + "digest=" + digest, b"")
+    kind = "application/vnd.docker.distribution.manifest.v2+json"
+    config = {"mediaType": "application/vnd.docker.container.image.v1+json", "size": 2, "digest": digest}
+    body = json.dumps({"schemaVersion": 2, "mediaType": kind, "config": config, "layers": []}).encode()
+    status, _ = ask("PUT", f"{base}/v2/library/any/manifests/latest", body, {"Content-Type": kind})
+    if status != 201:
+        raise LabError(f"the registry took no manifest: {status}")
+
+
+def signed(method, path, body="", headers=()):
+    """What MinIO answers to its own administrator."""
+    content = ["-H", "Content-Type: text/xml", "-d", body] if body else []
+    content += [word for header in headers for word in ("-H", header)]
+    return run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", ":".join(ACCOUNT.values()),
+               "-H", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}", "-X", method, *content,
+               f"http://127.0.0.1:9000/{path}")
+
+
+def bcrypt(password, rounds):
+    return crypt.crypt(password, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=rounds))
+
+
+def authority(stage, name):
+    key, pem = stage.folder / f"{name}.key", stage.folder / f"{name}.pem"
+    run("openssl", "req", "-x509", *NEW_KEY, "-days", "2", "-subj", f"/CN={name}", "-keyout", key, "-out", pem)
+    return key, pem
+
+
+def issued(stage, name, issuer, extension):
+    key, request, pem, extra = (stage.folder / f"{name}.{end}" for end in ("key", "csr", "pem", "ext"))
+    run("openssl", "req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", key, "-out", request)
+    extra.write_text(extension)
+    run("openssl", "x509", "-req", "-in", request, "-CA", issuer[1], "-CAkey", issuer[0], "-CAcreateserial",
+        "-days", "2", "-extfile", extra, "-out", pem)
+    return key, pem
