@@ -1,11 +1,13 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-init with programs that only pretend: start, restart, reload, stop.
+"""regha-init with programs that only pretend: start, restart, reload, stop."""
+import os, pathlib, signal, subprocess, time
 
-usage: init_test.py REGHA_INIT. Needs root. Runs in mount and pid namespaces of its own, with its
-own /run and users. Exit status 77: skipped.
-"""
-import os, pathlib, signal, subprocess, sys, time, traceback
+import pytest
+
+import paths
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.usefixtures("build")]
 
 USERS = ("regha", "regha-vrrp", "regha-net", "regha-launcher")
 PROGRAMS = ("regha-net", "regha-vrrp", "regha-launcher", "reghad")
@@ -28,12 +30,10 @@ while :; do sleep 1000 & wait $!; kill $! 2>/dev/null; done
 """
 
 
-def own_namespaces(argv):
-    """Come back inside, with a /run and users that nobody else sees."""
-    if os.environ.get("INIT_TEST_INSIDE") != "1":
-        os.environ["INIT_TEST_INSIDE"] = "1"
-        os.execvp("unshare", ["unshare", "--mount", "--pid", "--fork", "--mount-proc",
-                              sys.executable, *argv])
+@pytest.fixture(scope="module")
+def own_system():
+    """A /run and users that nobody else sees."""
+    assert os.getpid() == 1, "Stage.close() kills all other processes of the PID namespace"
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/run"], check=True)
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/var/lib"], check=True)
     for folder in ("/run/etc-upper", "/run/etc-work"):
@@ -41,7 +41,6 @@ def own_namespaces(argv):
     subprocess.run(["mount", "-t", "overlay", "overlay", "/etc", "-o",
                     "lowerdir=/etc,upperdir=/run/etc-upper,workdir=/run/etc-work"], check=True)
     pathlib.Path("/etc/regha").mkdir(exist_ok=True)
-    pathlib.Path("/etc/regha/cluster.key").write_text("of this test\n")
     for name, line in (("passwd", "{0}:x:{1}:{1}::/nonexistent:/usr/sbin/nologin\n"),
                        ("group", "{0}:x:{1}:\n")):
         file = pathlib.Path("/etc", name)
@@ -58,29 +57,17 @@ def may_lower_oom_score():
     return int(effective.split()[1], 16) >> 24 & 1
 
 
-def wait_for(what, condition, seconds=30):
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        if condition():
-            return
-        time.sleep(0.02)
-    raise AssertionError(f"not within {seconds} s: {what}")
-
-
 class Stage:
-    def __init__(self, regha_init, name, files=()):
+    def __init__(self, regha_init, name):
         self.folder = pathlib.Path("/run/stage-" + name)
         self.folder.mkdir()
         for program in PROGRAMS:
             path = self.folder / program
             path.write_text(FAKE)
             path.chmod(0o755)
-        for file, text in files:
-            (self.folder / file).write_text(text)
         self.config = self.folder / "regha.conf"
         self.config.write_text("")
         self.regha_init = regha_init
-        self.start()
 
     def start(self, *options):
         self.process = subprocess.Popen(
@@ -113,7 +100,6 @@ class Stage:
             os.kill(-1, signal.SIGKILL)
         except ProcessLookupError:
             pass
-        self.process.wait()
         while True:
             try:
                 os.waitpid(-1, 0)
@@ -121,7 +107,17 @@ class Stage:
                 return
 
 
-def starts_all_and_stops_in_order(stage):
+@pytest.fixture
+def stage(request, own_system):
+    pathlib.Path("/etc/regha/cluster.key").write_text("of this test\n")
+    stage = Stage(paths.PROGRAMS / "regha-init", request.node.name)
+    yield stage
+    stage.close()
+    print(*stage.said(), stage.log(), sep="\n")  # pytest shows it if the test has failed.
+
+
+def test_starts_all_and_stops_in_order(stage):
+    stage.start()
     stage.wait_started()
     said = stage.said()
     assert said[0] == "policy", said
@@ -138,7 +134,8 @@ def starts_all_and_stops_in_order(stage):
     assert ends[:2] == ["reghad TERM", "regha-vrrp TERM"] and len(ends) == 4, ends
 
 
-def restarts_what_dies_ever_later(stage):
+def test_restarts_what_dies_ever_later(stage):
+    stage.start()
     stage.wait_started()
     first = stage.pid("regha-vrrp")
     net = stage.pid("regha-net")
@@ -153,7 +150,8 @@ def restarts_what_dies_ever_later(stage):
     assert "program=regha-vrrp wait_ms=200" in stage.log()
 
 
-def a_misconfigured_program_waits_for_a_reload(stage):
+def test_a_misconfigured_program_waits_for_a_reload(stage):
+    stage.start()
     stage.wait_started()
     (stage.folder / "regha-net-status").write_text("78")
     os.kill(stage.pid("regha-net"), signal.SIGKILL)
@@ -168,17 +166,22 @@ def a_misconfigured_program_waits_for_a_reload(stage):
     assert stage.said().count("policy") == 2
 
 
-def a_wrong_configuration_at_start_ends_with_78(stage):
+def test_a_wrong_configuration_at_start_ends_with_78(stage):
+    (stage.folder / "policy-status").write_text("78")
+    stage.start()
     assert stage.process.wait(10) == 78
     assert stage.said() == ["policy"], stage.said()
 
 
-def a_reghad_that_refuses_at_first_start_ends_all_with_78(stage):
+def test_a_reghad_that_refuses_at_first_start_ends_all_with_78(stage):
+    (stage.folder / "reghad-status").write_text("78")
+    stage.start()
     assert stage.process.wait(10) == 78
     assert stage.starts("reghad") == 1
 
 
-def a_refused_reload_keeps_the_policy_and_tells_reghad(stage):
+def test_a_refused_reload_keeps_the_policy_and_tells_reghad(stage):
+    stage.start()
     stage.wait_started()
     kept = pathlib.Path("/run/regha/policy").read_text()
     (stage.folder / "policy-status").write_text("78")
@@ -188,7 +191,9 @@ def a_refused_reload_keeps_the_policy_and_tells_reghad(stage):
     assert stage.process.poll() is None
 
 
-def a_deaf_program_is_killed_when_asked_twice(stage):
+def test_a_deaf_program_is_killed_when_asked_twice(stage):
+    (stage.folder / "regha-launcher-deaf").touch()
+    stage.start()
     stage.wait_started()
     begun = time.monotonic()
     stage.process.send_signal(signal.SIGTERM)
@@ -199,7 +204,9 @@ def a_deaf_program_is_killed_when_asked_twice(stage):
     assert "killed" in stage.log()
 
 
-def orphans_are_reaped_and_do_not_outlive_the_stop(stage):
+def test_orphans_are_reaped_and_do_not_outlive_the_stop(stage):
+    (stage.folder / "regha-launcher-orphan").touch()
+    stage.start()
     stage.wait_started()
     wait_for("its child", lambda: (stage.folder / "orphan.pid").exists() and (stage.folder / "orphan.pid").read_text())
     orphan = int((stage.folder / "orphan.pid").read_text())
@@ -211,7 +218,8 @@ def orphans_are_reaped_and_do_not_outlive_the_stop(stage):
     assert not pathlib.Path(f"/proc/{orphan}").exists()
 
 
-def a_killed_one_leaves_nothing_to_the_next(stage):
+def test_a_killed_one_leaves_nothing_to_the_next(stage):
+    stage.start()
     stage.wait_started()
     old = stage.pid("regha-vrrp")
     second = subprocess.run([stage.regha_init, "--libexec", stage.folder, "-c", stage.config],
@@ -228,7 +236,8 @@ def a_killed_one_leaves_nothing_to_the_next(stage):
     assert not state.exists() or state.read_text().split()[2] == "Z"
 
 
-def the_launcher_can_have_its_own_regha_init(stage):
+def test_the_launcher_can_have_its_own_regha_init(stage):
+    stage.start()
     stage.wait_started()
     assert stage.stop() == 0
     key_copy = pathlib.Path("/run/regha/credentials/cluster.key")
@@ -248,7 +257,8 @@ def the_launcher_can_have_its_own_regha_init(stage):
     assert launcher_init.wait(30) == 0
 
 
-def the_key_goes_to_reghad_alone(stage):
+def test_the_key_goes_to_reghad_alone(stage):
+    stage.start()
     copy = pathlib.Path("/run/regha/credentials/cluster.key")
     stage.wait_started()
     assert (stage.folder / "reghad.key").read_text() == "of this test\n"
@@ -260,9 +270,11 @@ def the_key_goes_to_reghad_alone(stage):
     assert not copy.exists()
 
 
-def secrets_of_probes_go_to_reghad(stage):
+def test_secrets_of_probes_go_to_reghad(stage):
+    stage.start()
     folder, copies = pathlib.Path("/etc/regha/credentials"), pathlib.Path("/run/regha/credentials")
     stage.wait_started()
+    pathlib.Path("/etc/regha/cluster.key").unlink()
     folder.mkdir(mode=0o700)
     for name, mode in (("store", 0o600), ("puller", 0o640), ("open", 0o644), ("a b", 0o600)):
         (folder / name).write_text(f"{name}:secret\n")
@@ -281,7 +293,8 @@ def secrets_of_probes_go_to_reghad(stage):
     wait_for("what is gone goes", lambda: not (copies / "probe_store").exists())
 
 
-def the_policy_alone_can_be_written(stage):
+def test_the_policy_alone_can_be_written(stage):
+    stage.start()
     stage.wait_started()
     path = pathlib.Path("/run/regha/policy")
     path.unlink()
@@ -293,44 +306,3 @@ def the_policy_alone_can_be_written(stage):
     assert path.exists()
     (stage.folder / "reghad").unlink()
     assert subprocess.run(command, timeout=60, stderr=subprocess.DEVNULL).returncode == 1
-
-
-CASES = (
-    (starts_all_and_stops_in_order, ()),
-    (restarts_what_dies_ever_later, ()),
-    (a_misconfigured_program_waits_for_a_reload, ()),
-    (a_wrong_configuration_at_start_ends_with_78, (("policy-status", "78"),)),
-    (a_reghad_that_refuses_at_first_start_ends_all_with_78, (("reghad-status", "78"),)),
-    (a_refused_reload_keeps_the_policy_and_tells_reghad, ()),
-    (a_deaf_program_is_killed_when_asked_twice, (("regha-launcher-deaf", ""),)),
-    (orphans_are_reaped_and_do_not_outlive_the_stop, (("regha-launcher-orphan", ""),)),
-    (a_killed_one_leaves_nothing_to_the_next, ()),
-    (the_launcher_can_have_its_own_regha_init, ()),
-    (the_key_goes_to_reghad_alone, ()),
-    (secrets_of_probes_go_to_reghad, ()),
-    (the_policy_alone_can_be_written, ()),
-)
-
-
-def main(argv):
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    own_namespaces(argv)
-    failed = 0
-    for case, files in CASES:
-        stage = Stage(argv[1], case.__name__, files)
-        try:
-            case(stage)
-            print("ok", case.__name__)
-        except Exception as error:  # the other cases still tell something
-            failed += 1
-            print("FAILED", case.__name__, repr(error), *stage.said(), stage.log(), sep="\n")
-            traceback.print_exc(file=sys.stdout)
-        finally:
-            stage.close()
-    print(f"{len(CASES) - failed} passed, {failed} failed")
-    return failed != 0
-
-
-sys.exit(main(sys.argv))
