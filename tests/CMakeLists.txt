@@ -8,7 +8,6 @@ foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrr
 endforeach()
 add_subdirectory(etc)
 add_subdirectory(fuzz)
-add_subdirectory(interop)
 
 add_test(NAME system/checker COMMAND Python3::Interpreter -B -m unittest system.checker_cases
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/boot)

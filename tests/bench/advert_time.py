@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """How even adverts are: the gaps between them as the kernel stamps them on the wire.
 
@@ -11,7 +10,7 @@ Prints figures; judges nothing.
 import argparse, os, subprocess, sys, time
 import duel
 from duel import Ear, Keepalived, Regha, Routers, percentile
-from lan import Lan  # duel has put its folder on the path
+from vrrp.lan import Lan
 
 KEEPALIVED_REAL_TIME = "vrrp_rt_priority 50"
 

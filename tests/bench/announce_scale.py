@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """From the first to the last virtual address announced, of many that move at once: regha-net beside keepalived.
 
@@ -9,9 +8,8 @@ the kernel alone takes on this machine: it looks at every address of an interfac
 Prints medians and the worst; asserts nothing.
 """
 import pathlib, signal, statistics, subprocess, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "net"))
-import stage
-from stage import Client, Ear, Net, goal
+from vrrp.net import stage
+from vrrp.net.stage import Client, Ear, Net, goal
 
 SIZES = ((255, 1), (255, 20))
 FLOOR = "/run/stage/address_floor"

@@ -2,9 +2,8 @@
 """regha-vrrp and regha-net on one side, Debian's keepalived on the other: the same nodes, the same
 virtual routers, one after the other in one run. What is seen is seen on the switch, by the kernel's
 stamps."""
-import ctypes, os, pathlib, re, signal, socket, statistics, struct, subprocess, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "vrrp"))
-from lan import MS, Reghad
+import ctypes, os, pathlib, re, signal, socket, statistics, struct, subprocess, time
+from vrrp.lan import MS, Reghad
 
 CLONE_NEWNET = 0x40000000
 SO_TIMESTAMPNS = 35

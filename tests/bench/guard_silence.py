@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """How long a holder that ended or stands still is heard, and whether a healthy one loses anything.
 
@@ -18,8 +17,8 @@ such repetitions are told apart, by the adverts. --soak: 1,000 pings a second wi
 drops are counted. One line for each kind; the exit status is 1 if one is above its limit.
 """
 import argparse, concurrent.futures, json, os, pathlib, re, signal, socket, statistics, subprocess, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp"))
-from lan import MS, Lan, die_with_parent
+from vrrp.lan import MS, Lan, die_with_parent
+from waiting import LabError
 
 ASKER = pathlib.Path(__file__).parent / "guard_asker.py"
 VIP6 = "fe80::5:100"
@@ -93,7 +92,7 @@ class World:
                 words.count(f"said {kind}\n") for kind in ("4 arp", "6 nd"))
         try:
             self.lan.wait("it answers every question", lambda: answered() or self.has_both(holder) != 2, 40)
-        except AssertionError:
+        except LabError:
             asker.kill()
             raise AssertionError(f"unanswered: {path.read_text()[-1500:]}")
         if answered():

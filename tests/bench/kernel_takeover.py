@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """How long many addresses take to move: from the goal to first and last announcement on the wire.
 
@@ -6,9 +5,8 @@ kernel_takeover.py REGHA_NET [RUNS]. Needs root. Prints medians; asserts nothing
 Also what it costs to keep them: the CPU time of regha-net while it renews and repeats.
 """
 import os, pathlib, signal, statistics, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "vrrp" / "net"))
-import stage
-from stage import Client, Ear, Net, goal
+from vrrp.net import stage
+from vrrp.net.stage import Client, Ear, Net, goal
 
 SIZES = ((1, 1), (20, 1), (255, 1), (255, 20))
 TICKS = os.sysconf("SC_CLK_TCK")

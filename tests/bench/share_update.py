@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """CPU time of regha-net for one change of membership: REGHA_FORMER=COMMIT share_update.py. Needs root.
 
@@ -8,14 +7,13 @@ import os
 import pathlib
 import signal
 import struct
-import sys
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(TESTS / "kit"), str(TESTS / "vrrp/net")]
-import stage
 import upgrade
 from node import Sampler
+from paths import BUILD
+from processes import run
+from vrrp.net import stage
 
 CHANGES, NODES = 60, 4
 
@@ -38,7 +36,7 @@ def measure(build, ports):
         reghad.until(lambda: False, 2)
         rulesets.add(stage.nft("list table ip regha_share_owned"))
     assert len(rulesets) == 2, "the change did not reach the kernel"
-    meter = Sampler([int(stage.run("pgrep", "-x", "regha-net").stdout)])
+    meter = Sampler([int(run("pgrep", "-x", "regha-net").stdout)])
     before = meter.cpu_s()
     for change in range(CHANGES):
         reghad.want(*(desired_state(*port, change % 2) for port in ports))
@@ -52,11 +50,10 @@ def measure(build, ports):
 
 def main():
     former = upgrade.build(os.environ["REGHA_FORMER"])
-    current = pathlib.Path(os.environ.get("REGHA_BUILD", TESTS.parent / "build")).resolve()
     stage.enter_namespaces()
-    stage.run(*"ip address add fd09::1/64 dev eth0 nodad".split())
+    run(*"ip address add fd09::1/64 dev eth0 nodad".split())
     for name, ports in (("one port", [(4, 7000)]), ("two ports in two families", [(4, 7000), (4, 7001), (6, 7000), (6, 7001)])):
-        before, now = measure(former, ports), measure(current, ports)
+        before, now = measure(former, ports), measure(BUILD, ports)
         print(f"{name}: {now:.2f} ms per change, {before:.2f} ms in the former release: {100 * now / before:.1f} %")
 
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The gap a client sees when the Active hands over to a named successor.
 
@@ -7,7 +6,8 @@ millisecond by way of the address. Needs root; everything happens in namespaces 
 """
 import json, pathlib, signal, statistics, sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "vrrp"))
+from vrrp.lan import MS, Lan
+
 HEAL = pathlib.Path(__file__).resolve().parent / "vrrp_heal.py"
 
 INTERVALS_MS = (10, 100, 1000)
@@ -38,7 +38,6 @@ def gap_ms(seen):
     return gap, lost
 
 def main():
-    from lan import MS, Lan
     count = int(sys.argv[2]) if len(sys.argv) > 2 else 20
     lan = Lan(sys.argv[1], 3)
     try:

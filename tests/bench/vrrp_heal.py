@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Two routers that were both Active: when there is one, and when a client reaches it.
 
@@ -10,7 +9,7 @@ happens in namespaces made here.
 """
 import json, os, pathlib, select, signal, socket, statistics, struct, sys, time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "vrrp"))
+from vrrp.lan import Lan
 
 EVERY_S = 0.005
 FAULTS = (("partition", 3.0), ("cut", 0.3), ("three:one", 3.0), ("frozen", 3.0))
@@ -141,7 +140,6 @@ def measure(lan, kind, fault, seconds):
     return holder * 1000, reached * 1000, sum(at >= healed for at in seen["announced"])
 
 def main():
-    from lan import Lan
     count = int(sys.argv[2]) if len(sys.argv) > 2 else 20
     if unknown := set(sys.argv[3:]).difference(dict(FAULTS)):
         sys.exit(f"no case is named {min(unknown)}; the cases are: {' '.join(dict(FAULTS))}")

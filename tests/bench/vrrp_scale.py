@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Many virtual routers on two nodes: what they cost, and how fast all of them move.
 
@@ -10,7 +9,7 @@ other nodes on this machine have in common with it count in part: with more of t
 import argparse
 import duel
 from duel import Keepalived, Regha, Routers, median
-from lan import Lan  # duel has put its folder on the path
+from vrrp.lan import Lan
 
 FIGURES = (("active_cpu", "CPU of the Active, % of a core"), ("backup_cpu", "CPU of the Backup, % of a core"),
            ("active_calls", "system calls/s of the Active"), ("backup_calls", "system calls/s of the Backup"),

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The Active dies: how long until the other one announces the address, on the wire.
 
@@ -9,7 +8,7 @@ skew. regha and Debian's keepalived take turns. Prints figures; judges nothing.
 import argparse
 import duel
 from duel import Keepalived, Regha, Routers, median
-from lan import Lan  # duel has put its folder on the path
+from vrrp.lan import Lan
 
 
 def main():

@@ -5,7 +5,7 @@ import tempfile
 
 import pytest
 
-import emulator
+from boot import emulator
 
 
 @pytest.fixture(scope="module", params=["bookworm", pytest.param("trixie", marks=pytest.mark.long)])
@@ -25,7 +25,7 @@ def results(request):
     "part", [pytest.param(part, marks=pytest.mark.long) if part == "admission" else part for part in emulator.PARTS]
 )
 def test_kernel(results, part):
-    assert part in results.ended, f"the machine stopped early: {' '.join(results.said[-5:])}"
-    status, text = results.ended[part]
-    assert status == 0, text
-    return text
+    path, console = emulator.file_of(part), "\n".join(results.said[-200:])
+    assert results.status in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED), f"pytest stopped early:\n{console}"
+    assert set(results.outcomes[path]) == {"PASSED"}, console
+    return f"Linux {results.kernel}, {results.computed_s[path]:.0f} s of computing here"

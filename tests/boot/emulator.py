@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""All that touches the kernel, on the kernels that Debian has: its package's own, emulated, with the tests' own programs.
+"""All that touches the kernel, on the kernels that Debian has: its package's own, emulated, with pytest inside.
 
 debian_kernel_test.py runs them. The build is in $REGHA_BUILD, by default build/ of this tree.
 Needs no KVM, and root only to download the kernel, once. The machine has one processor, no disk and no network: all its
 files are in memory. Its clock counts instructions, so that no load of this host changes what is seen, and jumps to what
 comes next when nothing happens.
 """
+import collections
 import ctypes
+import importlib.util
 import lzma
 import os
 import pathlib
@@ -21,10 +23,11 @@ import sys
 import sysconfig
 import tempfile
 
-from nspawn_machine import MachineError, debian_mirror, run
+from boot.nspawn_machine import debian_mirror
+from paths import BUILD, ROOT
+from processes import run
+from waiting import LabError
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
 CACHE = pathlib.Path("/var/cache/regha-lab")
 PACKAGE = "linux-image-cloud-amd64"
 MODULES = re.compile(r"crypto/crc32c|drivers/net/(macvlan|veth)\.|lib/libcrc32c|net/(802|llc)/|net/bridge/bridge\.|"
@@ -32,6 +35,8 @@ MODULES = re.compile(r"crypto/crc32c|drivers/net/(macvlan|veth)\.|lib/libcrc32c|
 TOOLS = "busybox cat chmod chown cut ip ls mkdir mount nft nsenter ping rm sh sleep sysctl unshare".split()
 PROGRAMS = ("regha-net", "regha-vrrp")
 NOT_NEEDED = ("config-", "lib-dynload", "test", "pydoc_data", "lib2to3", "distutils", "idlelib", "ensurepip", "asyncio", "email")
+PYTEST_MODULES = ("_pytest", "attr", "email", "iniconfig", "packaging", "pluggy", "py", "pytest")
+KIT_MODULES = ("isolation", "kernel", "paths", "processes", "waiting")
 EXTENSIONS = ("_ctypes.*", "_decimal.*")  # of Python
 # A processor that takes 2^3 ns for an instruction, and has none that copies bytes one by one when it is emulated.
 MACHINE = """-machine pc -accel tcg,tb-size=128 -cpu max,erms=off,fsrm=off,la57=off -icount shift=3,sleep=off -m 640 -nodefaults
@@ -39,14 +44,16 @@ MACHINE = """-machine pc -accel tcg,tb-size=128 -cpu max,erms=off,fsrm=off,la57=
 KERNEL_OPTIONS = "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests init_on_alloc=0"
 COMPUTING_S = 300
 
-# Each a program of tests/vrrp, and the words behind that: those tests that this host's own kernel has run, too.
+# Each part is a file of tests/vrrp and a selection of its tests, or all. This host's own kernel runs them, too.
 PARTS = {
-    "addresses": "net/namespaces_test regha/regha-net hold_and_release leftovers foreign links guard",
-    "by_hand": "net/by_hand_test regha",
-    "breaker": "net/breaker_test regha/regha-net cut forwarded",
-    "share": "net/share_test regha/regha-net",
-    "admission": "net/admission_test regha/regha-net",
-    "virtual_mac": "virtual_mac_test regha stops_clean removed_by_hand",
+    "addresses": "net/namespaces_test.py hold_and_release leftovers foreign links guard",
+    "by_hand": "net/by_hand_test.py",
+    "breaker": "net/breaker_test.py cut forwarded",
+    "share": """net/share_test.py connection_is_handed_to_the_serving_node_at_ingress
+        only_the_port_is_served_without_the_address stray_packets_and_copies_of_syns_go_to_the_next_node
+        each_copy_of_the_table_works_alone next_process_removes_what_is_no_longer_wanted""",
+    "admission": "net/admission_test.py",
+    "virtual_mac": "virtual_mac_test.py stops_clean removed_by_hand",
 }
 INIT = """#!/bin/busybox sh
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 HOME=/
@@ -56,12 +63,9 @@ busybox mount -t devtmpfs devtmpfs /dev
 busybox mount -t tmpfs tmpfs /run
 busybox mount -t tmpfs tmpfs /tmp
 echo "KERNEL $(busybox uname -r)"
-while read -r name program words; do
-    echo "BEGIN $name $(busybox cut -d' ' -f1 /proc/uptime)"
-    # shellcheck disable=SC2086 # a list of words
-    python3 "tests/$program.pyc" $words </dev/null 2>&1
-    echo "END $name $? $(busybox cut -d' ' -f1 /proc/uptime)"
-done <parts
+cd /regha
+PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 python3 -m pytest --assert=plain --color=no {tests} </dev/null 2>&1
+echo "END $?"
 busybox poweroff -f
 """
 
@@ -169,23 +173,39 @@ class Files:
         self.file.close()
 
 
+def copy_pytest(files):
+    for spec in map(importlib.util.find_spec, PYTEST_MODULES):
+        if spec.submodule_search_locations:
+            files.copy_tree(pathlib.Path(spec.origin).parent)
+        else:
+            files.copy(spec.origin)
+
+
 def copy_tests(files):
-    """Compiled: that would take seconds there."""
-    names = {path: f"tests/{path.relative_to(ROOT / 'tests/vrrp')}" for path in (ROOT / "tests/vrrp").rglob("*.py")}
-    names[ROOT / "tests/kit/selection.py"] = "tests/selection.py"
-    for path, name in names.items():
-        if path.name == "prober.py":  # named by its path
-            files.copy(path, name)
-            continue
-        with tempfile.NamedTemporaryFile(suffix=".pyc") as compiled:
-            py_compile.compile(path, compiled.name, name, doraise=True)
-            files.copy(compiled.name, name + "c")
+    """With bytecode, because compiling would take seconds there."""
+    files.copy(ROOT / "pytest.ini", "regha/pytest.ini")
+    files.copy(BUILD / "CTestTestfile.cmake", "regha/build/CTestTestfile.cmake")  # The fixture `build` looks for it.
+    kit = [ROOT / f"tests/kit/{name}.py" for name in KIT_MODULES]
+    for path in (ROOT / "tests/conftest.py", *kit, *(ROOT / "tests/vrrp").rglob("*.py")):
+        name = f"regha/{path.relative_to(ROOT)}"
+        files.copy(path, name)
+        with tempfile.NamedTemporaryFile() as compiled:
+            py_compile.compile(path, compiled.name, f"/{name}", doraise=True)
+            files.copy(compiled.name, importlib.util.cache_from_source(name))
+
+
+def file_of(part):
+    return f"tests/vrrp/{PARTS[part].split()[0]}"
+
+
+def node_ids(part):
+    return [f"{file_of(part)}::test_{name}" for name in PARTS[part].split()[1:]] or [file_of(part)]
 
 
 def find_tool(name):
     path = shutil.which(name, path="/usr/sbin:/usr/bin:/sbin:/bin")
     if path is None:
-        raise MachineError(f"there is no {name} here: tests/bootstrap installs it")
+        raise LabError(f"there is no {name} here: tests/bootstrap installs it")
     return path
 
 
@@ -197,7 +217,8 @@ def write_files(path, kernel, parts):
     for name in ("proc", "sys", "dev", "run", "tmp"):
         files.put(name, stat.S_IFDIR | 0o755)
     files.put("dev/console", stat.S_IFCHR | 0o600, device=(5, 1))
-    files.put("init", stat.S_IFREG | 0o755, INIT.encode())
+    tests = " ".join(node_id for part in parts for node_id in node_ids(part))
+    files.put("init", stat.S_IFREG | 0o755, INIT.format(tests=tests).encode())
     tools = [find_tool(name) for name in TOOLS]
     for tool in tools:
         files.copy(tool)
@@ -213,10 +234,10 @@ def write_files(path, kernel, parts):
         files.copy(f"/etc/{name}")
     programs = [BUILD / "bin" / name for name in PROGRAMS]
     for program in programs:
-        files.copy(program, f"regha/{program.name}")
+        files.copy(program, f"regha/build/bin/{program.name}")
     files.copy_libraries([*tools, *programs, sys.executable, *extensions])
+    copy_pytest(files)
     copy_tests(files)
-    files.put("parts", stat.S_IFREG | 0o644, "".join(f"{name} {PARTS[name]}\n" for name in parts).encode())
     files.close()
 
 
@@ -242,23 +263,21 @@ class Results:
     """What the machine says on its console."""
 
     def __init__(self):
-        self.ended, self.said = {}, []
-        self.kernel, self.begun_s, self.begun_here_s = "?", 0, 0
+        self.kernel, self.status, self.said, self.counted_s = "?", None, [], 0
+        self.outcomes, self.computed_s = collections.defaultdict(list), collections.Counter()  # by file
 
     def line(self, line, here_s):
-        words = line.split()
+        self.said.append(line)
         if line.startswith("KERNEL "):
-            self.kernel = words[1]
-        elif line.startswith("BEGIN "):
-            self.said, self.begun_s, self.begun_here_s = [], float(words[2]), here_s
+            self.kernel = line.split()[1]
         elif line.startswith("END "):
-            self.end(words[1], int(words[2]), float(words[3]) - self.begun_s, here_s - self.begun_here_s)
-        else:
-            self.said.append(line)
-
-    def end(self, name, status, there_s, here_s):
-        text = f"Linux {self.kernel}, {there_s:.0f} s there, {here_s:.0f} s of computing here"
-        self.ended[name] = status, "\n".join([text, *self.said[-40:]]) if status else text
+            self.status = int(line.split()[1])
+        elif "collected " in line:
+            self.counted_s = here_s
+        elif found := re.match(r"(tests/\S+\.py)::\S+ (\w*)", line):
+            self.outcomes[found[1]].append(found[2])
+            self.computed_s[found[1]] += here_s - self.counted_s
+            self.counted_s = here_s
 
 
 def boot(kernel, files, results):

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """One peer, version, family and transport: all that can happen between it and us, one after the other."""
-import ipaddress, signal, socket
+import contextlib, ipaddress, signal, socket
 
-from lan import MS, Lan, now_ns
-from peers import PEERS, VIPS
-from wire import Wire
+from interop.peers import PEERS, VIPS
+from interop.wire import Wire
+from vrrp.cases import repeat_after_stall
+from vrrp.lan import MS, Lan, now_ns
+from vrrp.stalls import Stalls
 
 CELLS = ("we win", "0 from us", "we die", "they win", "0 from them", "they die", "equal")
 LOW, MIDDLE, HIGH = 50, 100, 150
 RECEIVED = 1  # of the counters
-LIMIT_S = 30
 SLACK_NS = 1000 * MS  # for a busy machine; what is meant to be seen is printed
 LAST_WORDS = 2  # of ours when we yield: at once, and when the kernel has taken the addresses
 
@@ -25,6 +26,7 @@ class Spec:
         return node.address if self.family == 4 else f"fd00:db8::{node.number}"
 
 def all_specs():
+    """FRR knows only multicast, and version 2 only IPv4 (RFC 3768)."""
     kinds = ("v2", "v3-IPv4", "v3-IPv6")
     return ([f"keepalived/{kind}/{transport}" for kind in kinds for transport in ("multicast", "unicast")] +
             [f"frr/{kind}/multicast" for kind in kinds])
@@ -39,14 +41,11 @@ class Column:
         if spec.peer == "frr":
             self.wire.macvlan_of[self.them.number] = self.peer.device
 
-    def wait(self, what, condition):
-        self.lan.wait(what, condition, LIMIT_S)
-
     def link_local(self, node):
         def found():
             words = node.run("ip", "-6", "address", "show", "dev", "eth0", "scope", "link", "-tentative").stdout.split()
             return words[words.index("inet6") + 1].partition("/")[0] if "inet6" in words else None
-        self.wait("a link-local address", found)
+        self.lan.wait("a link-local address", found)
         return found()
 
     def start_us(self, priority):
@@ -71,7 +70,7 @@ class Column:
                 node.run("ip", "address", "add", f"fd00:db8::{node.number}/64", "dev", "eth0", "nodad")
         self.link_locals = [self.link_local(node) for node in (self.us, self.them)]
         self.peer.start(MIDDLE)
-        self.wait("they are active alone", lambda: self.wire.has(2) and self.wire.since(0, 2))
+        self.lan.wait("they are active alone", lambda: self.wire.has(2) and self.wire.since(0, 2))
 
     def settled(self, to, at_ns):
         """It has the address and is heard, nobody else since."""
@@ -88,7 +87,7 @@ class Column:
         trigger()
         # a peer of which a part is there is not there, and a cut is healed when the command is back
         since_ns = now_ns() if cell in ("equal", "start of the peer") else at_ns
-        self.wait(f"{cell}: node {to} has it", lambda: self.settled(to, since_ns) and self.state_agrees(to) and
+        self.lan.wait(f"{cell}: node {to} has it", lambda: self.settled(to, since_ns) and self.state_agrees(to) and
                   (not alive or not self.wire.has(3 - to)))
         if alive:
             self.judge(cell, to, since_ns)
@@ -130,7 +129,7 @@ class Column:
 
     def we_win(self):
         self.note_outranked("we win", 1, self.move("we win", 1, lambda: self.start_us(HIGH)))
-        self.wait("they were heard", lambda: self.us.reghad.counters and self.us.reghad.counters[RECEIVED])
+        self.lan.wait("they were heard", lambda: self.us.reghad.counters and self.us.reghad.counters[RECEIVED])
 
     def we_resign(self):
         def end():
@@ -175,7 +174,7 @@ class Column:
         self.us.reghad.want(priority=MIDDLE, configured=MIDDLE)
         at_ns = now_ns()
         self.peer.start(MIDDLE)
-        self.wait("both are active", lambda: self.wire.has(1) and self.wire.has(2) and self.wire.since(at_ns, 2))
+        self.lan.wait("both are active", lambda: self.wire.has(1) and self.wire.has(2) and self.wire.since(at_ns, 2))
         sources = [ipaddress.ip_address(self.wire.since(at_ns, port)[-1].source) for port in (1, 2)]
         winner = 1 if sources[0] > sources[1] else 2
         self.note_outranked("equal", winner, self.move("equal", winner, lambda: self.isolate(False)))
@@ -190,3 +189,17 @@ class Column:
     def close(self):
         self.peer.clean()
         self.lan.close()
+
+def run_column(programs, word):
+    """Returns the figures by cell, and the frames that we sent."""
+    def attempt():
+        with contextlib.closing(Column(programs, Spec(word))) as column:
+            try:
+                frames = column.run()
+                assert not column.faults, "; ".join(column.faults)
+            except Exception as error:
+                error.add_note(f"faults: {column.faults}\n{column.lan.logs()}")
+                raise
+            return column.figures, frames
+    with contextlib.closing(Stalls()) as stalls:
+        return repeat_after_stall(f"interop {word}", attempt, stalls)

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """tshark and tcpdump read what we sent: every advert as it was meant, and no complaint about anything."""
-import re, shutil, struct, subprocess
+import re, struct, subprocess
 
-from column import HIGH, LOW, MIDDLE, Spec
-from peers import VIPS, VRID
+from interop.column import HIGH, LOW, MIDDLE, Spec
+from interop.peers import VIPS, VRID
 
 FIELDS = ("vrrp.version", "vrrp.virt_rtr_id", "vrrp.prio", "vrrp.adver_int", "vrrp.short_adver_int",
           "vrrp.checksum.status", "vrrp.ip_addr", "vrrp.ipv6_addr", "ip.ttl", "ipv6.hlim", "ip.dsfield", "ipv6.tclass")
@@ -39,11 +39,8 @@ def judge_line(spec, line):
     return f"tshark reads {values} with priority {priority}, not {meant(spec)}"
 
 def judge(folder, frames_of):
-    """`frames_of`: by column, in hexadecimal. What is wrong with them."""
-    if not shutil.which("tshark") or not shutil.which("tcpdump"):
-        print("not decoded: there is no tshark, or no tcpdump")
-        return []
-    sent = [(word, bytes.fromhex(text)) for word, frames in frames_of.items() for text in frames]
+    """`frames_of`: by column. What is wrong with them."""
+    sent = [(word, frame) for word, frames in frames_of.items() for frame in frames]
     adverts = [(word, frame) for word, frame in sent if is_vrrp(frame)]
     write_pcap(folder / "all.pcap", [frame for _, frame in sent])
     write_pcap(folder / "adverts.pcap", [frame for _, frame in adverts])

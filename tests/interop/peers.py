@@ -2,7 +2,7 @@
 """The neighbours: Debian's keepalived, and vrrpd of FRR, each in the namespaces of one node."""
 import os, pathlib, signal, subprocess
 
-from lan import die_with_parent
+from vrrp.lan import die_with_parent
 
 VRID = 51
 VIPS = {4: ["192.0.2.100"], 6: ["fe80::100", "2001:db8::100"]}
@@ -123,9 +123,9 @@ class Frr:
                                     ms=self.column.interval_ns // 10**6,
                                     vips="\n".join(f" vrrp {VRID} {word} {vip}" for vip in VIPS[self.column.family])))
         self.start_one("zebra", path)
-        self.lan.wait("zebra listens", lambda: self.node.run("test", "-S", "/run/frr/zserv.api", check=False).returncode == 0, 15)
+        self.lan.wait("zebra listens", lambda: self.node.run("test", "-S", "/run/frr/zserv.api", check=False).returncode == 0)
         self.start_one("vrrpd", path)
-        self.lan.wait("vrrpd has the macvlan", self.has_begun, 20)
+        self.lan.wait("vrrpd has the macvlan", self.has_begun)
 
     def has_begun(self):
         """It sees to the device once that is up: a Backup takes its carrier."""

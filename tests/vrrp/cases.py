@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What tests of regha-vrrp in namespaces have in common: two nodes, a keepalived, one who asks, and cases one after the other.
+"""What tests of regha-vrrp in namespaces have in common: two nodes, a keepalived, one who asks, and repeats."""
+import pathlib, socket, subprocess, sys, time
 
-A case is a function of a Lan, named by what it shows; it raises if that is not so.
-"""
-import os, pathlib, shutil, signal, socket, subprocess, sys, time
-
-import selection
-from lan import MS, Lan, die_with_parent
-from stalls import Stalls, report_repeat
+from vrrp.lan import MS, Lan, die_with_parent
+from vrrp.stalls import report_repeat
 
 PROBER = pathlib.Path(__file__).parent / "prober.py"
 # Adverts come each 100 ms, and an Active gives up 300 ms after its last one. After such a stall the address may move.
@@ -154,53 +150,26 @@ class AddressWatch:
         return [line for line in self.path.read_text().splitlines() if line.startswith("Deleted") and " lo " not in line]
 
 
-def run_one(lan, case, stalls, tries=TRIES):
-    """Whether it passed. It is run again only if it failed on a machine that stalled, and no sanitizer complains."""
-    begun = time.monotonic()
-    lan.reset()
-    stalls.longest()
-    try:
-        case(lan)
+def repeat_after_stall(name, attempt, stalls, is_repeatable=lambda: True):
+    """Returns the result of `attempt`. Calls it again only if it failed while the machine stalled."""
+    for tries_left in reversed(range(TRIES)):
+        stalls.longest()
+        try:
+            return attempt()
+        except Exception as error:
+            if not tries_left or (stall_s := stalls.longest()) < STALL_S or not is_repeatable():
+                raise
+            report_repeat(name, stall_s, repr(error))
+
+
+def run_one(name, lan, case, stalls):
+    """Runs `case` on nodes without processes and addresses. A sanitizer's report fails it, and prevents a repeat."""
+    def attempt():
+        lan.reset()
+        case()
         lan.check_logs()
-    except Exception as error:  # the next cases are worth running
-        if tries > 1 and (stall_s := stalls.longest()) >= STALL_S and not lan.complaining_logs():
-            report_repeat(f"vrrp/{os.path.basename(sys.argv[0])} {case.__name__}", stall_s, repr(error))
-            return run_one(lan, case, stalls, tries - 1)
-        print(f"{case.__name__}: FAILED: {error!r}\n{lan.describe()}\n{lan.logs()}", flush=True)
-        return False
-    print(f"{case.__name__}: passed in {time.monotonic() - begun:.1f} s", flush=True)
-    return True
-
-
-def with_keepalived(case):
-    case.needs_keepalived = True
-    return case
-
-
-def runnable(cases):
-    for case in cases:
-        if hasattr(case, "needs_keepalived") and not shutil.which("keepalived"):
-            print(f"{case.__name__}: skipped, there is no keepalived here")
-        else:
-            yield case
-
-
-def main(nodes, cases, only_named=(), prepare=lambda lan: None):
-    """PROGRAMS [NAME...]: all cases, or those named. The exit status; 77: nothing could be tried here."""
-    programs, *names = sys.argv[1:]
-    cases = list(runnable(selection.by_names((*cases, *only_named), names, cases)))
-    if not cases:
-        return 77
-    if os.geteuid() != 0:
-        print("skipped: needs root to make namespaces")
-        return 77
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    lan, stalls = Lan(programs, nodes), Stalls()
     try:
-        prepare(lan)
-        failed = [case.__name__ for case in cases if not run_one(lan, case, stalls)]
-    finally:
-        lan.close()
-        stalls.close()
-    print(f"FAILED: {' '.join(failed)}" if failed else "all passed")
-    return 1 if failed else 0
+        repeat_after_stall(name, attempt, stalls, lambda: not lan.complaining_logs())
+    except Exception:
+        print(lan.describe(), lan.logs(), sep="\n")
+        raise

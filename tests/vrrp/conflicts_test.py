@@ -1,17 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Other hosts that have a virtual address: which are told, and that the address is defended.
-
-conflicts_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Exit status 77: nothing
-could be tried here.
-"""
+"""Other hosts that have a virtual address: which are told, and that the address is defended."""
 import select
 import sys
 
-import cases
-from cases import mac_of, start_ipv6_pair, start_pair
-from lan import MS
+import pytest
 
+from vrrp import cases
+from vrrp.cases import mac_of, start_ipv6_pair, start_pair
+from vrrp.lan import MS
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 3
 FOREIGN = "02:00:00:00:00:07"
 # Prints the sender's MAC address, its address and the target of each ARP packet that comes to eth0.
 LISTEN = """
@@ -48,7 +47,7 @@ def rival_of(node, address):
     return node.reghad.rivals.get(address, {})
 
 
-def met(lan):
+def test_met(lan):
     """A host that has the address, and says so only when it is asked."""
     active, backup = start_pair(lan)
     other = lan.nodes[2]
@@ -73,7 +72,7 @@ def met(lan):
     other.run("ip", "address", "del", f"{lan.vip}/32", "dev", "eth0")
 
 
-def defended(lan):
+def test_defended(lan):
     """One announcement for each conflict, long after those of the takeover."""
     active, _ = start_pair(lan)
     other = lan.nodes[2]
@@ -87,7 +86,7 @@ def defended(lan):
     assert heard.count([mac_of(active), lan.vip, lan.vip]) == 1, heard
 
 
-def met_over_ipv6(lan):
+def test_met_over_ipv6(lan):
     six = "fd00:db8::100"
     active, _ = start_ipv6_pair(lan, ["fe80::100", six])
     other = lan.nodes[2]
@@ -98,7 +97,7 @@ def met_over_ipv6(lan):
     other.run("ip", "address", "del", f"{six}/128", "dev", "eth0")
 
 
-def none(lan):
+def test_none(lan):
     """What belongs to a change of the Active, or was sent by this host, is no conflict."""
     # An address is settled a guard after it moved: so long may a busy machine take for a claim.
     active, backup = start_pair(lan, guard_ns=5000 * MS)
@@ -118,7 +117,7 @@ def none(lan):
     active.run("ip", "link", "del", "spare")
 
 
-def held_by_nobody(lan):
+def test_held_by_nobody(lan):
     """An address that no node of ours holds is watched, too."""
     node = lan.nodes[0]
     node.start_regha(150, [], candidate=False)
@@ -127,6 +126,3 @@ def held_by_nobody(lan):
     claim(lan.nodes[2], FOREIGN, lan.vip)
     lan.wait("it is told", lambda: rival_of(node, lan.vip))
     assert rival_of(node, lan.vip)["mac"] == FOREIGN and not rival_of(node, lan.vip)["held"]
-
-
-sys.exit(cases.main(3, (met, defended, met_over_ipv6, none, held_by_nobody)))

@@ -1,16 +1,19 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The guard beside firewalld: neither removes what is the other's, and the address answers all the while.
 
-firewalld_test.py PROGRAMS. Needs root. firewalld runs at the holder, with a bus of its own and a copy of its settings in
-which VRRP is allowed (without that it drops adverts, whoever sends them). It is reloaded and changed, regha-net is killed and
-started again, the whole ruleset is flushed, while a third host asks. Exit status 77: nothing could be tried here.
+firewalld runs at the holder, with a bus of its own and a copy of its settings in which VRRP is allowed (without that it
+drops adverts, whoever sends them). It is reloaded and changed, regha-net is killed and started again, the whole ruleset is
+flushed, while a third host asks.
 """
-import os, pathlib, shutil, signal, subprocess, sys, time
+import pathlib, shutil
 
-from lan import MS, Lan, die_with_parent, now_ns
+import pytest
 
-PROBER = pathlib.Path(__file__).parent / "prober.py"
+from vrrp.cases import Prober
+from vrrp.lan import MS, now_ns
+
+pytestmark = [pytest.mark.root, pytest.mark.plain, pytest.mark.needs("firewalld", "dbus-daemon")]
+NODE_COUNT = 3
 BUS = """<busconfig><type>session</type><listen>unix:path=/run/dbus/system_bus_socket</listen><auth>EXTERNAL</auth>
 <policy context="default"><allow send_destination="*"/><allow receive_sender="*"/><allow own="*"/></policy></busconfig>
 """
@@ -27,14 +30,14 @@ def command(node, *words, check=True):
 
 def start_firewalld(lan, node):
     settings = lan.folder / "firewalld"
-    shutil.copytree("/etc/firewalld", settings)
+    shutil.copytree("/etc/firewalld", settings, dirs_exist_ok=True)
     (settings / "zones").mkdir(exist_ok=True)
     (settings / "zones" / "public.xml").write_text(ZONE)
     (lan.folder / "bus.conf").write_text(BUS)
     node.run("mkdir", "-p", "/run/dbus")
     node.start("dbus-daemon", "--config-file", str(lan.folder / "bus.conf"), "--nofork", "--nopidfile")
     socket = pathlib.Path(f"/proc/{node.holder.pid}/root/run/dbus/system_bus_socket")
-    lan.wait("a bus", socket.exists, 20)
+    lan.wait("a bus", socket.exists)
     run_firewalld(lan, node)
 
 
@@ -53,10 +56,10 @@ def restart_firewalld(lan, node):
 def start_pair(lan, one, two):
     for node, peer, priority in ((one, two, 150), (two, one, 140)):
         node.start_regha(priority, [peer.address])
-        lan.wait("an active and its backup", lambda: one.state() == "active" and node.state() in ("active", "backup"), 20)
+        lan.wait("an active and its backup", lambda: one.state() == "active" and node.state() in ("active", "backup"))
     for node in (one, two):
         node.reghad.want(interval_ns=INTERVAL_NS, guard_ns=GUARD_NS)
-    lan.wait("the address is guarded", lambda: one.has_vip() and in_force(one) and "timeout 9s" in guard_of(one), 20)
+    lan.wait("the address is guarded", lambda: one.has_vip() and in_force(one) and "timeout 9s" in guard_of(one))
 
 
 def guard_of(node):
@@ -76,32 +79,21 @@ def rebuilt(lan):
     return (lan.folder / "regha-net-1.log").read_text().count("another program removed the self-fencing nftables rules")
 
 
-class Asking:
+class Asking(Prober):
     def __init__(self, lan, asker, asked):
-        mac = asked.run("ip", "-o", "link", "show", "dev", "eth0").stdout.partition("link/ether ")[2][:17]
-        self.lan, self.path = lan, lan.folder / "prober.out"
-        self.process = subprocess.Popen(
-            ["nsenter", "-t", str(asker.holder.pid), "-n", "-m", sys.executable, str(PROBER), "eth0", asker.address,
-             lan.vip, mac], stdout=open(self.path, "wb"), stdin=subprocess.DEVNULL, preexec_fn=die_with_parent)
-        lan.wait("it answers", lambda: self.times("icmp")[20:], 20)
-
-    def times(self, kind):
-        lines = self.path.read_text().splitlines(True)
-        return [int(line.split()[1]) for line in lines if line.endswith("\n") and line.split()[0] == kind]
+        super().__init__(lan, asker, asked)
+        self.lan = lan
+        lan.wait("it answers", lambda: self.count("icmp") > 20)
 
     def through(self, what, act):
         """What is lost while something is done; it answers again afterwards."""
         at = now_ns()
         act()
         self.lan.pump(0.5)
-        self.lan.wait(f"{what}: it answers again", lambda: self.times("icmp") and self.times("icmp")[-1] > now_ns() - 300 * MS, 20)
-        asked, answered = (sum(when > at for when in self.times(kind)) for kind in ("asked", "icmp"))
+        self.lan.wait(f"{what}: it answers again", lambda: self.count("icmp", now_ns() - 300 * MS))
+        asked, answered = (self.count(kind, at) for kind in ("asked", "icmp"))
         print(f"  {what}: {(now_ns() - at) / MS:.0f} ms, {asked} asked, {max(0, asked - answered)} lost", flush=True)
         assert answered * 4 >= asked * 3, f"{what}: {asked} asked, {answered} answered"
-
-    def stop(self):
-        self.process.kill()
-        self.process.wait()
 
 
 def kill_net(lan, node):
@@ -109,10 +101,10 @@ def kill_net(lan, node):
     node.end("regha-net")
     before = said.read_text().count("self-fencing is enabled")
     node.start("regha-net")
-    lan.wait("the guard is in force again", lambda: said.read_text().count("self-fencing is enabled") > before, 20)
+    lan.wait("the guard is in force again", lambda: said.read_text().count("self-fencing is enabled") > before)
 
 
-def case(lan):
+def test_guard_beside_firewalld(lan):
     one, two, three = lan.nodes
     start_firewalld(lan, one)
     start_pair(lan, one, two)
@@ -128,33 +120,9 @@ def case(lan):
     asking.through("regha-net killed and started", lambda: kill_net(lan, one))
     assert own_rules(one) == changed, "regha-net touched firewalld's rules"
     asking.through("nft flush ruleset", lambda: one.run("nft", "flush", "ruleset"))
-    lan.wait("the guard is put back", lambda: in_force(one) and rebuilt(lan) == 1, 20)
+    lan.wait("the guard is put back", lambda: in_force(one) and rebuilt(lan) == 1)
     asking.through("firewalld started again", lambda: restart_firewalld(lan, one))
     assert own_rules(one) == before and in_force(one) and rebuilt(lan) == 1
     asking.stop()
     assert one.state() == "active" and two.state() == "backup", lan.describe()
     assert [move[1] for move in two.reghad.transitions].count("active") == 0, two.reghad.transitions
-    lan.check_logs()
-
-
-def main(programs):
-    if os.geteuid() != 0:
-        print("skipped: needs root to make namespaces")
-        return 77
-    if not shutil.which("firewalld") or not shutil.which("dbus-daemon"):
-        print("skipped: firewalld is not installed")
-        return 77
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    lan, begun = Lan(programs, 3), time.monotonic()
-    try:
-        case(lan)
-        print(f"beside firewalld: passed in {time.monotonic() - begun:.1f} s")
-        return 0
-    except Exception as error:
-        print(f"FAILED: {error!r}\n{lan.describe()}\n{lan.logs()}")
-        return 1
-    finally:
-        lan.close()
-
-
-sys.exit(main(*sys.argv[1:]))

@@ -1,14 +1,13 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""tshark and tcpdump read the frames of tests/golden/vrrp_frames.txt as they are meant. 77: neither is installed."""
-import pathlib
-import shutil
+"""tshark and tcpdump read the frames of tests/golden/vrrp_frames.txt as they are meant."""
 import struct
 import subprocess
-import sys
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+import pytest
+
+from paths import TESTS
+
+pytestmark = pytest.mark.slow
 IPV4, IPV6 = ["192.0.2.1", "192.0.2.5"], ["fe80::1", "2001:db8::1"]
 # name: version, VRID, priority, interval as tshark shows it, addresses
 MEANT = {
@@ -53,11 +52,6 @@ def judge_tshark(name, line):
     return None
 
 
-def judge_all_by_tshark(path, frames):
-    lines = {form: dict(zip(frames, tshark(path, frames.values(), form))) for form in ("FALSE", "TRUE")}
-    return [(name, judge_tshark(name, lines["TRUE" if name == "v3-rfc9568" else "FALSE"][name])) for name in frames]
-
-
 def tcpdump(path, name):
     run = subprocess.run(["tcpdump", "-n", "-v", "-r", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     version, vrid, priority, _, addresses = MEANT[name]
@@ -73,33 +67,26 @@ def tcpdump(path, name):
     return None
 
 
-def judge_all_by_tcpdump(path, frames):
-    verdicts = []
+@pytest.fixture
+def frames():
+    lines = (TESTS / "golden/vrrp_frames.txt").read_text().split("\n")
+    frames = {name: bytes.fromhex(text) for name, text in (line.split() for line in lines if line)}
+    assert frames.keys() == MEANT.keys()
+    return frames
+
+
+@pytest.mark.needs("tshark")
+def test_tshark(frames, tmp_path):
+    path = tmp_path / "frames.pcap"
+    lines = {form: dict(zip(frames, tshark(path, frames.values(), form))) for form in ("FALSE", "TRUE")}
+    for name in frames:
+        wrong = judge_tshark(name, lines["TRUE" if name == "v3-rfc9568" else "FALSE"][name])
+        assert not wrong, name
+
+
+@pytest.mark.needs("tcpdump")
+def test_tcpdump(frames, tmp_path):
+    path = tmp_path / "frame.pcap"
     for name, frame in frames.items():
         write_pcap(path, [frame])
-        verdicts.append((name, tcpdump(path, name)))
-    return verdicts
-
-
-def main():
-    judges = {"tshark": judge_all_by_tshark, "tcpdump": judge_all_by_tcpdump}
-    tools = [tool for tool in judges if shutil.which(tool)]
-    if not tools:
-        print("neither tshark nor tcpdump is installed")
-        return 77
-    lines = (ROOT / "tests/golden/vrrp_frames.txt").read_text().split("\n")
-    frames = {name: bytes.fromhex(text) for name, text in (line.split() for line in lines if line)}
-    failed = 0 if frames.keys() == MEANT.keys() else 1
-    with tempfile.TemporaryDirectory(prefix="regha-frames-") as folder:
-        path = pathlib.Path(folder) / "frame.pcap"
-        for tool in tools:
-            for name, wrong in judges[tool](path, frames):
-                if wrong:
-                    print(f"FAILED {name}: {wrong}")
-                    failed += 1
-    print(f"{len(frames)} frames, read by {' and '.join(tools)}")
-    return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+        assert not tcpdump(path, name), name

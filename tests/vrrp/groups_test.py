@@ -1,16 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Many virtual routers over a reload, those that move as one, and a link that is lost, in namespaces.
 
-groups_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Spans are printed, not
-judged. Exit status 77: nothing could be tried here.
+Spans are printed, not judged.
 """
-import socket, sys
+import socket
 
-import cases
-from cases import say
-from lan import MS, now_ns
+import pytest
 
+from vrrp import cases
+from vrrp.cases import say
+from vrrp.lan import MS, now_ns
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 2
 ROUTERS = 250
 OTHERS = 5  # removed, changed, added
 KEY = bytes(range(32))
@@ -18,7 +20,8 @@ KEY = bytes(range(32))
 def wan_address(node):
     return f"198.51.100.{node.number}"
 
-def add_wan(lan):
+@pytest.fixture(scope="module", autouse=True)
+def wan(lan):
     """A second link between the nodes, eth1."""
     lan.inside(lan.switch, "ip", "link", "add", "wan", "type", "bridge", "mcast_snooping", "0")
     lan.inside(lan.switch, "ip", "link", "set", "wan", "up")
@@ -47,11 +50,70 @@ def addresses_of(node):
     words = node.run("ip", "-4", "-oneline", "address").stdout.split()
     return {word.split("/")[0] for word in words if "/32" in word}
 
+def edge(goal, node):
+    return [dict(goal, name="wan", vrid=52, interface="eth1", source=wan_address(node), addresses=["198.51.100.100"],
+                 peers=[f"198.51.100.{3 - node.number}"])]
+
+def start_edge(lan):
+    return start_pair(lan, edge, group="edge")
+
+def test_two_interfaces(lan):
+    """A group of LAN and WAN: the link of one is lost, and both move; it is back, and nothing does."""
+    active, backup = start_edge(lan)
+    both = {lan.vip, "198.51.100.100"}
+    lan.wait("both addresses", lambda: addresses_of(active) == both and not addresses_of(backup))
+    at = now_ns()
+    active.plug(False)
+    lan.wait("both have moved", lambda: all_in(backup, "active", 2) and addresses_of(backup) == both and
+             all_in(active, "initialize", 2) and not addresses_of(active))
+    assert backup.last()[2] == "peer-resigned", backup.last()
+    say("both taken over after", at, max(moves[-1][3] for moves in backup.reghad.moves.values()))
+    moves = {vrid: list(one) for vrid, one in backup.reghad.moves.items()}
+    active.plug(True)
+    lan.wait("it listens", lambda: all_in(active, "backup", 2))
+    lan.pump(1)
+    assert backup.reghad.moves == moves and addresses_of(backup) == both
+
+def test_families(lan):
+    """The two families of one virtual router move as one."""
+    ipv6 = lambda goal, node: [dict(goal, family=socket.AF_INET6, addresses=["fe80::100"], source="", peers=[])]
+    active, backup = start_pair(lan, ipv6, guard_ns=0)
+    for goals in (lambda reghad: [reghad.goal], lambda reghad: reghad.more):
+        for goal in goals(active.reghad):
+            goal["candidate"] = False
+        at = now_ns()
+        active.reghad.want()
+        lan.wait("both have moved", lambda: all_in(backup, "active", 2) and all_in(active, "backup", 2))
+        say("both taken over after", at, max(moves[-1][3] for moves in backup.reghad.moves.values()))
+        for goal in goals(active.reghad):
+            goal["candidate"] = True
+        active.reghad.want()
+        lan.pump(0.5)
+        active, backup = backup, active
+
+def test_link_lost(lan):
+    """The Active's only link is lost, and it says so over another one: nobody waits for its adverts."""
+    active, backup = start_pair(lan, interval_ns=1000 * MS)
+    pair = lan.nodes[:2]
+    for at, node in enumerate(pair):
+        node.reghad.cluster = {"self": at, "nodes": [wan_address(peer) for peer in pair], "heartbeat_ns": 200 * MS,
+                               "keys": (KEY,), "blob": b""}
+        node.reghad.want()
+    lan.wait("they see each other", lambda: all(any(peer["reachable"] and 51 in peer["routers"] for peer in
+             node.reghad.peers.values()) for node in pair))
+    active_at = pair.index(active)
+    lan.wait("who is active is known", lambda: backup.reghad.peers[active_at]["routers"] == {51: "active"})
+    at = now_ns()
+    active.plug(False)
+    lan.wait("taken over", lambda: backup.state() == "active" and backup.has_vip())
+    say("at 1 s between adverts: taken over after", at, backup.last()[3])
+    assert backup.last()[2] == "peer-resigned", backup.last()
+
 def many(vrids):
     return lambda goal, node: [dict(goal, name=f"router{vrid}", vrid=vrid, addresses=[f"203.0.113.{vrid}"])
                                for vrid in vrids]
 
-def reload(lan):
+def test_reload(lan):
     """Of 250 some are changed, some go and some come; then all are wrong: nothing else moves."""
     active, backup = start_pair(lan, many(range(2, ROUTERS + 1)), name="router1", vrid=1, interval_ns=500 * MS,
                                 guard_ns=0, addresses=["203.0.113.1"])
@@ -94,66 +156,3 @@ def reload(lan):
             if vrid not in removed | added:
                 assert moves == former[vrid, family], (vrid, moves)
             assert vrid in added or not [move for move in moves if move[3] > wrong_at], (vrid, moves)
-
-def edge(goal, node):
-    return [dict(goal, name="wan", vrid=52, interface="eth1", source=wan_address(node), addresses=["198.51.100.100"],
-                 peers=[f"198.51.100.{3 - node.number}"])]
-
-def start_edge(lan):
-    return start_pair(lan, edge, group="edge")
-
-def two_interfaces(lan):
-    """A group of LAN and WAN: the link of one is lost, and both move; it is back, and nothing does."""
-    active, backup = start_edge(lan)
-    both = {lan.vip, "198.51.100.100"}
-    lan.wait("both addresses", lambda: addresses_of(active) == both and not addresses_of(backup))
-    at = now_ns()
-    active.plug(False)
-    lan.wait("both have moved", lambda: all_in(backup, "active", 2) and addresses_of(backup) == both and
-             all_in(active, "initialize", 2) and not addresses_of(active))
-    assert backup.last()[2] == "peer-resigned", backup.last()
-    say("both taken over after", at, max(moves[-1][3] for moves in backup.reghad.moves.values()))
-    moves = {vrid: list(one) for vrid, one in backup.reghad.moves.items()}
-    active.plug(True)
-    lan.wait("it listens", lambda: all_in(active, "backup", 2))
-    lan.pump(1)
-    assert backup.reghad.moves == moves and addresses_of(backup) == both
-
-def families(lan):
-    """The two families of one virtual router move as one."""
-    ipv6 = lambda goal, node: [dict(goal, family=socket.AF_INET6, addresses=["fe80::100"], source="", peers=[])]
-    active, backup = start_pair(lan, ipv6, guard_ns=0)
-    for goals in (lambda reghad: [reghad.goal], lambda reghad: reghad.more):
-        for goal in goals(active.reghad):
-            goal["candidate"] = False
-        at = now_ns()
-        active.reghad.want()
-        lan.wait("both have moved", lambda: all_in(backup, "active", 2) and all_in(active, "backup", 2))
-        say("both taken over after", at, max(moves[-1][3] for moves in backup.reghad.moves.values()))
-        for goal in goals(active.reghad):
-            goal["candidate"] = True
-        active.reghad.want()
-        lan.pump(0.5)
-        active, backup = backup, active
-
-def link_lost(lan):
-    """The Active's only link is lost, and it says so over another one: nobody waits for its adverts."""
-    active, backup = start_pair(lan, interval_ns=1000 * MS)
-    pair = lan.nodes[:2]
-    for at, node in enumerate(pair):
-        node.reghad.cluster = {"self": at, "nodes": [wan_address(peer) for peer in pair], "heartbeat_ns": 200 * MS,
-                               "keys": (KEY,), "blob": b""}
-        node.reghad.want()
-    lan.wait("they see each other", lambda: all(any(peer["reachable"] and 51 in peer["routers"] for peer in
-             node.reghad.peers.values()) for node in pair))
-    active_at = pair.index(active)
-    lan.wait("who is active is known", lambda: backup.reghad.peers[active_at]["routers"] == {51: "active"})
-    at = now_ns()
-    active.plug(False)
-    lan.wait("taken over", lambda: backup.state() == "active" and backup.has_vip())
-    say("at 1 s between adverts: taken over after", at, backup.last()[3])
-    assert backup.last()[2] == "peer-resigned", backup.last()
-
-CASES = (two_interfaces, families, link_lost, reload)
-
-sys.exit(cases.main(2, CASES, prepare=add_wan))

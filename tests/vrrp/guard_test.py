@@ -1,17 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The guard from end to end: whoever stops advertising is silenced by the kernel, and nobody else.
 
-guard_test.py PROGRAMS [NAME...] runs all short cases or those named; needs root. A third host asks the
-Active one by its MAC for the address, and goes on when another one has it. Exit status 77: nothing
-could be tried here.
+A third host asks the Active one by its MAC for the address, and goes on when another one has it. The serial tests count
+lost pings, so nothing else may hold a processor meanwhile.
 """
-import signal, sys
+import signal
 
-import cases
-from cases import Prober, start_pair
-from lan import MS, now_ns
+import pytest
 
+from vrrp.cases import Prober, start_pair
+from vrrp.lan import MS, now_ns
+
+pytestmark = [pytest.mark.root, pytest.mark.plain]
+NODE_COUNT = 4
 GUARD_NS, INTERVAL_NS = 300 * MS, 100 * MS
 PATIENCE_NS = 1000 * MS  # of the test, for a machine that is busy with other things
 
@@ -34,34 +35,35 @@ def judge_silence(seen, at):
     assert after <= GUARD_NS + INTERVAL_NS + PATIENCE_NS, f"{after / MS} ms"
 
 
-def silenced(programs, how):
-    def case(lan):
-        active, backup = start_pair(lan)
-        prober = start_asking(lan, active)
-        lan.wait("an advert is recorded", lambda: prober.count("advert"))
-        at = now_ns()
+@pytest.mark.serial
+@pytest.mark.parametrize("how", [signal.SIGSTOP, signal.SIGKILL], ids=["frozen", "killed"])
+@pytest.mark.parametrize("programs", [("regha-vrrp",), ("regha-vrrp", "regha-net")], ids=["vrrp", "vrrp_and_net"])
+def test_silenced(lan, programs, how):
+    active, backup = start_pair(lan)
+    prober = start_asking(lan, active)
+    lan.wait("an advert is recorded", lambda: prober.count("advert"))
+    at = now_ns()
+    for program in programs:
+        active.processes[program].send_signal(how)
+    lan.wait("the other one takes over", lambda: backup.state() == "active" and backup.has_vip())
+    lan.wait("it is asked for long enough", lambda: prober.count("asked", at + 2 * PATIENCE_NS))
+    held = active.has_vip()
+    judge_silence(prober.stop(), at)
+    print(f"    the address is still there: {held}", flush=True)
+    if how == signal.SIGSTOP:
+        active.processes["regha-net"].send_signal(signal.SIGCONT)
+        prober = Prober(lan, lan.nodes[2], active)
+        lan.wait("it is asked", lambda: prober.count("asked") > 100)
+        heard = [kind for kind, _ in prober.stop() if kind in ("arp", "icmp", "other")]
+        assert not heard or "regha-vrrp" not in programs, f"it answers again: {set(heard)}"
         for program in programs:
-            active.processes[program].send_signal(how)
-        lan.wait("the other one takes over", lambda: backup.state() == "active" and backup.has_vip())
-        lan.wait("it is asked for long enough", lambda: prober.count("asked", at + 2 * PATIENCE_NS))
-        held = active.has_vip()
-        judge_silence(prober.stop(), at)
-        print(f"    the address is still there: {held}", flush=True)
-        if how == signal.SIGSTOP:
-            active.processes["regha-net"].send_signal(signal.SIGCONT)
-            prober = Prober(lan, lan.nodes[2], active)
-            lan.wait("it is asked", lambda: prober.count("asked") > 100)
-            heard = [kind for kind, _ in prober.stop() if kind in ("arp", "icmp", "other")]
-            assert not heard or "regha-vrrp" not in programs, f"it answers again: {set(heard)}"
-            for program in programs:
-                active.processes[program].send_signal(signal.SIGCONT)
-            lan.wait("one holder", lambda: active.state() == "backup" and not active.has_vip())
-            assert backup.state() == "active"
-    case.__name__ = f"{'_and_'.join(program[6:] for program in programs)}_{'killed' if how == signal.SIGKILL else 'frozen'}"
-    return case
+            active.processes[program].send_signal(signal.SIGCONT)
+        lan.wait("one holder", lambda: active.state() == "backup" and not active.has_vip())
+        assert backup.state() == "active"
 
 
-def net_frozen(lan):
+@pytest.mark.serial
+def test_net_frozen(lan):
     """regha-net stands still for two seconds: adverts go on, and so does everything."""
     active, backup = start_pair(lan)
     prober = start_asking(lan, active)
@@ -82,7 +84,8 @@ def judge_healthy(lan, prober, at):
     assert answered >= asked - 10
 
 
-def healthy(lan):
+@pytest.mark.serial
+def test_healthy(lan):
     """Rules are flushed again and again, the address is released nowhere: nothing is lost."""
     active, backup = start_pair(lan)
     prober = start_asking(lan, active)
@@ -95,7 +98,8 @@ def healthy(lan):
     assert "alive_4_51" in rules, rules
 
 
-def news_lost(lan):
+@pytest.mark.serial
+def test_news_lost(lan):
     """Somebody loads a ruleset whose news do not fit. Only a table that is not whole is made anew: a new one could bring
     a silent holder back to life."""
     active, _ = start_pair(lan)
@@ -123,7 +127,8 @@ def news_lost(lan):
     lan.wait("it is put back", lambda: "another program removed the self-fencing nftables rules" in log.read_text() and handle() not in ([], before))
 
 
-def unicast_alone(lan):
+@pytest.mark.serial
+def test_unicast_alone(lan):
     """Unicast adverts to a dead peer never leave, and yet the last one is audible; frozen, it is not."""
     one = lan.nodes[0]
     one.start_regha(150, [lan.nodes[3].address], transport=1)
@@ -145,7 +150,7 @@ def unicast_alone(lan):
     lan.nodes[3].plug(True)
 
 
-def by_hand(lan):
+def test_by_hand(lan):
     """Killed for good: the leftover ends, then the rules do, and an address put there by hand answers."""
     active, backup = start_pair(lan)
     prober = start_asking(lan, active)
@@ -162,12 +167,3 @@ def by_hand(lan):
     since = now_ns()
     lan.wait("it answers", lambda: prober.count("icmp", since))
     prober.stop()
-
-
-CASES = (silenced(("regha-vrrp",), signal.SIGSTOP), silenced(("regha-vrrp",), signal.SIGKILL),
-         silenced(("regha-vrrp", "regha-net"), signal.SIGSTOP), silenced(("regha-vrrp", "regha-net"), signal.SIGKILL),
-         net_frozen, healthy, news_lost, unicast_alone)
-LONG_CASES = (by_hand,)  # only when named
-
-
-sys.exit(cases.main(4, CASES, LONG_CASES))

@@ -6,6 +6,9 @@ with it. Nothing outside these namespaces is touched or sent to.
 """
 import ctypes, os, pathlib, selectors, signal, socket, struct, subprocess, tempfile, time
 
+from processes import run
+from waiting import PATIENCE_S, LabError, wait_for
+
 USERS = (("regha", 64901), ("regha-vrrp", 64902), ("regha-net", 64903), ("regha-launcher", 64904))
 GROUP = 64901
 MS = 1_000_000
@@ -17,9 +20,6 @@ GOAL, STATUS, TRANSITION, COUNTERS, STRAYS, CLUSTER, PEER, RIVAL = range(32, 40)
 FRAME_DROPS = ("accepted", "stranger", "length", "seal", "version", "malformed", "receiver", "incarnation",
                "replay")
 PORT = 9652
-
-def run(*command, check=True):
-    return subprocess.run([str(word) for word in command], check=check, capture_output=True, text=True)
 
 def now_ns():
     return time.clock_gettime_ns(time.CLOCK_MONOTONIC)
@@ -305,25 +305,30 @@ class Lan:
                     return
                 selector.select(min(left, 0.02))
 
-    def wait(self, what, condition, limit_s=30):
+    def wait(self, what, condition, limit_s=PATIENCE_S):
         """Until it is so; a deadline far above what it takes, for a busy machine. What is asked of a node meanwhile
         may be newer than what was read of it: a condition names all that is judged afterwards."""
-        end = time.monotonic() + limit_s
-        while not condition():
-            if time.monotonic() > end:
-                raise AssertionError(f"not within {limit_s} s: {what}; {self.describe()}")
-            self.pump(0.01)
+        def is_met():
+            self.pump(0)
+            return condition()
+        try:
+            wait_for(what, is_met, limit_s, every=0.01)
+        except LabError as error:
+            raise LabError(f"{error}; {self.describe()}") from None
 
     def describe(self):
         return "; ".join(f"node {node.number}: {node.state()} vip={node.has_vip()} last={node.last()}"
                          for node in self.nodes if node.reghad)
 
-    def reset(self):
-        """As new: no process, no address."""
+    def end_helpers(self):
         while self.helpers:
             helper = self.helpers.pop()
             helper.kill()
             helper.wait()
+
+    def reset(self):
+        """As new: no process, no address."""
+        self.end_helpers()
         for node in self.nodes:
             node.stop()
             node.plug(True)
@@ -350,6 +355,7 @@ class Lan:
                          for path in sorted(self.folder.glob("*.log")))
 
     def close(self):
+        self.end_helpers()
         for node in self.nodes:
             node.stop()
         for holder in self.holders:

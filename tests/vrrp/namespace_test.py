@@ -1,18 +1,20 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Real regha-vrrp and regha-net, among themselves and beside Debian's keepalived, in namespaces.
 
-namespace_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Spans are printed,
-not judged: only the order of things is. Exit status 77: nothing could be tried here.
+Spans are printed, not judged: only the order of things is.
 """
 import signal, sys
 
-import cases
-from cases import (FOR_A_SLOW_START, has_moved, has_vip_only, link_local, pair_of, say, start_keepalived, start_pair,
-                   with_keepalived)
-from lan import MS, now_ns
+import pytest
 
-def kill_and_resume(lan):
+from vrrp import cases
+from vrrp.cases import FOR_A_SLOW_START, has_moved, has_vip_only, link_local, pair_of, say, start_keepalived, start_pair
+from vrrp.lan import MS, now_ns
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 4
+
+def test_kill_and_resume(lan):
     """kill -9 of the active's regha-vrrp, restarted at once: nobody else notices."""
     active, backup = start_pair(lan, **FOR_A_SLOW_START)
     before = list(backup.reghad.transitions)
@@ -27,7 +29,7 @@ def kill_and_resume(lan):
     lan.pump(cases.SLOW_TAKEOVER_S)
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
-def kill_both_and_resume(lan):
+def test_kill_both_and_resume(lan):
     """kill -9 of the active's regha-vrrp and regha-net, restarted at once: the address is never away."""
     active, backup = start_pair(lan, **FOR_A_SLOW_START)
     before = list(backup.reghad.transitions)
@@ -43,7 +45,7 @@ def kill_both_and_resume(lan):
     assert active.has_vip() and not backup.has_vip() and active.state() == "active"
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
-def killed_for_too_long(lan):
+def test_killed_for_too_long(lan):
     """kill -9 and back too late: the other one stays active, the address leaves the first."""
     active, backup = start_pair(lan)
     at = now_ns()
@@ -56,7 +58,7 @@ def killed_for_too_long(lan):
     lan.pump(0.5)
     assert backup.state() == "active" and active.last()[2] == "startup"
 
-def resign(lan):
+def test_resign(lan):
     """SIGTERM: priority 0, the address removed before it ends, the other one after its skew."""
     active, backup = start_pair(lan)
     said = lan.folder / f"regha-net-{active.number}.log"
@@ -69,7 +71,7 @@ def resign(lan):
     assert backup.last()[2] == "peer-resigned", backup.last()
     say("taken over after", at, backup.last()[3])
 
-def resign_without_answer(lan):
+def test_resign_without_answer(lan):
     """SIGTERM while regha-net stands still: it ends all the same, and the address goes later."""
     active, backup = start_pair(lan)
     net = active.processes["regha-net"]
@@ -82,7 +84,7 @@ def resign_without_answer(lan):
     net.send_signal(signal.SIGCONT)
     lan.wait("moved", lambda: has_moved(active, backup))
 
-def power_off(lan):
+def test_power_off(lan):
     """The active's cable and processes go at once; it comes back and stays backup."""
     active, backup = start_pair(lan)
     at = now_ns()
@@ -97,7 +99,7 @@ def power_off(lan):
     active.start("regha-vrrp")
     lan.wait("the first one listens", lambda: active.state() == "backup" and has_moved(active, backup))
 
-def partition(lan):
+def test_partition(lan):
     """Both active behind a cut cable; one of them once it is mended."""
     active, backup = start_pair(lan)
     active.plug(False)
@@ -108,7 +110,7 @@ def partition(lan):
     lan.wait("the first one listens", lambda: active.state() == "backup")
     assert backup.state() == "active"
 
-def deaf(lan):
+def test_deaf(lan):
     """Adverts are lost one way: two are active; one is left when they arrive again."""
     active, backup = start_pair(lan)
     backup.run("nft", "table ip deaf { chain input { type filter hook input priority 0; "
@@ -120,7 +122,7 @@ def deaf(lan):
     lan.wait("it has the address", lambda: active.has_vip() == (active.state() == "active") and
              backup.has_vip() == (backup.state() == "active"))
 
-def without_ears(lan):
+def test_without_ears(lan):
     """The socket for adverts cannot be had: a node that starts does not believe that nobody is there."""
     active, other = lan.nodes[:2]
     active.start_regha(140, [other.address])
@@ -134,7 +136,7 @@ def without_ears(lan):
     other.run("sh", "-c", f"echo 20 >{limit}")
     lan.wait("it listens", lambda: other.state() == "backup")
 
-def blocked_port(lan):
+def test_blocked_port(lan):
     """A node starts behind a port that has a carrier and forwards nothing yet: it waits out link_delay, and moves nothing."""
     other, active = lan.nodes[:2]
     active.start_regha(140, [other.address])
@@ -149,7 +151,7 @@ def blocked_port(lan):
     lan.pump(4)
     assert len(other.reghad.transitions) == 1 and has_vip_only(active, other), lan.describe()
 
-def orphaned(lan):
+def test_orphaned(lan):
     """Nobody tells the active what to do: it says priority 1, and a healthy one takes over."""
     active, backup = start_pair(lan, grace_ns=300 * MS)
     goal = active.reghad
@@ -161,7 +163,7 @@ def orphaned(lan):
     lan.wait("it is told again", lambda: goal.ready and goal.status and not goal.status["orphaned"])
     assert active.state() == "backup"
 
-def orphaned_alone(lan):
+def test_orphaned_alone(lan):
     """Nobody is told what to do any more: the address stays where it is."""
     active, backup = start_pair(lan, grace_ns=300 * MS)
     goals = [node.reghad for node in (active, backup)]
@@ -172,7 +174,7 @@ def orphaned_alone(lan):
     assert active.has_vip() and not backup.has_vip()
     active.reghad, backup.reghad = goals
 
-def not_a_candidate(lan):
+def test_not_a_candidate(lan):
     """The candidacy is taken back: resign; given again: stay backup."""
     active, backup = start_pair(lan)
     active.reghad.want(candidate=False)
@@ -182,14 +184,14 @@ def not_a_candidate(lan):
     lan.pump(0.5)
     assert has_moved(active, backup)
 
-def degraded(lan):
+def test_degraded(lan):
     """A degraded active is relieved although nobody preempts."""
     active, backup = start_pair(lan)
     active.reghad.want(priority=5)
     lan.wait("moved", lambda: has_moved(active, backup))
     assert backup.last()[2] == "peer-degraded" and active.last()[2] == "preempted"
 
-def without_net(lan):
+def test_without_net(lan):
     """regha-net dies under the active: adverts go on, and it gets the address again; it stays away: the other one serves."""
     active, backup = start_pair(lan)
     active.end("regha-net")
@@ -205,7 +207,7 @@ def without_net(lan):
     assert active.last()[2] == "no-kernel" and backup.last()[2] == "peer-resigned", lan.describe()
     say("without regha-net: taken over after", at, backup.last()[3])
 
-def slow_net(lan):
+def test_slow_net(lan):
     """A node keeps the VIP if its regha-net is busy for seconds at the takeover."""
     active, backup = start_pair(lan)
     backup.processes["regha-net"].send_signal(signal.SIGSTOP)
@@ -216,7 +218,7 @@ def slow_net(lan):
     assert backup.last()[2] != "no-kernel", lan.describe()
     lan.wait("the address is there", backup.has_vip)
 
-def backup_without_net(lan):
+def test_backup_without_net(lan):
     """A backup without regha-net does not become active; with it again it does."""
     active, backup = start_pair(lan)
     backup.end("regha-net")
@@ -226,7 +228,7 @@ def backup_without_net(lan):
     backup.start("regha-net")
     lan.wait("taken over", lambda: backup.state() == "active" and backup.has_vip())
 
-def frozen(lan):
+def test_frozen(lan):
     """The active stands still for longer than its peer waits: awake, it yields without a quarrel."""
     active, backup = start_pair(lan)
     process = active.processes["regha-vrrp"]
@@ -237,7 +239,7 @@ def frozen(lan):
     assert active.last()[2] == "overslept", active.last()
     assert len([t for t in backup.reghad.transitions if t[0] == "active"]) == 0
 
-def frozen_backup(lan):
+def test_frozen_backup(lan):
     """The backup stands still for longer than it would wait: it hears what it missed before it judges."""
     active, backup = start_pair(lan)
     before = list(backup.reghad.transitions)
@@ -248,7 +250,7 @@ def frozen_backup(lan):
         lan.pump(0.4)
     assert backup.reghad.transitions == before and active.state() == "active", backup.last()
 
-def unicast(lan):
+def test_unicast(lan):
     """The same without multicast."""
     active, backup = start_pair(lan, transport=1)
     at = now_ns()
@@ -268,13 +270,13 @@ def move_ipv6(lan, one, two):
     assert two.last()[2] == "peer-resigned", two.last()
     say("taken over after", at, two.last()[3])
 
-def ipv6(lan):
+def test_ipv6(lan):
     """IPv6, multicast: from the interface's link-local address, once that is not tentative."""
     one, two = cases.start_ipv6_pair(lan, **IPV6)
     assert two.reghad.status["active"] == link_local(lan, one), (two.reghad.status, link_local(lan, one))
     move_ipv6(lan, one, two)
 
-def ipv6_advert_missing(lan):
+def test_ipv6_advert_missing(lan):
     """Of whom an advert from a link-local address is missing, the node is told, long before a frame is."""
     one, two = cases.start_ipv6_pair(lan, **IPV6)
     pair = lan.nodes[:2]
@@ -294,13 +296,13 @@ def ipv6_advert_missing(lan):
     assert sees(two, number, reachable=True), "a frame was due already"
     say("an advert was due that did not come after", at, two.reghad.peers[number]["missed_ns"])
 
-def ipv6_unicast(lan):
+def test_ipv6_unicast(lan):
     """IPv6, unicast: from and to the nodes' own addresses."""
     one, two = cases.start_ipv6_pair(lan, **IPV6, transport=1)
     assert two.reghad.status["active"] == f"fd00:db8::{one.number}", two.reghad.status
     move_ipv6(lan, one, two)
 
-def unicast_beside_the_dead(lan):
+def test_unicast_beside_the_dead(lan):
     """Adverts wait for a peer that does not answer ARP, and for nobody else."""
     lan.nodes[2].plug(False)
     pair = start_pair(lan, transport=1, interval_ns=10 * MS)
@@ -313,7 +315,7 @@ def unicast_beside_the_dead(lan):
     print(f"    heard {heard() - before} of some {due:.0f}")
     assert heard() - before > due / 3
 
-def fast(lan):
+def test_fast(lan):
     """10 ms between adverts."""
     active, backup = start_pair(lan, interval_ns=10 * MS)
     lan.wait("counters", lambda: active.reghad.counters and backup.reghad.counters)
@@ -325,7 +327,7 @@ def fast(lan):
     lan.wait("taken over", lambda: backup.state() == "active" and backup.has_vip())
     say("taken over after", at, backup.last()[3])
 
-def reload(lan):
+def test_reload(lan):
     """Another address for the same virtual router: nobody moves, the interval is kept."""
     active, backup = start_pair(lan)
     before = list(active.reghad.transitions)
@@ -343,7 +345,7 @@ def reload(lan):
     active.reghad.want(candidate=False)
     lan.wait("nothing is kept under the former name", lambda: backup.has_vip() and not active.has_vip())
 
-def slower_and_unicast(lan):
+def test_slower_and_unicast(lan):
     """One reload changes the transport and the interval: the advert that tells of it is heard."""
     active, backup = start_pair(lan)
     before = list(backup.reghad.transitions)
@@ -351,7 +353,7 @@ def slower_and_unicast(lan):
     lan.pump(1.5)
     assert active.state() == "active" and backup.reghad.transitions == before, lan.describe()
 
-def without_source(lan):
+def test_without_source(lan):
     """The active's own address is taken away: nobody would hear it, so it stops until the address is back."""
     active, backup = start_pair(lan)
     active.run("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1")
@@ -362,7 +364,7 @@ def without_source(lan):
     lan.wait("it listens", lambda: active.state() == "backup")
     assert backup.state() == "active" and not active.has_vip(), lan.describe()
 
-def without_second_source(lan):
+def test_without_second_source(lan):
     """The same where it is not the interface's first address, of which alone regha-net tells."""
     node, first = lan.nodes[0], "198.51.100.77/24"
     own = ("ip", "address", "add", f"{node.address}/24", "dev", "eth0")
@@ -370,7 +372,7 @@ def without_second_source(lan):
     node.run("ip", "address", "add", first, "dev", "eth0")
     node.run(*own)
     try:
-        without_source(lan)
+        test_without_source(lan)
     finally:
         node.run("ip", "address", "del", first, "dev", "eth0")
 
@@ -390,7 +392,7 @@ def sees(node, number, **wanted):
     peer = node.reghad.peers.get(number)
     return peer and all(peer[name] == value for name, value in wanted.items())
 
-def peers(lan):
+def test_peers(lan):
     """Nodes see each other: states, blobs, restarts, silence, departure."""
     one, two = lan.nodes[:2]
     start_cluster(lan)
@@ -417,7 +419,7 @@ def peers(lan):
     assert two.end("regha-vrrp", signal.SIGTERM) == 0
     lan.wait("departure", lambda: sees(one, 1, reachable=False, leaving=True))
 
-def peers_of_another_key(lan):
+def test_peers_of_another_key(lan):
     """Frames of another key are counted and believed by nobody; two keys bridge a change."""
     one, two = lan.nodes[:2]
     start_cluster(lan, ((KEY,), (OTHER_KEY,)))
@@ -428,7 +430,7 @@ def peers_of_another_key(lan):
     one.reghad.want(), two.reghad.want()
     lan.wait("both keys open", lambda: sees(one, 1, reachable=True) and sees(two, 0, reachable=True))
 
-def peers_of_no_node(lan):
+def test_peers_of_no_node(lan):
     """A host with the key that is missing in the list of nodes is named."""
     one, two = lan.nodes[:2]
     start_cluster(lan)
@@ -460,7 +462,7 @@ for _ in range(20):
     time.sleep(0.005)  # what a socket holds is less than all of them
 """
 
-def peers_replayed(lan):
+def test_peers_replayed(lan):
     """What a node said is recorded, and repeated by a third one when it is dead: it stays silent. A socket
     that nobody reads in time loses some of it."""
     one, two, third = lan.nodes[:3]
@@ -475,8 +477,8 @@ def peers_replayed(lan):
     lan.wait("they are counted", lambda: one.reghad.peers[1]["rejected"]["replay"] >= 20)
     assert sees(one, 1, reachable=False, received=received)
 
-@with_keepalived
-def keepalived_wins(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_wins(lan):
     """keepalived is better: we listen; it dies: we take over; it is back: we yield."""
     us, them = lan.nodes[:2]
     start_keepalived(lan, them, 200)
@@ -498,8 +500,8 @@ def keepalived_wins(lan):
     assert us.last()[2] == "peer-resigned", us.last()
     say("taken over after they resigned", at, us.last()[3])
 
-@with_keepalived
-def keepalived_loses(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_loses(lan):
     """We are better: keepalived listens; we resign: it takes over; we are back: it stays or yields."""
     us, them = lan.nodes[:2]
     us.start_regha(150, [them.address])
@@ -523,8 +525,8 @@ def keepalived_loses(lan):
     lan.wait("they take over", them.has_vip)
     say("their address is seen after we died", at, now_ns())
 
-@with_keepalived
-def keepalived_is_a_stranger(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_is_a_stranger(lan):
     """A keepalived that is no node must not depose anybody."""
     active, backup = start_pair(lan)
     stray = lan.nodes[3]
@@ -532,10 +534,3 @@ def keepalived_is_a_stranger(lan):
     lan.wait("the stray believes itself", stray.has_vip)
     lan.pump(1)
     assert active.state() == "active" and backup.state() == "backup"
-
-CASES = (kill_and_resume, kill_both_and_resume, killed_for_too_long, resign, resign_without_answer, power_off, partition, deaf, without_ears, blocked_port,
-         orphaned, orphaned_alone, not_a_candidate, degraded, without_net, slow_net, backup_without_net, frozen,
-         frozen_backup, unicast, ipv6, ipv6_advert_missing, ipv6_unicast, unicast_beside_the_dead, fast, reload, slower_and_unicast, without_source, without_second_source, peers, peers_of_another_key, peers_of_no_node, peers_replayed, keepalived_wins,
-         keepalived_loses, keepalived_is_a_stranger)
-
-sys.exit(cases.main(4, CASES))

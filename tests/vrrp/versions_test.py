@@ -1,16 +1,17 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Version 2 with a password, and version 3 over IPv6, beside Debian's keepalived, in namespaces.
 
-versions_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Spans are printed,
-not judged: only the order of things is. Exit status 77: nothing could be tried here.
+Spans are printed, not judged: only the order of things is.
 """
-import socket, sys
+import socket
 
-import cases
-from cases import link_local, say, start_keepalived, with_keepalived
-from lan import MS, now_ns
+import pytest
 
+from vrrp.cases import link_local, say, start_keepalived
+from vrrp.lan import MS, now_ns
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 2
 PASSWORD = "authentication {{\n        auth_type PASS\n        auth_pass {}\n    }}"
 IPV6_VIPS = ["fe80::100", "2001:db8::100"]
 
@@ -35,8 +36,8 @@ def change_hands(lan, ours, theirs, vip):
     lan.wait("keepalived took it from a dead one", lambda: has(theirs, vip))
     say("and from a dead one after", at, now_ns())
 
-@with_keepalived
-def version_2_with_a_password(lan):
+@pytest.mark.needs("keepalived")
+def test_version_2_with_a_password(lan):
     """Who has the same password is heard by keepalived, and hears it."""
     ours, theirs = lan.nodes[:2]
     start_keepalived(lan, theirs, 100, PASSWORD.format("1111"), version=2, seconds=1)
@@ -44,8 +45,8 @@ def version_2_with_a_password(lan):
                      guard_ns=3000 * MS)
     change_hands(lan, ours, theirs, "192.0.2.100")
 
-@with_keepalived
-def version_2_with_another_password(lan):
+@pytest.mark.needs("keepalived")
+def test_version_2_with_another_password(lan):
     """Each drops what the other says: both are active, and we say why."""
     ours, theirs = lan.nodes[:2]
     start_keepalived(lan, theirs, 100, PASSWORD.format("2222"), version=2, seconds=1)
@@ -55,8 +56,8 @@ def version_2_with_another_password(lan):
     lan.wait("it is in the log", lambda: "reason=authentication" in lan.logs())
     assert "Kq7wZx4J" not in lan.logs(), "the password is in a log"
 
-@with_keepalived
-def over_ipv6(lan):
+@pytest.mark.needs("keepalived")
+def test_over_ipv6(lan):
     """The link-local address first, and all of them change hands; who is not listed is not heard."""
     ours, theirs = lan.nodes[:2]
     own, foreign = link_local(lan, ours), link_local(lan, theirs)
@@ -65,8 +66,8 @@ def over_ipv6(lan):
                      addresses=IPV6_VIPS, preempt=True)
     change_hands(lan, ours, theirs, "2001:db8::100")
 
-@with_keepalived
-def over_ipv6_without_link_local(lan):
+@pytest.mark.needs("keepalived")
+def test_over_ipv6_without_link_local(lan):
     """keepalived was given a global address alone, and drops adverts that name more: ours name no more than its own."""
     ours, theirs = lan.nodes[:2]
     start_keepalived(lan, theirs, 100, instances=[["2001:db8::100/128"]])
@@ -74,8 +75,8 @@ def over_ipv6_without_link_local(lan):
                      addresses=["fe80::200:5eff:fe00:233", "2001:db8::100"], preempt=True)
     change_hands(lan, ours, theirs, "2001:db8::100")
 
-@with_keepalived
-def resumed_without_link_local(lan):
+@pytest.mark.needs("keepalived")
+def test_resumed_without_link_local(lan):
     """A regha-vrrp that is killed and back goes on in the form that keepalived believes."""
     ours, theirs = lan.nodes[:2]
     def times():
@@ -93,7 +94,7 @@ def resumed_without_link_local(lan):
     lan.pump(6)
     assert times() == before and not has(theirs, "2001:db8::100"), "keepalived took it"
 
-def over_ipv6_from_the_named_address(lan):
+def test_over_ipv6_from_the_named_address(lan):
     """Of two link-local addresses adverts come from the one that others know us by."""
     ours, theirs = lan.nodes[:2]
     named, other = link_local(lan, ours), link_local(lan, theirs)
@@ -107,8 +108,3 @@ def over_ipv6_from_the_named_address(lan):
         lan.wait("it is known", lambda: theirs.reghad.status["active"] == named)
     finally:
         ours.run("ip", "address", "del", "fe80::beef/64", "dev", "eth0")
-
-CASES = (version_2_with_a_password, version_2_with_another_password, over_ipv6, over_ipv6_without_link_local, resumed_without_link_local,
-         over_ipv6_from_the_named_address)
-
-sys.exit(cases.main(2, CASES))

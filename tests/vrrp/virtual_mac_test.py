@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Virtual MAC addresses from end to end: clients never learn another one, and nothing is left behind.
+"""Virtual MAC addresses from end to end: clients never learn another one, and nothing is left behind."""
+import re, signal, socket, subprocess, time
 
-virtual_mac_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Exit status 77:
-nothing could be tried here.
-"""
-import re, signal, socket, subprocess, sys, time
+import pytest
 
-import cases
-from cases import Prober, has_moved, link_local, mac_of, say, start_keepalived, with_keepalived
-from lan import MS, die_with_parent, now_ns
+from vrrp import cases
+from vrrp.cases import Prober, has_moved, link_local, mac_of, say, start_keepalived
+from vrrp.lan import MS, die_with_parent, now_ns
 
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 3
 MAC, MAC_IPV6 = "00:00:5e:00:01:33", "00:00:5e:00:02:33"
 GUARD_NS, PATIENCE_NS = 300 * MS, 1000 * MS
 IPV6_VIPS = ["fe80::100", "fd00:db8::100"]
@@ -58,7 +57,7 @@ class Capture:
         return [(line.split()[1], line) for line in self.path.read_text().splitlines() if line[2:3] == ":"]
 
 
-def failover(lan):
+def test_failover(lan):
     """A client that has learnt the address keeps its MAC, whoever has it, and pings never stop for long."""
     active, backup = start_pair(lan)
     client = lan.nodes[2]
@@ -92,7 +91,7 @@ def failover(lan):
         assert not other, other
 
 
-def stops_clean(lan):
+def test_stops_clean(lan):
     """An orderly end leaves neither device nor sysctl; nor does a kill, once a start wants neither."""
     active, backup = start_pair(lan)
     assert sysctls(active) == sysctls(backup) == ["1", "2"], (sysctls(active), sysctls(backup))
@@ -111,7 +110,7 @@ def stops_clean(lan):
     assert active.run("ls", "/run/regha/net").stdout.split() == ["goals.sock"]
 
 
-def killed_and_kept(lan):
+def test_killed_and_kept(lan):
     """kill -9 of all, at once back: the device stays the same one, and nobody else notices."""
     active, backup = start_pair(lan, **cases.FOR_A_SLOW_START)
     before, number = list(backup.reghad.transitions), active.run("ip", "-o", "link").stdout.split(devices(active)[0])[0][-4:]
@@ -126,7 +125,7 @@ def killed_and_kept(lan):
     assert backup.reghad.transitions == before, backup.reghad.transitions
 
 
-def removed_by_hand(lan):
+def test_removed_by_hand(lan):
     """The device is removed, or down, or loses its sysctls: it is made again, with the address."""
     active, backup = start_pair(lan)
     client = lan.nodes[2]
@@ -139,7 +138,7 @@ def removed_by_hand(lan):
     assert learnt(client, lan.vip) == MAC
 
 
-def switched(lan):
+def test_switched(lan):
     """A reload turns it off and on; a leftover goes; what is left is what is wanted."""
     active, backup = start_pair(lan, virtual_mac=False)
     client = lan.nodes[2]
@@ -154,7 +153,7 @@ def switched(lan):
     lan.wait("the sysctls are as they were", lambda: sysctls(active) == sysctls(backup) == ["0", "0"])
 
 
-def unicast(lan):
+def test_unicast(lan):
     """Adverts to neighbours are from the interface; the address is not."""
     capture = Capture(lan, lan.nodes[0], "proto 112")
     active, backup = start_pair(lan, transport=1)
@@ -166,7 +165,7 @@ def unicast(lan):
     lan.wait("moved", lambda: backup.state() == "active" and backup.has_vip() and ping(client, lan.vip))
 
 
-def ipv6(lan):
+def test_ipv6(lan):
     """IPv6: from the link-local address of the interface and the virtual MAC; the address moves with it."""
     active, backup = cases.start_ipv6_pair(lan, IPV6_VIPS, virtual_mac=True)
     client = lan.nodes[2]
@@ -199,7 +198,7 @@ def answers_link_local(lan, holder, client):
         lan.wait(f"forwarding is {forwards}", lambda: is_router() == bool(forwards))
 
 
-def guarded(lan):
+def test_guarded(lan):
     """regha-vrrp stands still: neither device nor interface says anything in the address's name."""
     active, backup = start_pair(lan)
     prober = Prober(lan, lan.nodes[2], active, MAC)
@@ -254,23 +253,16 @@ def keepalived(lan, more, version=3, families=(4,)):
     assert us.last()[2] == "preempted", us.last()
 
 
-@with_keepalived
-def keepalived_with(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_with(lan):
     keepalived(lan, "use_vmac", families=(4, 6))
 
 
-@with_keepalived
-def keepalived_without(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_without(lan):
     keepalived(lan, "", families=(4, 6))
 
 
-@with_keepalived
-def keepalived_2_with(lan):
+@pytest.mark.needs("keepalived")
+def test_keepalived_2_with(lan):
     keepalived(lan, "use_vmac", version=2)
-
-
-CASES = (failover, stops_clean, killed_and_kept, removed_by_hand, switched, unicast, ipv6, guarded, keepalived_with,
-         keepalived_without, keepalived_2_with)
-
-
-sys.exit(cases.main(3, CASES))

@@ -13,11 +13,8 @@ COMMANDS = """
 bench/guard_silence.py BIN --only typo
 bench/share.py typo
 bench/vrrp_heal.py BIN 1 cut typo
-interop/run.py BIN frr typo
 supervisord/setup/cluster_test.py BIN typo
 supervisord/setup/switch_test.py BIN typo
-vrrp/guard_test.py BIN by_hand typo
-vrrp/net/refused_test.py NET LIBRARY typo
 """.strip().splitlines()
 
 

@@ -1,9 +1,5 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""One regha-net limits the downloads of a port. The test is both the server and its clients.
-
-admission_test.py REGHA_NET. Needs root.
-"""
+"""One regha-net limits the downloads of a port. The test is both the server and its clients."""
 
 import contextlib
 import pathlib
@@ -12,14 +8,20 @@ import select
 import signal
 import socket
 import struct
-import sys
 
-import stage
-from stage import Client, Net, in_peer, nft, run, share_goal, wait_for
+import pytest
 
-PORT, LOG = 7000, pathlib.Path("/run/stage/log")
+from paths import PROGRAMS
+from processes import run
+from vrrp.net import stage
+from vrrp.net.stage import LOG, Client, Net, in_peer, nft, share_goal
+from waiting import LabError, wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.usefixtures("on_stage")]
+PORT = 7000
 # By VIP: the addresses of this node, of another node and of a client.
 ADDRESSES = {"10.9.0.100": ("10.9.0.1", "10.9.0.2", "10.9.0.77"), "fd09::100": ("fd09::1", "fd09::2", "fd09::77")}
+IPV4, IPV6 = ADDRESSES
 UNIT = pathlib.Path("/sys/fs/cgroup/system.slice/garage.service")
 UNIT_BASE_MIB, LIMIT, LIMIT_MIN = 128, 10, 8
 MESSAGE = bytes(200)
@@ -29,7 +31,11 @@ NODE_PROXY_ADDRESS = "127.0.4.43"
 
 
 def expect(what, condition):
-    assert wait_for(condition) is not None, f"expected {what}:\n{nft('list table inet regha_admit')}"
+    try:
+        wait_for(what, condition, every=0.002)
+    except LabError:
+        print(nft("list table inet regha_admit"))
+        raise
 
 
 def expect_allowance(count):
@@ -102,14 +108,63 @@ def expect_no_active_connection():
     expect("no active connection", lambda: all("expires" not in nft(command) for command in commands))
 
 
-def idle_connections_cost_nothing(connections):
+def want(reghad, download_mib, queues_uploads=False):
+    limit = download_mib, queues_uploads
+    reghad.want(*(share_goal(vip, PORT, node, True, *limit) for vip, (_, node, _) in ADDRESSES.items()))
+    assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
+
+
+@pytest.fixture(scope="module")
+def listener(namespaces):
+    socket.setdefaulttimeout(60)
+    run("ip", "address", "add", "fd09::1/64", "dev", "eth0", "nodad")
+    for address in ("fd09::2/64 nodad", "fd09::77/64 nodad", "10.9.0.77/24"):
+        run(*f"ip -n peer address add {address} dev eth1".split())
+    for vip, (own, *_) in ADDRESSES.items():
+        run("ip", "-n", "peer", "route", "add", vip, "via", own)
+    run("mount", "-t", "tmpfs", "tmpfs", "/sys/fs/cgroup")  # Only this mount namespace sees it.
+    UNIT.mkdir(parents=True)
+    (UNIT / "memory.max").write_text(f"{(UNIT_BASE_MIB + LIMIT) << 20}\n")
+    return socket.create_server(("", PORT), family=socket.AF_INET6, dualstack_ipv6=True)
+
+
+@pytest.fixture(scope="module")
+def net(listener):
+    net = Net(PROGRAMS / "regha-net", LOG)
+    yield net
+    net.kill(signal.SIGTERM)
+    assert net.wait() == 0, LOG.read_text()
+
+
+@pytest.fixture(scope="module")
+def reghad(net):
+    reghad = Client(stage.USERS["regha"])
+    want(reghad, download_mib=1)
+    return reghad
+
+
+@pytest.fixture
+def vip():
+    return IPV4
+
+
+@pytest.fixture
+def connections(net, reghad, listener, vip):
+    with Connections(net, listener, vip) as connections:
+        yield connections
+    while reghad.read(0):
+        pass
+
+
+@pytest.mark.parametrize("vip", [IPV6])
+def test_idle_connections_cost_nothing(connections):
     for client, server in connections.open_idle(2 * LIMIT).items():
         client.sendall(HTTP2_PING)
         assert server.recv(len(MESSAGE)) == HTTP2_PING
     expect_full_allowance()
 
 
-def unanswered_request_is_charged(connections):
+def test_unanswered_request_is_charged(connections):
     pairs = connections.open_idle(LIMIT // 2)
     expect_full_allowance()
     for client in pairs:
@@ -126,7 +181,7 @@ def is_active_for_seconds(client):
     return bool(re.search(element, nft(f"list set inet regha_admit active_{family}")))
 
 
-def new_connection_keeps_its_place_for_the_handshake(connections):
+def test_new_connection_keeps_its_place_for_the_handshake(connections):
     def is_kept():
         client = connections.send_syn()
         connections.accept()
@@ -135,7 +190,8 @@ def new_connection_keeps_its_place_for_the_handshake(connections):
     expect("a place for the handshake", is_kept)
 
 
-def handshake_keeps_its_place_until_the_first_request(connections):
+@pytest.mark.parametrize("vip", [IPV4, IPV6])
+def test_handshake_keeps_its_place_until_the_first_request(connections):
     client = connections.send_syn()
     server = connections.accept()
 
@@ -149,7 +205,7 @@ def handshake_keeps_its_place_until_the_first_request(connections):
     assert not is_active_for_seconds(client), "an idle connection is charged"
 
 
-def node_proxy_is_not_charged_again(connections):
+def test_node_proxy_is_not_charged_again(connections):
     expect_full_allowance()
     for address in (NODE_PROXY_ADDRESS, "127.0.0.1"):
         for _ in range(LIMIT // 2):
@@ -166,7 +222,7 @@ def node_proxy_is_not_charged_again(connections):
     assert NODE_PROXY_ADDRESS not in nft("list set inet regha_admit transfers_ipv4")
 
 
-def saved_table_can_be_loaded(connections):
+def test_saved_table_can_be_loaded(connections):
     client = connections.send_syn()
     server = connections.accept()
     client.sendall(MESSAGE)
@@ -175,7 +231,7 @@ def saved_table_can_be_loaded(connections):
 
 
 def load_saved_table():
-    run("unshare", "--net", "nft", "-f", "-", input=nft("list table inet regha_admit"))
+    run("unshare", "--net", "nft", "-f", "-", text_in=nft("list table inet regha_admit"))
 
 
 def is_prompted(client):
@@ -184,7 +240,8 @@ def is_prompted(client):
     return backoff_count < retransmit_count
 
 
-def idle_connections_take_turns_to_download(connections):
+@pytest.mark.parametrize("vip", [IPV4, IPV6])
+def test_idle_connections_take_turns_to_download(connections):
     pairs = connections.open_idle(3 * LIMIT)
     waiting = set(pairs.values())
     expect_full_allowance()
@@ -216,7 +273,7 @@ def fill_node(connections):
     return list(pairs.items())
 
 
-def waiting_requests_precede_new_connections(connections):
+def test_waiting_requests_precede_new_connections(connections):
     waiting = connections.open_idle(LIMIT // 2)
     (_, server), *_ = fill_node(connections)
     for client in waiting:
@@ -239,7 +296,7 @@ def end_download(client, server):
     expect("the download's end", lambda: f" . {port} . " not in nft("list set inet regha_admit transfers_ipv4"))
 
 
-def ended_download_makes_no_room_until_memory_is_free(connections):
+def test_ended_download_makes_no_room_until_memory_is_free(connections):
     downloads, usage = fill_node(connections), UNIT / "memory.stat"
     usage.write_text(f"anon {(UNIT_BASE_MIB + LIMIT) << 20}\n")
     connections.callback(usage.unlink)
@@ -249,7 +306,8 @@ def ended_download_makes_no_room_until_memory_is_free(connections):
     assert ">= 0 " in nft("list chain inet regha_admit allowance")
 
 
-def full_node_serves_only_nodes_and_running_transfers(connections):
+@pytest.mark.parametrize("vip", [IPV4, IPV6])
+def test_full_node_serves_only_nodes_and_running_transfers(connections):
     (client, server), *_ = fill_node(connections)
     delayed_count = count_delayed()
     connections.open_idle(1, is_node=True)
@@ -263,7 +321,7 @@ def full_node_serves_only_nodes_and_running_transfers(connections):
     exchange(late_client, connections.accept())
 
 
-def running_upload_costs_more_than_a_download(connections):
+def test_running_upload_costs_more_than_a_download(connections):
     ((client, server),) = connections.open_idle(1).items()
 
     def is_charged():
@@ -274,7 +332,14 @@ def running_upload_costs_more_than_a_download(connections):
     expect("the lowest limit", is_charged)
 
 
-def queued_uploads_cost_nothing(connections):
+def test_table_is_removed_without_a_limit(reghad):
+    want(reghad, download_mib=0)
+    expect("the table's removal", lambda: "regha_admit" not in nft("list tables"))
+
+
+def test_queued_uploads_cost_nothing(reghad, connections):
+    want(reghad, download_mib=1, queues_uploads=True)
+    expect_allowance(LIMIT)
     clients = connections.open_idle(LIMIT // 2)
     for client in clients:
         client.sendall(bytes(1 << 14))
@@ -286,66 +351,3 @@ def queued_uploads_cost_nothing(connections):
     expect("the uploads to be let through", are_listed)
     expect_allowance(LIMIT)
     assert all(map(is_active_for_seconds, clients)), "the uploads were charged until their requests timed out"
-
-
-def prepare_host():
-    run("ip", "address", "add", "fd09::1/64", "dev", "eth0", "nodad")
-    for address in ("fd09::2/64 nodad", "fd09::77/64 nodad", "10.9.0.77/24"):
-        run(*f"ip -n peer address add {address} dev eth1".split())
-    for vip, (own, *_) in ADDRESSES.items():
-        run("ip", "-n", "peer", "route", "add", vip, "via", own)
-    run("mount", "-t", "tmpfs", "tmpfs", "/sys/fs/cgroup")  # Only this mount namespace sees it.
-    UNIT.mkdir(parents=True)
-    (UNIT / "memory.max").write_text(f"{(UNIT_BASE_MIB + LIMIT) << 20}\n")
-
-
-def want(reghad, download_mib, queues_uploads=False):
-    limit = download_mib, queues_uploads
-    reghad.want(*(share_goal(vip, PORT, node, True, *limit) for vip, (_, node, _) in ADDRESSES.items()))
-    assert reghad.until(lambda: list(reghad.shares.values()) == [stage.SHARE_IN_FORCE] * 2), reghad.shares
-
-
-def main():
-    socket.setdefaulttimeout(60)
-    prepare_host()
-    listener = socket.create_server(("", PORT), family=socket.AF_INET6, dualstack_ipv6=True)
-    net, reghad = Net(sys.argv[1], LOG), Client(stage.USERS["regha"])
-    want(reghad, download_mib=1)
-    ipv4, ipv6 = ADDRESSES
-    for vip, case in (
-        (ipv4, unanswered_request_is_charged),
-        (ipv4, node_proxy_is_not_charged_again),
-        (ipv4, new_connection_keeps_its_place_for_the_handshake),
-        (ipv4, handshake_keeps_its_place_until_the_first_request),
-        (ipv6, handshake_keeps_its_place_until_the_first_request),
-        (ipv4, saved_table_can_be_loaded),
-        (ipv6, idle_connections_cost_nothing),
-        (ipv4, idle_connections_take_turns_to_download),
-        (ipv6, idle_connections_take_turns_to_download),
-        (ipv4, ended_download_makes_no_room_until_memory_is_free),
-        (ipv4, waiting_requests_precede_new_connections),
-        (ipv4, full_node_serves_only_nodes_and_running_transfers),
-        (ipv6, full_node_serves_only_nodes_and_running_transfers),
-        (ipv4, running_upload_costs_more_than_a_download),
-    ):
-        with Connections(net, listener, vip) as connections:
-            case(connections)
-        while reghad.read(0):
-            pass
-        print(f"  ok   {vip}: {case.__name__}", flush=True)
-    want(reghad, download_mib=0)
-    expect("the table's removal", lambda: "regha_admit" not in nft("list tables"))
-    want(reghad, download_mib=1, queues_uploads=True)
-    expect_allowance(LIMIT)
-    with Connections(net, listener, ipv4) as connections:
-        queued_uploads_cost_nothing(connections)
-    net.kill(signal.SIGTERM)
-    assert net.wait() == 0
-
-
-stage.enter_namespaces()
-try:
-    main()
-except (AssertionError, OSError):
-    print(LOG.read_text()[-3000:])
-    raise

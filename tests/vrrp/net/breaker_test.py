@@ -1,25 +1,18 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The circuit breaker of regha-net on a real kernel, with real connections, local and forwarded.
+"""The circuit breaker of regha-net on a real kernel, with real connections, local and forwarded."""
+import errno, os, pathlib, signal, socket, threading, time
 
-breaker_test.py REGHA_NET [TEST...]. Needs root; skips (77) without.
-"""
-import errno, os, pathlib, signal, socket, sys, threading, time
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import stage
-from stage import Client, Net, breaker_goal, in_peer, nft, run, wait_for
+import pytest
 
+from paths import PROGRAMS
+from processes import run
+from vrrp.net import stage
+from vrrp.net.stage import LOG, Client, Net, breaker_goal, check, in_peer, nft
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.usefixtures("peer", "box", "on_stage")]
 PEER, PORT, OTHER = "10.9.0.2", 9000, 9001
 OPEN, CLOSED = breaker_goal((PEER, PORT, True)), breaker_goal((PEER, PORT, False))
-LOG = "/run/stage/log"
-program = sys.argv[1]
-failures = []
-
-
-def check(what, truth, seen=""):
-    print(f"  {'ok  ' if truth else 'FAIL'} {what} {seen}", flush=True)
-    if not truth:
-        failures.append(what)
 
 
 def listen(address, port, family=socket.AF_INET):
@@ -30,18 +23,15 @@ def listen(address, port, family=socket.AF_INET):
     return server
 
 
-class Peer:
+@pytest.fixture(scope="module")
+def peer(namespaces):
     """Somebody who listens on both ports, and accepts nothing: the kernel does that for him."""
-
-    def __init__(self):
-        self.servers = in_peer(lambda: [listen("0.0.0.0", PORT), listen("0.0.0.0", OTHER)])
-
-    def close(self):
-        for server in self.servers:
-            server.close()
+    with in_peer(lambda: listen("0.0.0.0", PORT)), in_peer(lambda: listen("0.0.0.0", OTHER)):
+        yield
 
 
-def add_box():
+@pytest.fixture(scope="module")
+def box(namespaces):
     """A network behind this host, as containers have it."""
     run("ip", "netns", "add", "box")
     run("ip", "link", "add", "box0", "type", "veth", "peer", "name", "eth0", "netns", "box")
@@ -112,7 +102,7 @@ class Kept:
 
 
 def start():
-    net = Net(program, LOG)
+    net = Net(PROGRAMS / "regha-net", LOG)
     return net, Client(user=stage.USERS["regha"])
 
 
@@ -167,8 +157,9 @@ def test_cut():
     check("another port is another matter", end_of(other, 0.1) is None and attempt(OTHER)[0] == 0)
     check("reghad's connection goes on", end_of(probe, 0.1) is None)
     os.seteuid(stage.USERS["regha"])
-    check("and its probe passes", attempt()[0] == 0)
+    code, _ = attempt()
     os.seteuid(0)
+    check("and its probe passes", code == 0)
     check("all of it is told", client.until(lambda: seen(client).get("open")) and seen(client)["sockets"] == 2 and
           seen(client)["destroyed"] == 2, seen(client))
     keep.end()
@@ -279,8 +270,8 @@ def test_forwarded_idle_ipv6():
         run("ip", *command.replace(" add ", " replace ").split())
     pathlib.Path("/proc/sys/net/ipv6/conf/all/forwarding").write_text("1")
     # Whoever has no link-local address yet asks for no neighbour on behalf of others.
-    wait_for(lambda: not any(run("ip", *where, "-6", "addr", "show", "tentative").stdout
-                             for where in ((), ("-n", "peer"), ("-n", "box"))), 10)
+    wait_for("no address is tentative", lambda: not any(run("ip", *where, "-6", "addr", "show", "tentative").stdout
+                                                        for where in ((), ("-n", "peer"), ("-n", "box"))))
     net, client = start()
     client.want(breaker_goal(("fd00:9::2", 9003, False)))
     client.until(lambda: client.breaker["supported"])
@@ -366,9 +357,9 @@ def test_ends_by_itself():
         client.want(OPEN)
         check(f"{what}: cut before", client.until(lambda: seen(client).get("open")) and attempt()[0] != 0)
         silence()
-        over = wait_for(lambda: attempt()[0] == 0)
+        wait_for(f"{what}: it ends by itself", lambda: attempt()[0] == 0)
         took = time.monotonic() - at
-        check(f"{what}: it ends by itself", over is not None and took > 0.5, f"{took:.2f} s after the last goal")
+        check(f"{what}: not too early", took > 0.5, f"{took:.2f} s after the last goal")
         revive()
         if "kill" not in what:
             check(f"{what}: and that is told", client.until(lambda: not seen(client).get("open")))
@@ -378,7 +369,7 @@ def test_ends_by_itself():
     client.want(OPEN)
     client.until(lambda: seen(client).get("open"))
     client.close()
-    check("reghad is gone: it ends by itself", wait_for(lambda: attempt()[0] == 0) is not None)
+    wait_for("reghad is gone: it ends by itself", lambda: attempt()[0] == 0)
     stop(net, client)
 
 
@@ -390,12 +381,12 @@ def test_flushed():
                           ("the table is deleted", ("delete", "table", "inet", "regha_breaker"))):
         client.want(OPEN)
         nft(*command)
-        check(f"{what}: put back", wait_for(lambda: "@cut_4" in nft("list", "ruleset")) is not None)
+        wait_for(f"{what}: put back", lambda: "@cut_4" in nft("list", "ruleset"))
         client.want(OPEN)
-        check("with what was cut", wait_for(lambda: attempt()[0] == errno.ECONNREFUSED) is not None)
+        wait_for("with what was cut", lambda: attempt()[0] == errno.ECONNREFUSED)
     nft("flush", "ruleset")
-    ended = wait_for(lambda: "@cut_4" in nft("list", "ruleset"))
-    check("and is not prolonged by that", ended is not None and wait_for(lambda: attempt()[0] == 0) is not None)
+    wait_for("put back once more", lambda: "@cut_4" in nft("list", "ruleset"))
+    wait_for("and is not prolonged by that", lambda: attempt()[0] == 0)
     stop(net, client)
 
 
@@ -423,22 +414,3 @@ def test_limits():
     for one in (server, own):
         one.close()
     stop(net, client)
-
-
-def main():
-    tests = {name[5:]: test for name, test in globals().items() if name.startswith("test_")}
-    add_box()
-    peer = Peer()
-    for name in sys.argv[2:] or tests:
-        print(name, flush=True)
-        tests[name]()
-    peer.close()
-    check("no sanitizer had anything to say", "anitizer" not in pathlib.Path(LOG).read_text())
-    if failures:
-        print(pathlib.Path(LOG).read_text()[-6000:])
-        print(f"{len(failures)} failed: {failures}")
-    return 1 if failures else 0
-
-
-stage.enter_namespaces()
-sys.exit(main())

@@ -1,16 +1,16 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An address that a person, or another program, has put there before: a node takes it over, silences it and moves it.
+"""An address that a person, or another program, has put there before: a node takes it over, silences it and moves it."""
+import signal
 
-by_hand_test.py PROGRAMS [NAME...] runs all cases or those named; needs root. Exit status 77: nothing could be tried here.
-"""
-import pathlib, signal, sys
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent))
-import cases
-from cases import has_moved, mac_of
+import pytest
+
+from vrrp.cases import has_moved, mac_of
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+NODE_COUNT = 3
 
 
-def put_there_before(lan):
+def test_put_there_before(lan):
     one, two, client = lan.nodes
 
     def answers():
@@ -38,6 +38,3 @@ def put_there_before(lan):
     one.end("regha-vrrp", signal.SIGTERM)
     lan.wait("it has moved", lambda: has_moved(one, two))
     lan.wait("it answers there", lambda: answers() and mac_of(two) in learnt())
-
-
-sys.exit(cases.main(3, [put_there_before]))

@@ -1,30 +1,23 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""regha-net on a real kernel: what is wanted is there, tagged, alive, announced; the rest is gone.
+"""regha-net on a real kernel: what is wanted is there, tagged, alive, announced; the rest is gone."""
+import contextlib, pathlib, re, signal, socket, statistics, subprocess, time
 
-namespaces_test.py REGHA_NET [TEST...]. Needs root; skips (77) without.
-"""
-import pathlib, re, signal, socket, statistics, subprocess, sys, time
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import stage
-from stage import USERS, Client, Ear, Net, find, goal, mac_of, ours, run, wait_for
+import pytest
 
+from paths import PROGRAMS
+from processes import run
+from vrrp.net import stage
+from vrrp.net.stage import LOG, USERS, Client, Ear, Net, check, find, goal, mac_of, ours
+from waiting import LabError, wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.usefixtures("on_stage")]
 VIP, OTHER = "10.9.0.100", "10.9.0.101"
-LOG = "/run/stage/log"
-program = sys.argv[1]
-failures = []
 # A machine that is busy lets the sender of adverts stand still for longer than the shortest guards last.
 GUARD_NS = 2_000_000_000
 
 
-def check(what, truth, seen=""):
-    print(f"  {'ok  ' if truth else 'FAIL'} {what} {seen}", flush=True)
-    if not truth:
-        failures.append(f"{what} {seen}".strip())
-
-
 def start():
-    net = Net(program, LOG)
+    net = Net(PROGRAMS / "regha-net", LOG)
     return net, Client()
 
 
@@ -41,7 +34,13 @@ def heard(address, count):
 
 
 def falls_silent(address):
-    return wait_for(lambda: stage.answers(address) == 0) is not None
+    return wait_for(f"{address} to fall silent", lambda: stage.answers(address) == 0, every=0.002)
+
+
+def seconds_until_gone(address):
+    began = time.monotonic()
+    wait_for(f"{address} to be removed", lambda: not find(address))
+    return time.monotonic() - began
 
 
 def arp(mac, address):
@@ -160,7 +159,7 @@ def test_stale_clients():
     check("one to another address goes on", waiting["stays"][0].recv(1) == b"x")
     own, _ = connect(VIP, server="next")
     client.want(goal("stays", [OTHER]), goal("four", [VIP]))
-    check("no goal names it any more", wait_for(lambda: not find(SIX_OTHER)) is not None)
+    wait_for("no goal names it any more", lambda: not find(SIX_OTHER))
     take_over("next", SIX_OTHER)
     check("its client is told, too", is_reset(waiting["ends"][0]))
     check("a client of the former holder, on this host, is told", is_reset(own))
@@ -231,7 +230,7 @@ def test_leftovers():
     check("held: adopted, it was never away", client.settled("registry") and client.status["registry"]["restored"] == 0)
     check("not held: the leftover is removed and counted", client.settled("storage", hold=False) and
           client.status["storage"]["removed_strays"] == 1)
-    check("named by no goal: removed on whatever interface", wait_for(lambda: not find("10.9.7.7")) is not None)
+    wait_for("named by no goal: removed on whatever interface", lambda: not find("10.9.7.7"))
     run("ip", "link", "del", "other0")
     stop(net, client)
 
@@ -249,7 +248,7 @@ def test_foreign():
     client.want(goal("registry", [VIP]), goal("storage", [OTHER], hold=False, vrid=52))
     check("wanted: it becomes ours, tag and lifetime", client.settled("registry") and ours(VIP) and
           find(VIP)["valid"], find(VIP))
-    wait_for(lambda: not find(OTHER, 32))
+    wait_for("ours goes", lambda: not find(OTHER, 32))
     check("of two prefix lengths only ours goes", find(OTHER, 24) and not find(OTHER, 24)["tagged"])
     run("ip", "addr", "del", f"{OTHER}/24", "dev", "eth0")
     stop(net, client)
@@ -288,8 +287,8 @@ def test_lifetime():
     check("renewed over 10 s", lowest >= 1, f"lowest {lowest} s")
     check("without a restore", client.status["registry"]["restored"] == 0)
     net.kill(signal.SIGSTOP)
-    gone = wait_for(lambda: not find(VIP))
-    check("one that stands still loses the address", gone is not None and gone < 10, f"after {gone} s")
+    gone = seconds_until_gone(VIP)
+    check("one that stands still loses the address", gone < 10, f"after {gone} s")
     net.kill(signal.SIGCONT)
     check("and puts it back when it goes on", client.until(lambda: ours(VIP)))
     stop(net, client)
@@ -300,8 +299,8 @@ def test_frozen_client():
     net, client = start()
     client.want(goal("registry", [VIP]))
     client.settled("registry")
-    gone = wait_for(lambda: not find(VIP), 20)  # not a word from us
-    check("who says nothing counts as gone", gone is not None and 4 < gone < 20, f"after {gone} s")
+    gone = seconds_until_gone(VIP)  # not a word from us
+    check("who says nothing counts as gone", 4 < gone < 20, f"after {gone} s")
     client.want(partial=True)
     check("until he speaks again", client.settled("registry") and client.until(lambda: ours(VIP)))
     stop(net, client)
@@ -333,8 +332,8 @@ def test_orphan():
     client.until(lambda: False, 4)
     check("and keeps it", ours(VIP) and client.status["registry"]["restored"] == 0)
     client.close()
-    kept = wait_for(lambda: not find(VIP), 20)
-    check("without anybody it ends", kept is not None and 4 < kept < 20, f"after {kept} s")
+    kept = seconds_until_gone(VIP)
+    check("without anybody it ends", 4 < kept < 20, f"after {kept} s")
     time.sleep(1)
     check("and stays away", not find(VIP))
     client = Client()
@@ -412,7 +411,7 @@ def test_ipv6_announced():
           client.until(lambda: (client.link["eth0"]["ipv6"] or "").startswith("fe80")) and
           client.link["eth0"]["ipv6"] != local)
     print(f"       last of both after {1000 * (max(at for at, _ in seen) - at):.1f} ms", flush=True)
-    check("a neighbour reaches it", wait_for(lambda: stage.answers(f"{local}%eth1") == 1) is not None)
+    wait_for("a neighbour reaches it", lambda: stage.answers(f"{local}%eth1") == 1)
 
     ear.frames(0.2)
     run("sysctl", "-qw", "net.ipv6.conf.eth0.forwarding=1")
@@ -442,7 +441,7 @@ def test_ipv6_reconciled():
     client.want(goal("six", [vip], hold=False), goal("seven", ["fd00:9::102"], hold=False, vrid=53))
     check("a Backup removes the leftover and counts it", client.settled("six", hold=False) and not find(vip) and
           client.status["six"]["removed_strays"] == 1)
-    check("named by no goal: removed", wait_for(lambda: not find(other)) is not None)
+    wait_for("named by no goal: removed", lambda: not find(other))
     run("ip", "addr", "add", "fd00:9::102/128", "dev", "eth0", "nodad")
     check("another's is told, not touched", client.until(lambda: client.status.get("seven", {}).get("present") == [True]) and
           find("fd00:9::102") and not ours("fd00:9::102"))
@@ -459,7 +458,7 @@ def test_ipv6_unfit():
         run("ip", "addr", "add", f"{address}/64", "dev", "eth0", "nodad")
     run("ip", "addr", "add", f"{twice}/64", "dev", "eth0")
     failed = lambda: "dadfailed" in run("ip", "-6", "addr", "show", "dev", "eth0", "to", twice).stdout
-    check("the kernel has found somebody else", wait_for(failed) is not None)
+    wait_for("the kernel has found somebody else", failed)
     run("ip", "-n", "peer", "addr", "del", f"{twice}/64", "dev", "eth1")
     net, client = start()
     client.want(goal("wide", [wide]), goal("twice", [twice], vrid=52))
@@ -519,7 +518,7 @@ def test_lost_events():
     net.kill(signal.SIGCONT)
     check("events were lost, and the address is put back all the same",
           client.until(lambda: ours(VIP)))
-    check("the loss was noticed", "netlink events were lost" in pathlib.Path(LOG).read_text())
+    check("the loss was noticed", "netlink events were lost" in LOG.read_text())
     run("ip", "link", "del", "storm0")
     stop(net, client)
 
@@ -575,7 +574,9 @@ def kill_early():
     net, client = start()
     vips = [[f"10.10.{at // 250}.{at % 250 + 1}" for at in range(r * 20, (r + 1) * 20)] for r in range(255)]
     client.want(*(goal(f"r{at}", each, vrid=at + 1) for at, each in enumerate(vips)))
-    came = wait_for(lambda: early_routes() > 2000, 10) is not None
+    came = False
+    with contextlib.suppress(LabError):
+        came = wait_for("routes", lambda: early_routes() > 2000, 10, every=0.002)
     net.kill(signal.SIGKILL)
     net.wait()
     client.close()
@@ -592,14 +593,12 @@ def test_many_killed():
             break
         stop(*start())
     check("routes come first, and it is killed before all are there", late is not None, early_routes())
-    if not late:
-        return
     check("a route answers for the address", heard(late, 1))
     net, client = start()
-    check("the next one removes them", wait_for(lambda: early_routes() == 0) is not None, early_routes())
+    wait_for("the next one removes them", lambda: early_routes() == 0)
     check("and nobody answers", falls_silent(late))
     client.want(goal("registry", [VIP]))
-    check("strays go, too", wait_for(lambda: count_tagged(client) == 1) is not None)
+    wait_for("strays go, too", lambda: count_tagged(client) == 1)
     stop(net, client)
 
 
@@ -608,7 +607,7 @@ def test_guard():
     client.want(goal("registry", [VIP], guard_ns=GUARD_NS))
     check("settled", client.settled("registry"))
     check("guarded", client.until(lambda: client.status["registry"]["guarded"]), client.status["registry"])
-    check("with a long lifetime", wait_for(lambda: find(VIP).get("valid", 0) > 5) is not None, find(VIP))
+    wait_for("with a long lifetime", lambda: find(VIP).get("valid", 0) > 5)
     check("without adverts nothing leaves with the address", falls_silent(VIP) and stage.answers(VIP, 20) == 0)
     check("all else does", heard("10.9.0.1", 5))
     run("ip", "-n", "peer", "neigh", "flush", "dev", "eth1")
@@ -636,10 +635,10 @@ def test_guard_marks():
     net, client = start()
     client.want(goal("registry", [VIP], guard_ns=GUARD_NS))
     check("guarded", client.until(lambda: client.status.get("registry", {}).get("guarded")))
-    run("nft", "-f", "-", input="table ip other { chain o { type route hook output priority 0; meta mark set 7; }; }\n")
+    run("nft", "-f", "-", text_in="table ip other { chain o { type route hook output priority 0; meta mark set 7; }; }\n")
     adverts = stage.Adverts()
     check("adverts whose mark was taken away count", heard(VIP, 20))
-    check("and it is said", wait_for(lambda: "a firewall rule overwrites the fwmark" in pathlib.Path(LOG).read_text()) is not None)
+    wait_for("and it is said", lambda: "a firewall rule overwrites the fwmark" in LOG.read_text())
     adverts.stop()
     check("silent without adverts", falls_silent(VIP) and stage.answers(VIP, 10) == 0)
     for what, wrong in (("of priority 0", {"priority": 0}), ("of another router", {"vrid": 52})):
@@ -693,12 +692,13 @@ def test_guard_longer():
         heard(VIP, 1)
         adverts.stop()
         client.want(goal("registry", [VIP], guard_ns=20_000_000_000))
-        done = done or wait_for(lambda: dated(20), 1) is not None
+        with contextlib.suppress(LabError):
+            done = wait_for("the longer guard", lambda: dated(20), 1)
         if done:
             break
     check("the last advert counts for the longer guard", done, stage.nft("list", "set", "netdev", "regha", "alive_4_51"))
     client.want(goal("registry", [VIP], guard_ns=60_000_000_000))
-    check("and once more", wait_for(lambda: dated(60), 5) is not None)
+    wait_for("and once more", lambda: dated(60), 5)
     time.sleep(1)
     client.want(goal("registry", [VIP], guard_ns=800_000_000))
     check("not for a shorter one it is older than", falls_silent(VIP) and stage.answers(VIP, 20) == 0)
@@ -715,7 +715,7 @@ def flood_with_nft_events():
     """Until all listeners have lost some. Small sets: a big one holds a processor, and the tests on it, for seconds."""
     elements = ", ".join(f"10.200.{at // 256}.{at % 256}" for at in range(4000))
     for at in range(100):
-        run("nft", "-f", "-", input=f"table ip big {{ set s{at} {{ type ipv4_addr; elements = {{ {elements} }}; }}; }}\n")
+        run("nft", "-f", "-", text_in=f"table ip big {{ set s{at} {{ type ipv4_addr; elements = {{ {elements} }}; }}; }}\n")
         if nft_listeners() and all(int(row["Drops"]) for row in nft_listeners()):
             return True
     return False
@@ -763,7 +763,7 @@ def test_guard_lost():
     check("and silent without adverts", falls_silent(VIP) and heard("10.9.0.1", 1))
     client.want(goal("registry", [VIP]))
     check("a goal without guard ends it", client.until(lambda: not client.status["registry"]["guarded"]) and heard(VIP, 10))
-    check("and shortens the lifetime", wait_for(lambda: find(VIP).get("valid", 99) <= 3) is not None, find(VIP))
+    wait_for("and shortens the lifetime", lambda: find(VIP).get("valid", 99) <= 3)
     stop(net, client)
 
 
@@ -771,16 +771,15 @@ def test_leftover_tables():
     """What a regha-net that was killed left in the packet filter goes, but for what is in use."""
     leftover = "table inet regha_hold { set held_4 { type ipv4_addr . inet_service; flags timeout; }; }\n"
     for both in (leftover + "table inet regha_breaker { chain out { }; }\n", leftover):
-        run("nft", "-f", "-", input=both + "table inet mine { chain out { }; }\n")
+        run("nft", "-f", "-", text_in=both + "table inet mine { chain out { }; }\n")
         net, client = start()
         if "breaker" not in both:
             peer = Client(USERS["regha"])
             peer.want(stage.breaker_goal(("10.9.0.2", 9000, False)))
-            check("the circuit breaker is in use", wait_for(lambda: "regha_breaker" in stage.nft("list", "tables")) is not None)
-        check("an empty table of hand-overs goes", wait_for(lambda: "regha_hold" not in stage.nft("list", "tables")) is not None)
+            wait_for("the circuit breaker is in use", lambda: "regha_breaker" in stage.nft("list", "tables"))
+        wait_for("an empty table of hand-overs goes", lambda: "regha_hold" not in stage.nft("list", "tables"))
         if "breaker" in both:
-            check("that of the circuit breaker, too",
-                  wait_for(lambda: "regha_breaker" not in stage.nft("list", "tables")) is not None)
+            wait_for("that of the circuit breaker, too", lambda: "regha_breaker" not in stage.nft("list", "tables"))
         else:
             time.sleep(0.2)
             check("but not one in use", "regha_breaker" in stage.nft("list", "tables"))
@@ -803,7 +802,8 @@ def test_guard_leftover():
         if not orderly:
             client.want(goal("registry", [VIP]))
             check("held without a guard", client.settled("registry"))
-            check("it answers at once", wait_for(lambda: "regha" not in stage.nft("list", "tables"), 5) is not None and heard(VIP, 5))
+            wait_for("the rules go at once", lambda: "regha" not in stage.nft("list", "tables"), 5)
+            check("it answers", heard(VIP, 5))
         stop(net, client)
         check("no rules are left", "regha" not in stage.nft("list", "tables"))
 
@@ -833,14 +833,14 @@ def test_virtual_mac_taken():
     run("ip", "link", "add", "link", "eth0", "name", "vrrp.51", "address", "00:00:5e:00:01:33", "type", "macvlan", "mode", "private")
     run("ip", "link", "set", "vrrp.51", "up")
     net, client = start()
-    said = pathlib.Path(LOG).read_text().count("another device on the interface has the same MAC address")
+    said = LOG.read_text().count("another device on the interface has the same MAC address")
     taken = goal("taken", [VIP], virtual_mac=True)
     client.want(taken, *(goal(f"r{vrid}", [f"10.9.0.{vrid}"], vrid=vrid, virtual_mac=True) for vrid in (52, 53)))
     check("the others are up", client.until(lambda: is_up(52) and is_up(53), 10) and not is_up(51))
     check("and answer", heard("10.9.0.52", 5) and heard("10.9.0.53", 5))
     client.want(taken, goal("r53", ["10.9.0.53"], vrid=53, virtual_mac=True))
     check("a leftover goes", client.until(lambda: "rg4-52" not in run("ip", "link").stdout, 10))
-    count = pathlib.Path(LOG).read_text().count("another device on the interface has the same MAC address")
+    count = LOG.read_text().count("another device on the interface has the same MAC address")
     check("it is said, once a second at most", said < count < said + 30, count - said)
     run("ip", "link", "del", "vrrp.51")
     check("it is tried again", client.until(lambda: is_up(51), 10) and heard(VIP, 5))
@@ -852,16 +852,15 @@ def test_guard_refused():
     owner = subprocess.Popen(["nft", "-i"], stdin=subprocess.PIPE, text=True, stdout=subprocess.DEVNULL)
     owner.stdin.write("add table netdev regha { flags owner; }\n")
     owner.stdin.flush()
-    check("somebody owns the table", wait_for(lambda: "regha" in stage.nft("list", "tables")) is not None)
-    pathlib.Path(LOG).touch()
-    said = pathlib.Path(LOG).read_text().count("cannot load the self-fencing nftables rules")
+    wait_for("somebody owns the table", lambda: "regha" in stage.nft("list", "tables"))
+    said = LOG.read_text().count("cannot load the self-fencing nftables rules")
     net, client = start()
     client.want(goal("registry", [VIP], guard_ns=GUARD_NS))
     check("refused: the address is held all the same", client.settled("registry") and ours(VIP))
     client.until(lambda: False, 2.5)
     check("unguarded, and told so", not client.status["registry"]["guarded"])
     check("with a short lifetime", find(VIP).get("valid", 99) <= 3, find(VIP))
-    check("said once", pathlib.Path(LOG).read_text().count("cannot load the self-fencing nftables rules") == said + 1)
+    check("said once", LOG.read_text().count("cannot load the self-fencing nftables rules") == said + 1)
     owner.stdin.close()
     owner.wait()
     check("and in force when it can be had", client.until(lambda: client.status["registry"]["guarded"]))
@@ -929,9 +928,10 @@ def test_guard_elsewhere():
             stage.cable(*cable)
         run("ip", "-n", "peer", "route", "replace", f"{VIP}/32", "dev", interface)
         adverts = stage.Adverts()
-        check(f"{interface}: a healthy holder answers there, too", wait_for(is_told) is not None)
+        wait_for(f"{interface}: a healthy holder answers there, too", is_told)
         adverts.stop()
-        check("one who is silent does not", wait_for(lambda: not is_told()) is not None and not any(is_told() for _ in range(5)))
+        wait_for("one who is silent does not", lambda: not is_told())
+        check("nor later", not any(is_told() for _ in range(5)))
     adverts = stage.Adverts()
     for interface in ("eth2", "eth4"):
         run("ip", "link", "del", interface)
@@ -968,12 +968,13 @@ def test_guard_forwarding():
     six = {"guard_ns": GUARD_NS, "virtual_mac": True}
     client.want(goal("six", ["fd00:9::100"], hold=False, **six))
     check("guarded", client.settled("six", hold=False) and client.until(lambda: client.status["six"]["guarded"]))
-    check("a Backup forwards nothing", wait_for(lambda: not is_forwarded()) is not None and not is_forwarded())
+    wait_for("a Backup forwards nothing", lambda: not is_forwarded())
+    check("nor later", not is_forwarded())
     adverts = stage.Adverts(family=10)
     client.want(goal("six", ["fd00:9::100"], **six))
     check("the Active one does", client.settled("six") and is_forwarded())
     adverts.stop()
-    check("not for longer than it advertises", wait_for(lambda: not is_forwarded()) is not None)
+    wait_for("not for longer than it advertises", lambda: not is_forwarded())
     run("sysctl", "-qw", "net.ipv6.conf.all.forwarding=0")
     ear.close()
     stop(net, client)
@@ -990,23 +991,7 @@ def test_guard_many():
     check("255 x 20: guarded", client.until(lambda: client.status.get("r254", {}).get("guarded")))
     want(400_000_000)
     chain = f"advert_4_255_{socket.if_nametoindex('eth0')}"
-    check("made anew", wait_for(lambda: "timeout 400ms" in stage.nft("list", "chain", "netdev", "regha", chain)) is not None)
+    wait_for("made anew", lambda: "timeout 400ms" in stage.nft("list", "chain", "netdev", "regha", chain))
     client.until(lambda: client.status["r254"]["guard_rebuilt"] > 0, 2)
     check("once, by nobody else", client.status["r254"]["guard_rebuilt"] == 0, client.status["r254"]["guard_rebuilt"])
     stop(net, client)
-
-
-def main():
-    tests = {name[5:]: test for name, test in globals().items() if name.startswith("test_")}
-    for name in sys.argv[2:] or tests:
-        print(name, flush=True)
-        tests[name]()
-    check("no sanitizer had anything to say", "anitizer" not in pathlib.Path(LOG).read_text())
-    if failures:
-        print(pathlib.Path(LOG).read_text()[-6000:])
-        print(f"{len(failures)} failed: {failures}")
-    return 1 if failures else 0
-
-
-stage.enter_namespaces()
-sys.exit(main())

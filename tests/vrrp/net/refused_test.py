@@ -1,33 +1,27 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-net on a kernel that refuses one thing: it does all the rest, and says once what is missing.
 
-refused_test.py REGHA_NET LIBRARY [TEST...]. LIBRARY is refusing.c. Needs root; skips (77) without.
+The preloaded library of refusing.c does the refusing.
 """
-import collections, errno, os, pathlib, re, signal, socket, subprocess, sys
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-import selection
-import stage
-from stage import Client, Net, breaker_goal, find, goal, in_peer, ours, run, wait_for
+import collections, errno, os, re, signal, socket, subprocess
+from unittest import mock
 
+import pytest
+
+from paths import BUILD, PROGRAMS
+from processes import run
+from vrrp.net import stage
+from vrrp.net.stage import LOG, Client, Net, breaker_goal, check, find, goal, in_peer, ours
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.plain, pytest.mark.usefixtures("plain_build", "on_stage")]
 VIP, PEER, PORT = "10.9.0.100", "10.9.0.2", 9000
-LOG = pathlib.Path("/run/stage/log")
-program, library = sys.argv[1:3]
-failures = []
-
-
-def check(what, truth, seen=""):
-    print(f"  {'ok  ' if truth else 'FAIL'} {what} {seen}", flush=True)
-    if not truth:
-        failures.append(what)
+PROGRAM, LIBRARY = PROGRAMS / "regha-net", BUILD / "tests/vrrp/net/librefusing.so"
 
 
 def start(refused):
-    LOG.write_text("")
-    os.environ.update(LD_PRELOAD=library, REGHA_REFUSE=refused)
-    net = Net(program, LOG)
-    del os.environ["LD_PRELOAD"]
-    return net
+    with mock.patch.dict(os.environ, LD_PRELOAD=str(LIBRARY), REGHA_REFUSE=refused):
+        return Net(PROGRAM, LOG)
 
 
 def stop(net, *clients):
@@ -45,7 +39,7 @@ def complaints():
 
 def test_kernel_check():
     def missing(refused, *prefix):
-        words = [*prefix, "env", f"LD_PRELOAD={library}", f"REGHA_REFUSE={refused}", program, "--check-kernel"]
+        words = [*prefix, "env", f"LD_PRELOAD={LIBRARY}", f"REGHA_REFUSE={refused}", PROGRAM, "--check-kernel"]
         return subprocess.check_output(words, text=True).splitlines()
 
     check("nothing is missing", not (lines := missing("")), lines)
@@ -61,7 +55,7 @@ def test_egress():
     client = Client()
     client.want(goal("registry", [VIP], guard_ns=300_000_000))
     check("the address is held", client.settled("registry") and ours(VIP))
-    check("it answers, though nobody advertises", wait_for(lambda: stage.answers(VIP)) is not None)
+    wait_for("it answers, though nobody advertises", lambda: stage.answers(VIP))
     check("it is not guarded, and that is told", not client.status["registry"]["guarded"])
     check("so that it has a short lifetime", find(VIP)["valid"] in (2, 3), find(VIP))
     for at in range(3):
@@ -106,9 +100,9 @@ def test_destroy():
         except OSError as failed:
             return failed.errno == errno.ECONNRESET
 
-    def while_cut(condition):
+    def while_cut(what, condition):
         """A cut lasts less than a second after its goal."""
-        return wait_for(lambda: reghad.want(breaker_goal((PEER, PORT, True))) or condition(), 5) is not None
+        wait_for(what, lambda: reghad.want(breaker_goal((PEER, PORT, True))) or condition(), 5)
 
     server = in_peer(lambda: socket.create_server((PEER, PORT), backlog=4096))
     net = start("destroy")
@@ -118,21 +112,10 @@ def test_destroy():
     for _ in range(3):
         reghad.want(breaker_goal((PEER, PORT, False)))
         check("the circuit breaker works", reghad.until(lambda: reghad.breaker["supported"]), reghad.breaker)
-        while not (there := connect()):  # what was cut before is so for another moment
-            pass
-        check("a new connection is refused", while_cut(lambda: connect() is None))
-        check("one that was there is reset when it is used", while_cut(is_reset))
+        there = wait_for("the end of the last cut", connect)
+        while_cut("a new connection is refused", lambda: connect() is None)
+        while_cut("one that was there is reset when it is used", is_reset)
         there.close()
     check("said once", list(complaints().values()) == [1], complaints())
     server.close()
     stop(net, client, reghad)
-
-
-tests = selection.by_names([test for name, test in globals().items() if name.startswith("test_")], sys.argv[3:])
-stage.enter_namespaces()
-for test in tests:
-    print(test.__name__.removeprefix("test_"), flush=True)
-    test()
-if failures:
-    print(LOG.read_text()[-6000:], f"{len(failures)} failed: {failures}")
-sys.exit(bool(failures))

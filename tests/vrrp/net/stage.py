@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A stage for regha-net: namespaces of its own, a peer on the other end of a cable, and a client.
 
-Everything happens behind unshare(1): network, mounts, /run and the users are this process's, and
-are gone with it. The client writes the messages by hand, as an independent reading of the layouts.
+Network, mounts, /run and the users are this process's, and are gone with it.
+The client writes the messages by hand, as an independent reading of the layouts.
 """
 import ctypes, os, pathlib, select, socket, struct, subprocess, sys, time
 
+from processes import run
+
 SOCKET = "/run/regha/net/goals.sock"
+LOG = pathlib.Path("/run/stage/log")
 USERS = {"regha": 7201, "regha-vrrp": 7202, "regha-net": 7203}
 GOAL, STATUS, LINK, BREAKER_GOAL, BREAKER_STATUS, MACS = range(32, 38)
 GOAL_END, SNAPSHOT_END, PROCESS = 1, 2, 16
@@ -16,13 +19,11 @@ ADDRESSES = 20
 TAG = 0x72
 PRIORITY = 0x72656761  # of an address; kernels from 5.18 to 6.3 do not set TAG on an IPv4 one that is there
 libc = ctypes.CDLL(None, use_errno=True)
+started = []  # the processes of each Net and Adverts
 
 
 def enter_namespaces():
-    """Come back inside namespaces of our own; skip where that is not allowed."""
-    if os.geteuid() != 0:
-        print("SKIP: needs root for network namespaces")
-        sys.exit(77)
+    """Starts a benchmark again in namespaces of its own. A test has the marker `isolated` instead."""
     if os.environ.get("REGHA_STAGE") != "inside":
         os.environ["REGHA_STAGE"] = "inside"
         # Whatever ends this process ends all that it started.
@@ -31,14 +32,17 @@ def enter_namespaces():
     prepare()
 
 
-def run(*command, check=True, **more):
-    return subprocess.run(command, check=check, capture_output=True, text=True, **more)
+def check(what, truth, seen=""):
+    __tracebackhide__ = True
+    assert truth, f"{what} {seen}"
 
 
 def prepare():
+    assert os.getpid() == 1, "the stage replaces /run and the users, so it needs namespaces of its own"
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     etc = pathlib.Path("/run/stage")
     etc.mkdir()
+    LOG.touch()
     users = "".join(f"{name}:x:{uid}:{uid}::/:/bin/false\n" for name, uid in USERS.items())
     groups = "".join(f"{name}:x:{uid}:\n" for name, uid in USERS.items())
     for name, more in (("passwd", users), ("group", groups)):
@@ -120,6 +124,7 @@ class Net:
     def __init__(self, program, log):
         self.log = open(log, "ab")
         self.process = subprocess.Popen([program], stderr=self.log, stdout=self.log)
+        started.append(self.process)
 
     def kill(self, signal):
         self.process.send_signal(signal)
@@ -151,6 +156,7 @@ while True:
         mark = 0x72000000 | vrid | (0x100 if family == socket.AF_INET6 else 0) if mark is None else mark
         self.process = subprocess.Popen([sys.executable, "-c", self.SEND, *map(str, (mark, vrid, priority, int(family), source))],
                                         stdout=subprocess.PIPE)
+        started.append(self.process)
         self.process.stdout.readline()  # the first one has left, however busy the machine is
 
     def stop(self):
@@ -398,13 +404,3 @@ def ours(address):
 def mac_of(interface):
     line = run("ip", "-o", "link", "show", "dev", interface).stdout
     return bytes.fromhex(line.partition("link/ether ")[2][:17].replace(":", ""))
-
-
-def wait_for(condition, seconds=30):
-    """The seconds it took, or None."""
-    start = time.time()
-    while time.time() < start + seconds:
-        if condition():
-            return time.time() - start
-        time.sleep(0.002)
-    return None
