@@ -14,12 +14,8 @@ import sys
 import tempfile
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "supervisord/backup"))
-import one_node
-
-# isort: split
-import pretended
-import real
+from supervisord.backup import one_node
+from supervisord.gc import pretended, real
 
 MB = 1000 * 1000
 LAYER_MB = 50
@@ -109,8 +105,10 @@ def main():
     parser.add_argument("--layer-megabytes", type=int, default=6000)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--target", default="/var/tmp")
-    one_node.enter()
     options = parser.parse_args()
+    if os.getpid() != 1:
+        os.execvp("unshare", ["unshare", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
+    one_node.enter()
     if options.layer_megabytes:
         measure_memory(options)  # First, because the peak is that of all child processes so far.
     with real.stores_of(options.store) as new_bucket:

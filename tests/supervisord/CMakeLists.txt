@@ -146,28 +146,12 @@ add_test(NAME lab/setup_with_a_join_file COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_a_join_file)
 set_tests_properties(lab/setup_with_a_join_file PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
 
-add_test(NAME supervisord/backup/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/program_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/backup/program PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 20)
-add_test(NAME supervisord/backup/air_gap COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/air_gap_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/backup/air_gap PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
-add_test(NAME supervisord/backup/recovery COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/recovery_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/backup/recovery PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
-add_test(NAME supervisord/backup/versions COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/versions_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/backup/versions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 
 regha_test(supervisord/backup/parts store)
 add_executable(copier_driver backup/copier_driver.c)
 target_link_libraries(copier_driver PRIVATE backup strict)
 regha_replace(copier_driver PRIVATE backup/copier_driver.c)
 set_target_properties(copier_driver PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME supervisord/backup/copier COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/backup/copier_test.py $<TARGET_FILE:copier_driver>)
-set_tests_properties(supervisord/backup/copier PROPERTIES TIMEOUT 600 LABELS slow
-  ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/gc)
 
 regha_test(supervisord/gc/revival gc)
 foreach(path admin/shifted_clock gc/bad_sectors gc/intercept random_delays setup/kill_after_action setup/keep_groups)

@@ -1,28 +1,32 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`import` points to the manual's section on air gaps, whose commands work. Usage, as root: air_gap_test.py BIN"""
+"""`import` points to the manual's section on air gaps, whose skopeo commands work."""
 
 import contextlib
 import json
 import os
 import pathlib
 import shutil
-import sys
 import unittest
 
-import one_node
-from one_node import shell
+import pytest
 
-# isort: split
-import real
-
-# isort: split
 import guide
 import images
-import suite
+from paths import PROGRAMS
+from supervisord.backup import one_node
+from supervisord.backup.one_node import shell
+from supervisord.gc import real
 
-ADMIN = pathlib.Path(sys.argv[1]).resolve() / "regha-admin"
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.sanitized, pytest.mark.needs("skopeo")]
+
+ADMIN = PROGRAMS / "regha-admin"
 SECTION = '"Air gaps" in regha-install(7)'
 DOCKER = "application/vnd.docker"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    one_node.enter()
 
 
 class Case(unittest.TestCase):
@@ -123,11 +127,3 @@ class Manual(Case):
             self.assertEqual(real.digest_of(inside.request("GET", f"/v2/{repository}/manifests/{tag}").body), digest)
             self.assertEqual(inside.missing(repository, tag), [])
         self.assertEqual(inside.missing("app", "v3"), [])
-
-
-if __name__ == "__main__":
-    if os.geteuid() != 0 or not shutil.which("skopeo"):
-        print("skipped: needs root and skopeo")
-        sys.exit(77)
-    one_node.enter()
-    suite.main(argv=[sys.argv[0], *sys.argv[2:]])

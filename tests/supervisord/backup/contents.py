@@ -5,7 +5,7 @@ import hashlib
 import json
 import os
 
-import pretended
+from supervisord.gc import pretended
 
 
 def tag_key(tag, repository="a/b"):

@@ -1,22 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Tests supervisord/tools/backup on directories, without root.
-
-Usage: PYTHONPATH=tests/supervisord/gc tests/python copier_test.py DRIVER [unittest arguments]
-"""
+"""Tests supervisord/tools/backup on directories, without root."""
 
 import collections
 import hashlib
 import os
-import subprocess
-import sys
 import unittest
 
-import pretended
-import real
-import suite
-from contents import content, delete, pullable_tags, push, tag_key
+import pytest
 
-DRIVER = sys.argv.pop(1)
+from paths import BUILD
+from processes import run
+from supervisord.backup.contents import content, delete, pullable_tags, push, tag_key
+from supervisord.gc import pretended, real
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("build")]
+
+DRIVER = BUILD / "tests/copier_driver"
 MIB = 1 << 20
 
 
@@ -24,8 +23,8 @@ def copier(operation, store, backup, fails_with=None, **options):
     """Returns the subjects of the driver's lines, by their kind."""
     argv = [DRIVER, operation, store.tree.parents[2], backup.tree.parents[2]]
     environment = os.environ | {name: str(value) for name, value in options.items()}
-    done = subprocess.run(argv, env=environment, capture_output=True, text=True, check=False)
-    assert done.returncode == bool(fails_with) and not done.stderr, done
+    done = run(*argv, env=environment, check=False)
+    assert done.returncode == bool(fails_with) and not done.stderr, vars(done)
     lines = collections.defaultdict(list)
     for line in done.stdout.splitlines():
         kind, subject = line.split(" ", 1)
@@ -56,7 +55,7 @@ class Case(unittest.TestCase):
 
 
 class Copies(Case):
-    @unittest.skipUnless(real.find_registry(2), "needs docker-registry")
+    @pytest.mark.needs("docker-registry")
     def test_a_registry_serves_the_restored_images(self):
         directory = self.new_store().tree.parents[2]
         with real.Registry(2, self.store.yaml, directory) as registry:
@@ -200,7 +199,3 @@ class Sites(Case):
         copier("save", self.other, their_backup, fails_with="belongs to another cluster")
         self.assertEqual(copier("restore", self.store, their_backup, merge=True)["conflict"], ["a/b:two"])
         self.assertEqual(pullable_tags(self.store), expected)
-
-
-if __name__ == "__main__":
-    suite.main()

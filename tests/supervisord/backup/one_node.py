@@ -6,30 +6,29 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
-import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.append(str(ROOT / "tests/supervisord/gc"))
+import kernel
+import processes
+from paths import ROOT
 
 REGHA_CONF, CONFIG_YML = pathlib.Path("/etc/regha/regha.conf"), pathlib.Path("/etc/docker/registry/config.yml")
 SETTINGS = f"""nodes = ( {{ name = "n1"; address = "192.0.2.11"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "192.0.2.100" ); }} );
 registries = ( {{ config = "{CONFIG_YML}"; }} );
 """
+COMMAND_LIMIT_S = 600  # Some commands wait for the end of an outage.
 
 
 def shell(script):
-    subprocess.run(["sh", "-ec", script], check=True)
+    processes.run("sh", "-ec", script, seconds=COMMAND_LIMIT_S)
 
 
 def enter():
-    """Starts the script again in new namespaces, which take its mounts and its servers with them when it ends."""
-    if "--unshared" not in sys.argv:
-        options = ["--mount", "--net", "--pid", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", ["unshare", *options, sys.executable, *sys.argv, "--unshared"])
-    sys.argv.remove("--unshared")
+    """Leaves the host's network and mounts for good. The node's servers end with the PID namespace."""
+    assert os.getpid() == 1, "needs its own PID namespace"
+    kernel.unshare(kernel.NEW_MOUNTS | kernel.NEW_NETWORK)
+    kernel.make_private()
     os.umask(0o022)
     shell(f"""
         mount -t tmpfs -o mode=755 run /run; cp -a /etc /run/etc; mount --bind /run/etc /etc
@@ -72,8 +71,7 @@ def configure(storage):
 
 def run(program, *words, status=0, stdin="", environment=None):
     """Returns the command's JSON, with its text as the member "output"."""
-    argv = [program, *map(str, words), "-j"]
     environment = os.environ | (environment or {})
-    done = subprocess.run(argv, input=stdin, capture_output=True, text=True, env=environment, check=False)
+    done = processes.run(program, *words, "-j", text_in=stdin, env=environment, check=False, seconds=COMMAND_LIMIT_S)
     assert done.returncode == status and "Sanitizer" not in done.stderr, (words, done.returncode, done.stderr)
     return json.loads(done.stdout or "{}") | {"output": done.stderr}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Backup, restore and import on one node. Usage, as root: program_test.py BIN_DIRECTORY [unittest arguments]"""
+"""Backup, restore and import on one node."""
 
 import contextlib
 import fcntl
@@ -12,117 +12,28 @@ import pty
 import re
 import shutil
 import subprocess
-import sys
-import threading
 import time
-import unittest
 
-import one_node
-from one_node import CONFIG_YML, REGHA_CONF, shell
+import pytest
 
-# isort: split
-import intercept
-import pretended
-import real
-import suite
-import unreliable
-from contents import content, delete, pullable_tags, push, tag_key
-
-# isort: split
 import guide
+from paths import PROGRAMS
+from supervisord.backup import one_node, unreliable
+from supervisord.backup.cases import RECOVER, BehindProxy, Case, InBuckets, admin, preload
+from supervisord.backup.contents import content, delete, pullable_tags, push, tag_key
+from supervisord.backup.one_node import CONFIG_YML, REGHA_CONF, shell
+from supervisord.gc import intercept, pretended, real
+from waiting import wait_for
 
-BIN = pathlib.Path(sys.argv[1]).resolve()
-RECOVER = guide.PAGE.with_name("regha-recover.7.md")
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.sanitized]
+
 MIB = 1 << 20
 
 
-def admin(*words, **options):
-    return one_node.run(BIN / "regha-admin", *words, **options)
-
-
-def preload(name):
-    options = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-    return {"LD_PRELOAD": str(BIN.parent / f"tests/lib{name}.so"), "ASAN_OPTIONS": options}
-
-
-class Case(unittest.TestCase):
-    """The registry's storage is `store`, and the backup at `location` is `archive`."""
-
-    def setUp(self):
-        self.store = self.new_store()
-        one_node.configure(self.store.yaml)
-        self.archive, self.location = self.new_archive()
-        self.recovery_key = admin("backup", "init", self.location)["recovery_key"]
-
-    def new_directory(self, size="1g"):
-        root = self.enterContext(one_node.disk(size))
-        shutil.chown(root, "docker-registry")
-        store = real.Directory(root)
-        store.root = root
-        return store
-
-    new_store = new_directory
-
-    def new_archive(self):
-        archive = self.new_directory()
-        return archive, archive.root
-
-    def give_to_registry(self):
-        if isinstance(self.store, real.Directory):
-            shell(f"chown -R docker-registry {self.store.root}")
-
-    def restore(self, *words, **options):
-        self.give_to_registry()
-        return admin("restore", *words, **options)
-
-    def lose_store(self, *arguments):
-        self.store = self.new_store(*arguments)
-        one_node.use_storage(self.store.yaml)
-
-    def restore_elsewhere(self, *words, **options):
-        store = self.new_directory()
-        one_node.use_storage(store.yaml)
-        admin("restore", *words, **options)
-        one_node.use_storage(self.store.yaml)
-        return store
-
-    def refuses(self, cause, *words, status=1, **options):
-        result = admin(*words, status=status, **options)
-        self.assertIn(cause, result["error"])
-        return result
-
-    def list_path(self, name):
-        return self.archive.tree / "regha/snapshots" / name
-
-    def rewrite_list(self, name, edit, new_name=None):
-        """Edits a list, and corrects its checksum."""
-        body = edit(self.archive.get(f"regha/snapshots/{name}").decode().rpartition("end ")[0])
-        self.archive.remove(f"regha/snapshots/{name}")
-        checksum = hashlib.sha256(body.encode()).hexdigest()
-        self.archive.put(f"regha/snapshots/{new_name or name}", f"{body}end {checksum}\n")
-
-    def redate(self, name, new_name):
-        """Makes it a list of release 0.3.0, whose only time is its name."""
-        self.rewrite_list(name, lambda text: re.sub(r"(?m)^(damaged \d+) .*", r"\1", text), new_name)
-
-    def configure_backup(self, keys):
-        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("every =", f"{keys} every =", 1))
-
-    def keep(self, count):
-        REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?\bevery =", f"keep = {count}; every =", REGHA_CONF.read_text()))
-
-    def serve_hook(self, server, hook):
-        server.hook = hook
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return server
-
-    def intercept(self, hook):
-        """Returns an environment in which `hook` runs before each write and deletion."""
-        server = self.serve_hook(intercept.FileServer(f"/run/{os.urandom(8).hex()}", intercept.FileHandler), hook)
-        os.chmod(server.server_address, 0o666)
-        return preload("intercept") | {"INTERCEPT_SOCKET": server.server_address}
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    real.is_installed("garage")  # The first call may need the network.
+    one_node.enter()
 
 
 class Copies:
@@ -214,7 +125,7 @@ class Directories(Copies, Case):
 
     def test_images_and_retention_use_the_saved_times(self):
         def run_job(**job):
-            reghad = pretended.Reghad([BIN / "regha-gc", "serve", CONFIG_YML])
+            reghad = pretended.Reghad([PROGRAMS / "regha-gc", "serve", CONFIG_YML])
             self.assertEqual(reghad.run(grace=0, **job).reason, "")
             return reghad
 
@@ -336,7 +247,7 @@ class Directories(Copies, Case):
         before = content(old)
         shell(f"mount -o remount,ro {old.root}; ln -sfn {old.root} /var/lib/docker-registry")
         self.give_to_registry()
-        shell(f"PATH={BIN}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=RECOVER)[0])
+        shell(f"PATH={PROGRAMS}:$PATH; exec >/dev/null\n" + guide.blocks("Import images", page=RECOVER)[0])
         self.assertEqual(pullable_tags(self.store), {"own": own, "imported": imported})
         self.assertEqual(content(old), before)
         self.refuses("neither a backup nor images", "restore", "--from", old.root / "docker")
@@ -358,7 +269,7 @@ class Directories(Copies, Case):
         self.addCleanup(os.close, device)
         push(self.store, "v1", size=3 * MIB)
         environment = os.environ | self.intercept(pause_once)
-        subprocess.run([BIN / "regha-admin", "backup"], stdout=device, stderr=device, env=environment, check=True)
+        subprocess.run([PROGRAMS / "regha-admin", "backup"], stdout=device, stderr=device, env=environment, check=True)
         text = b""
         while b"copied" not in text:
             text += os.read(terminal, 4096)
@@ -676,7 +587,7 @@ class Retention(Case):
             os.utime(self.store.tree / tag_key(f"v{number}"), (seconds, seconds))
 
     def collect(self, **job):
-        reghad = pretended.Reghad([BIN / "regha-gc", "serve", CONFIG_YML])
+        reghad = pretended.Reghad([PROGRAMS / "regha-gc", "serve", CONFIG_YML])
         self.assertEqual(reghad.run(grace=0, confirm=True, **job).reason, "")
         self.give_to_registry()
 
@@ -950,7 +861,7 @@ class Checks(Case):
         self.assertEqual(column("authenticated"), ["yes", "no", "yes", "no"])
 
     def test_authentication_waits_for_all_nodes_and_then_stays(self):
-        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")
         peer = '{ name = "n2"; address = "192.0.2.12"; },'
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("nodes = (", f"nodes = ( {peer}"))
         admin("backup")
@@ -986,7 +897,7 @@ class SoftMounts(Case):
 
     def run_through_outage(self, pattern, *words, meanwhile=lambda: None):
         self.begin_outage(pattern)
-        argv, environment = [BIN / "regha-admin", *words], os.environ | preload("bad_sectors")
+        argv, environment = [PROGRAMS / "regha-admin", *words], os.environ | preload("bad_sectors")
         with subprocess.Popen(argv, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
             self.assertTrue(any(b"Waiting, because requests" in line for line in process.stdout))
             time.sleep(self.outage_s)
@@ -1022,6 +933,7 @@ class SoftMounts(Case):
         self.assertNotIn("damaged", self.refuses("Input/output error", "backup", "check", environment=environment))
 
 
+@pytest.mark.long
 class LongOutagesOfMounts(SoftMounts):
     outage_s = 60
 
@@ -1033,9 +945,10 @@ class Rebuild(Case):
             return {path: path.read_bytes() for path in paths if path.is_file() and "shared" not in path.parts}
 
         def set_up(key, *words, **options):
-            return one_node.run(BIN / "regha-setup", "--yes", "--restore", self.location, *words, stdin=key, **options)
+            argv = [PROGRAMS / "regha-setup", "--yes", "--restore", self.location, *words]
+            return one_node.run(*argv, stdin=key, **options)
 
-        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")
         admin("certificate", "install", "--own-ca")
         admin("user", "add", "alice")
         push(self.store, "v1")
@@ -1061,7 +974,7 @@ class Rebuild(Case):
 
 
 def move(*words, **options):
-    return one_node.run(BIN / "regha-setup", "--yes", "--move", *words, **options)
+    return one_node.run(PROGRAMS / "regha-setup", "--yes", "--move", *words, **options)
 
 
 def is_frozen():
@@ -1139,7 +1052,7 @@ class Moves(Case):
 
     def test_read_only_registry_stays_so(self):
         one_node.use_storage(self.store.yaml + "  maintenance: {readonly: {enabled: true}}\n")
-        one_node.run(BIN / "regha-setup", "store", "move", "--yes", "--directory", self.target.root)
+        one_node.run(PROGRAMS / "regha-setup", "store", "move", "--yes", "--directory", self.target.root)
         self.assertIn(str(self.target.root), CONFIG_YML.read_text())
         self.assertTrue(is_frozen())
 
@@ -1249,33 +1162,6 @@ class SecondSite(Case):
         self.assertIn("own", pullable_tags(self.mirror))
 
 
-class InBuckets(Case):
-    """The store and the backup are on different servers."""
-
-    kinds = ("garage", "minio")
-
-    @classmethod
-    def setUpClass(cls):
-        if not all(map(real.is_installed, cls.kinds)):
-            raise unittest.SkipTest("needs Garage and MinIO")
-        cls.servers = [cls.enterClassContext(real.stores_of(kind)) for kind in cls.kinds]
-
-    def new_store(self):
-        return self.servers[0]("/a/prefix")
-
-    def describe(self, bucket):
-        """Fills in the manual's file."""
-        text, path = guide.blocks("Back up", "yaml", page=RECOVER)[0], pathlib.Path("/run/bucket.yml")
-        path.write_text(
-            re.sub(r"^    (\w+): .*", lambda key: re.search(f"    {key[1]}: .*", bucket.yaml)[0], text, flags=re.M)
-        )
-        return path
-
-    def new_archive(self):
-        archive = self.servers[1]()
-        return archive, self.describe(archive)
-
-
 def bucket_options(bucket, port=None):
     """Setup's options for a bucket."""
     server, path = bucket.minio, pathlib.Path("/run/secret")
@@ -1327,9 +1213,9 @@ class Buckets(MovesFromBuckets, InBuckets):
             admin("backup")
             delete(self.store, "latest")
             push(self.store, "latest", size=MIB)
-        real.wait_for("a full bucket", lambda: get_used_bytes() > 2 * MIB, 30)
-        command = [BIN / "regha-admin", "backup"]
-        real.wait_for("a backup", lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, 60)
+        wait_for("a full bucket", lambda: get_used_bytes() > 2 * MIB)
+        command = [PROGRAMS / "regha-admin", "backup"]
+        wait_for("a backup", lambda: subprocess.run(command, capture_output=True, check=False).returncode == 0, 60)
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
     def test_prune_frees_a_full_bucket(self):
@@ -1342,7 +1228,7 @@ class Buckets(MovesFromBuckets, InBuckets):
         garage = self.archive.minio
         self.set_quota("--max-objects", "1")
         paths = (f"/{self.archive.name}/{number}" for number in itertools.count())
-        real.wait_for("the quota", lambda: garage.request("PUT", next(paths)).status == 403, 30)
+        wait_for("the quota", lambda: garage.request("PUT", next(paths)).status == 403)
         self.refuses("quota", "backup")
         self.keep(1)
         admin("backup", "prune")
@@ -1406,43 +1292,7 @@ class Buckets(MovesFromBuckets, InBuckets):
         self.refuses("403 SignatureDoesNotMatch", "backup")
 
 
-class BehindProxy(InBuckets):
-    """The backup's bucket is behind a proxy that injects faults."""
-
-    kinds = ("garage", "garage")
-
-    def new_archive(self):
-        archive, path = super().new_archive()
-        self.proxy = self.serve_hook(intercept.Proxy(("127.0.0.1", 0), unreliable.Handler), lambda *_: None)
-        self.proxy.store, self.proxy.choose_fault = archive, lambda *_: None
-        path.write_text(path.read_text().replace(f":{archive.minio.port}", f":{self.proxy.server_address[1]}"))
-        return archive, path
-
-    @contextlib.contextmanager
-    def outage(self, fault, seconds, trigger):
-        """All requests fail for a time, from the first one that matches `trigger`."""
-
-        def choose_fault(method, target):
-            if not ends and re.match(trigger, f"{method} {target}"):
-                ends.append(time.monotonic() + seconds)
-                return fault
-            return fault if ends and time.monotonic() < ends[0] else None
-
-        ends, self.proxy.choose_fault = [], choose_fault
-        yield
-        self.assertTrue(ends)
-
-    def check_outage_is_survived(self, fault, seconds, size=32):
-        push(self.store, "latest", size=size)
-        tags = pullable_tags(self.store)
-        with self.outage(fault, seconds, "PUT .*/data"):
-            admin("backup")
-        self.lose_store()
-        with self.outage(fault, seconds, "GET .*/data"):
-            self.restore()
-        self.assertEqual(pullable_tags(self.store), tags)
-
-
+@pytest.mark.long
 class RemoteTarget(BehindProxy):
     def test_brief_outages(self):
         for fault in (unreliable.INTERNAL_ERROR, unreliable.CUT):
@@ -1586,7 +1436,7 @@ class ListDownloads(BehindProxy):
 
     def test_due_snapshot_costs_two_lists(self):
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "1s"))
-        real.wait_for("a later interval", lambda: time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()) > self.names[-1], 30)
+        wait_for("a later interval", lambda: time.strftime("%Y%m%dT%H%M%SZ", time.gmtime()) > self.names[-1])
         self.assertEqual(self.count_downloads("backup", "--if-due"), 2)
         self.assertEqual(column("state"), ["complete"] * 5)
 
@@ -1629,6 +1479,7 @@ class ListDownloads(BehindProxy):
         self.refuses("archive storage class", "backup", "check")
 
 
+@pytest.mark.long
 class OldVersions(InBuckets):
     new_store = Case.new_directory
 
@@ -1644,17 +1495,18 @@ class OldVersions(InBuckets):
         push(self.store, "v1")
         admin("backup")
         intact_s = int(time.time()) + 1
-        real.wait_for("a later time", lambda: time.time() > intact_s + 0.1, 30)
+        wait_for("a later time", lambda: time.time() > intact_s + 0.1)
         shell(f"{rclone} delete s3:{self.archive.name}")
         self.refuses("has no backup", "backup", "check")
         (script,) = guide.blocks("Recover a deleted backup", page=RECOVER)
         script = re.sub(r"\S+Z", time.strftime("%FT%TZ", time.gmtime(intact_s)), script)
         script = script.replace("s3:backup", f"s3:{self.archive.name}")
-        script = script.replace("rclone", rclone).replace("reghactl", f"{BIN}/regha-admin")
+        script = script.replace("rclone", rclone).replace("reghactl", f"{PROGRAMS}/regha-admin")
         shell("cd /run\n" + script.replace("/srv/recovered", str(copy)))
         self.assertEqual(pullable_tags(self.restore_elsewhere("--from", copy)), pullable_tags(self.store))
 
 
+@pytest.mark.long
 class LongOutages(BehindProxy):
     def test_errors_for_a_minute(self):
         self.check_outage_is_survived(unreliable.UNAVAILABLE, 60, size=11 * MIB)
@@ -1663,10 +1515,12 @@ class LongOutages(BehindProxy):
         self.check_outage_is_survived(unreliable.STALL, 60, size=11 * MIB)
 
 
+@pytest.mark.long
 class BackupOnGarage(Copies, MovesFromBuckets, InBuckets):
     kinds = ("minio", "garage")
 
 
+@pytest.mark.long
 class SecondSiteInBuckets(InBuckets, SecondSite):
     pass
 
@@ -1682,7 +1536,7 @@ class Kills:
 
         def kill_when_due(_, key):
             if (not key.startswith("/") or key.startswith("/etc/")) and next(state["steps"]) == 0:
-                real.wait_for("the process", lambda: state["process"], 30).kill()
+                wait_for("the process", lambda: state["process"]).kill()
                 state["process"].wait()
                 return intercept.DROP
             return None
@@ -1694,7 +1548,7 @@ class Kills:
                 pathlib.Path("/run/stdin").write_text(stdin)
                 with open("/run/stdin") as source, open("/dev/null", "w") as null:
                     state["process"] = subprocess.Popen(
-                        [BIN / program, *words], env=environment, stdin=source, stdout=null, stderr=null
+                        [PROGRAMS / program, *words], env=environment, stdin=source, stdout=null, stderr=null
                     )
                 status = state["process"].wait()
             if status == 0:
@@ -1752,6 +1606,7 @@ class KillsInDirectories(Kills, Case):
         self.assertEqual(len(amounts), len(list(self.store.tree.glob("blobs/**/data"))) + 1)
 
 
+@pytest.mark.long
 class KillsWithLargeLayers(Kills, Case):
     layer_bytes = 11 * MIB
 
@@ -1798,7 +1653,7 @@ class KillsWithLargeLayers(Kills, Case):
             self.assertEqual(content(mirror), content(self.store))
 
     def test_rebuild(self):
-        shell(f"{BIN}/reghactl key create /etc/regha/cluster.key >/dev/null")
+        shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")
         admin("certificate", "install", "--own-ca")
         push(self.store, "v1")
         self.give_to_registry()
@@ -1806,15 +1661,16 @@ class KillsWithLargeLayers(Kills, Case):
         saved, words = SecondSite.read_files(), ("--yes", "--restore", self.location)
         del saved[pathlib.Path("/etc/regha/backup/registry.key")]
         for _ in self.kill_at_each_step(one_node.erase, *words, program="regha-setup", stdin=self.recovery_key):
-            argv = [BIN / "regha-setup", *words]
+            argv = [PROGRAMS / "regha-setup", *words]
             done = subprocess.run(argv, input=self.recovery_key, capture_output=True, text=True, check=False)
             if done.returncode != 0:
                 self.assertIn("reghactl setup continues an interrupted setup", done.stderr)
-                one_node.run(BIN / "regha-setup", "--yes")
+                one_node.run(PROGRAMS / "regha-setup", "--yes")
             self.assertLessEqual(saved.items(), without_rebuild_keys(SecondSite.read_files()).items())
-            self.assertFalse(one_node.run(BIN / "regha-setup", "--yes", "--shared-config")["changed"])
+            self.assertFalse(one_node.run(PROGRAMS / "regha-setup", "--yes", "--shared-config")["changed"])
 
 
+@pytest.mark.long
 class KillsInBuckets(Kills, InBuckets):
     layer_bytes = 11 * MIB
 
@@ -1828,11 +1684,12 @@ class KillsInBuckets(Kills, InBuckets):
                     proxy, lambda operation, key: operation != "LIST" and hook(operation, key)
                 ).store = bucket
                 stack.callback(path.write_text, path.read_text())
-                stack.callback(real.wait_for, "the last requests", lambda proxy=proxy: not proxy.connections, 120)
+                stack.callback(wait_for, "the last requests", lambda proxy=proxy: not proxy.connections, 120)
                 path.write_text(path.read_text().replace(f":{bucket.minio.port}", f":{proxy.server_address[1]}"))
             yield os.environ
 
 
+@pytest.mark.long
 class KillsOfMovesToBuckets(InBuckets):
     """The process is killed before each change of a file in /etc, and of the new bucket."""
 
@@ -1843,7 +1700,7 @@ class KillsOfMovesToBuckets(InBuckets):
     def intercepted(self, hook):
         self.proxy.hook = lambda operation, key: operation != "LIST" and hook(operation, key)
         yield os.environ | self.intercept(hook)
-        real.wait_for("the last requests", lambda: not self.proxy.connections, 120)
+        wait_for("the last requests", lambda: not self.proxy.connections, 120)
         self.proxy.hook = lambda *_: None
 
     def test_move(self):
@@ -1862,23 +1719,3 @@ class KillsOfMovesToBuckets(InBuckets):
             move(*words)
             self.assertEqual((content(self.store), content(target)), (saved, saved))
             self.assertTrue(f":{port}" in CONFIG_YML.read_text() and not is_frozen())
-
-
-LONG = [
-    "LongOutages",
-    "LongOutagesOfMounts",
-    "RemoteTarget",
-    "OldVersions",
-    "BackupOnGarage",
-    "SecondSiteInBuckets",
-    "KillsWithLargeLayers",
-    "KillsInBuckets",
-    "KillsOfMovesToBuckets",
-]
-
-if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit(77)
-    real.is_installed("garage")  # The first call may need the network.
-    one_node.enter()
-    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=LONG)

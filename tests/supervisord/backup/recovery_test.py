@@ -1,24 +1,31 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rebuilds and second sites on one node. Usage, as root: recovery_test.py BIN_DIRECTORY [unittest arguments]"""
+"""Rebuilds and second sites on one node. A long case also runs the programs of 0.3.0, or of REGHA_FORMER."""
+
 import os
 import pathlib
 import re
 import subprocess
-import sys
 
-import one_node
-from one_node import CONFIG_YML, REGHA_CONF, shell
-from program_test import BIN, BehindProxy, Case, admin, content, pullable_tags, push
+import pytest
 
-# isort: split
-import pretended
-import real
-import suite
 import upgrade
+from paths import PROGRAMS
+from supervisord.backup import one_node
+from supervisord.backup.cases import BehindProxy, Case, admin
+from supervisord.backup.contents import content, pullable_tags, push
+from supervisord.backup.one_node import CONFIG_YML, REGHA_CONF, shell
+from supervisord.gc import pretended, real
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.sanitized]
 
 NAME, OTHER_VIP = "registry.example.org", "192.0.2.101"
 CA, CERTIFICATE = REGHA_CONF.with_name("ca.crt"), CONFIG_YML.with_name("tls.crt")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    real.is_installed("garage")  # The first call may need the network.
+    one_node.enter()
 
 
 def edit(path, old, new):
@@ -27,7 +34,7 @@ def edit(path, old, new):
 
 
 def setup(*words, **options):
-    return one_node.run(BIN / "regha-setup", "--yes", *words, **options)
+    return one_node.run(PROGRAMS / "regha-setup", "--yes", *words, **options)
 
 
 def verifies(*options):
@@ -65,7 +72,7 @@ def use_rejected_rules():
     admin("user", "enable-roles", "--node-proxy", "--force")
     edit(REGHA_CONF, "config =", "proxy_rules = true; config =")
     shell(rf"""mkdir -p /etc/regha/proxy /run/programs; echo 'typo;' >/etc/regha/proxy/rules.conf; cd /run/programs
-        ln -sf {BIN}/* .; cp --remove-destination {BIN}/regha-admin {BIN}/regha-setup .
+        ln -sf {PROGRAMS}/* .; cp --remove-destination {PROGRAMS}/regha-admin {PROGRAMS}/regha-setup .
         printf '#!/bin/sh\necho "nginx: unknown $(cat $2)"; exit 1' >proxy-control; chmod 755 proxy-control""")
     admin("init")
     return pathlib.Path("/run/programs")
@@ -143,7 +150,7 @@ class Rebuilds(Recovery):
     def test_storage_with_images_needs_confirmation(self):
         admin("backup")
         one_node.erase()
-        result = one_node.run(BIN / "regha-setup", "--restore", self.location, stdin=self.recovery_key, status=1)
+        result = one_node.run(PROGRAMS / "regha-setup", "--restore", self.location, stdin=self.recovery_key, status=1)
         self.assertIn("Use this storage anyway? [y/N]", result["output"])
         self.assertFalse(REGHA_CONF.exists())
         self.assertIn(f"Warning: {self.store.root} already has images", self.rebuild()["output"])
@@ -484,6 +491,7 @@ class WayBack(TwoSites):
         self.assertNotRegex(CONFIG_YML.read_text() + REGHA_CONF.read_text(), "readonly|follow")
 
 
+@pytest.mark.long
 class FormerRelease(TwoSites):
     @staticmethod
     def former(*words, **options):
@@ -543,11 +551,3 @@ class RebuildsFromBuckets(BehindProxy, Recovery):
         for words in ((), ("prune",), ("init", "--force", self.location), ("follow", "--confirm", self.location)):
             self.refuses("a drill only reads", "backup", *words, status=6)
         self.assertEqual((methods - {"HEAD"}, content(self.store)), ({"GET"}, before))
-
-
-if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit(77)
-    real.is_installed("garage")  # The first call may need the network.
-    one_node.enter()
-    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=["FormerRelease"])

@@ -3,7 +3,7 @@
 
 import io
 
-import intercept
+from supervisord.gc import intercept
 
 INTERNAL_ERROR, UNAVAILABLE = (500, "InternalError"), (503, "ServiceUnavailable")
 REQUEST_TIMEOUT, DENIED = (400, "RequestTimeout"), (403, "AccessDenied")

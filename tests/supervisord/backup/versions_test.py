@@ -1,24 +1,24 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which Distribution a node gets from setup, a rebuild and an upgrade. As root: versions_test.py BIN_DIRECTORY"""
+"""Which Distribution a node gets from setup, a rebuild and an upgrade."""
 
 import itertools
 import os
 import pathlib
 import shutil
-import sys
 import unittest
 
-import one_node
-from one_node import CONFIG_YML, REGHA_CONF, shell
+import pytest
 
-# isort: split
-import pretended
-import real
 import registry
-import suite
 import token_signer
+from paths import PROGRAMS
+from supervisord.backup import one_node
+from supervisord.backup.cases import admin
+from supervisord.backup.one_node import CONFIG_YML, REGHA_CONF, shell
+from supervisord.gc import pretended, real
 
-BIN = pathlib.Path(sys.argv[1]).resolve()
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.sanitized]
+
 NEW_CLUSTER = ("--vip", "192.0.2.100", "--nodes", "n1=192.0.2.11")
 S3 = "storage:\n  s3: {region: r, regionendpoint: 'http://127.0.0.1:1', bucket: images, accesskey: a, secretkey: b}\n"
 # With /run/mirror, the package exists, and brings its example configuration.
@@ -32,12 +32,17 @@ esac
 SYSTEMCTL = '#!/bin/sh\ncase "$*" in *firewalld* | *docker-registry*) exit 1 ;; esac\n'
 
 
-def admin(*words, **options):
-    return one_node.run(BIN / "regha-admin", *words, **options)
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    # The first calls need the network.
+    registry.program(3)
+    real.is_installed("garage")
+    one_node.enter()
+    make_programs_removable()
 
 
 def setup(*words, **options):
-    return one_node.run(BIN / "regha-setup", *words, "--yes", **options)
+    return one_node.run(PROGRAMS / "regha-setup", *words, "--yes", **options)
 
 
 def upgrade(*words, **options):
@@ -361,14 +366,3 @@ class Rebuilds(Case):
     def test_version_3_stays_if_it_is_installed(self):
         upgrade()
         self.check_rebuilds(3, 2)
-
-
-if __name__ == "__main__":
-    if os.geteuid() != 0:
-        sys.exit(77)
-    # The first calls need the network.
-    registry.program(3)
-    real.is_installed("garage")
-    one_node.enter()
-    make_programs_removable()
-    suite.main(argv=[sys.argv[0], *sys.argv[2:]])
