@@ -59,15 +59,6 @@ regha_test(supervisord/admin/intent admin)
 regha_test(supervisord/issuer/grant supervisord_issuer_pure)
 regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)
-add_test(NAME supervisord/issuer/browser COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/browser_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/issuer/browser PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
-add_test(NAME supervisord/issuer/check COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/check_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/issuer/check PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain")
-add_test(NAME supervisord/issuer/program COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/issuer/program_test.py ${CMAKE_BINARY_DIR}/bin --short)
-set_tests_properties(supervisord/issuer/program PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 add_test(NAME supervisord/admin/tls COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/admin/tls_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(supervisord/admin/tls PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")

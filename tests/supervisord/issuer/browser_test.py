@@ -1,26 +1,29 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Web interfaces in Chromium, behind nginx as the manual sets it up. Usage, as root: BIN [TEST]."""
+"""Web interfaces in Chromium, behind nginx as the manual sets it up.
+
+A page browses and deletes with one login, also from the allowed origin. With REGHA_JOXIT set to its source directory,
+so does Joxit's interface.
+"""
 
 import contextlib
 import functools
 import http.server
-import os
 import re
-import shutil
 import ssl
-import sys
 import threading
 import unittest
 
-from loopback import BIN, CA, FILES, PASSWORD, ROOT, VIP, Case, is_listening, main, shell
-
-# isort: split
+import pytest
 
 import engines
 import guide
 import web_interface
-from machine import wait_for
+from paths import PROGRAMS, ROOT
+from supervisord.issuer import loopback
+from supervisord.issuer.loopback import CA, FILES, PASSWORD, VIP, Case, is_listening, shell
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain, pytest.mark.needs("chromium")]
 
 NAME = "registry.example.org"
 ORIGIN = f"https://{NAME}"
@@ -28,6 +31,12 @@ NGINX = engines.UNPACKED / "usr/sbin/nginx"
 WEB_ROOT = "/run/www"  # Replaces /var/www/regha, which is not private to the test.
 (HEADERS,) = guide.blocks("Allow a page of another origin", "yaml")
 (SERVER_BLOCK,) = guide.blocks("Reverse proxy", "nginx")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    engines.unpack("nginx", "nginx")  # The first call needs the network.
+    loopback.enter()
 
 
 class QuietHandler(http.server.SimpleHTTPRequestHandler):
@@ -67,7 +76,7 @@ class OwnPage(Case):
         self.ctl("user enable-roles --node-proxy --force")
         self.ctl("key create /etc/regha/cluster.key")
         self.addCleanup(shell, "rm -rf /var/lib/regha* /run/regha/applied.conf")
-        shell(f"mkdir -p /run/regha/proxy /run/regha-proxy; {BIN}/regha-admin init; {BIN}/regha-admin proxy")
+        shell(f"mkdir -p /run/regha/proxy /run/regha-proxy; {PROGRAMS}/regha-admin init; {PROGRAMS}/regha-admin proxy")
         return (ROOT / "etc/nginx/nginx.conf").read_text().replace("/var/www/regha", WEB_ROOT)
 
     def configure_reverse_proxy(self):
@@ -108,12 +117,15 @@ class OwnPage(Case):
         self.start(self.configure_node_proxy)
         self.check_one_login(ORIGIN)
 
+    @pytest.mark.long
     def test_other_origin_with_the_node_proxy(self):
         self.check_that_only_the_named_origin_uses_the_login(self.configure_node_proxy)
 
+    @pytest.mark.long
     def test_other_origin_with_a_reverse_proxy(self):
         self.check_that_only_the_named_origin_uses_the_login(self.configure_reverse_proxy)
 
+    @pytest.mark.long
     def test_reader_follows_a_link_but_cannot_delete(self):
         self.start(self.configure_node_proxy)
         self.browser.login = ("reader", PASSWORD)
@@ -122,10 +134,12 @@ class OwnPage(Case):
         self.assertEqual((self.browser.prompt_count, self.admin.pull("payroll")), (1, 200))
 
 
+@pytest.mark.long
 class OwnPageWithDistribution3(OwnPage):
     version = 3
 
 
+@pytest.mark.long
 @unittest.skipUnless(web_interface.JOXIT, "needs REGHA_JOXIT")
 class Joxit(OwnPage):
     is_joxit = True
@@ -133,10 +147,3 @@ class Joxit(OwnPage):
 
 class JoxitWithDistribution3(Joxit):
     version = 3
-
-
-if os.geteuid() != 0 or not shutil.which("chromium"):
-    print("skipped: needs root and chromium")
-    sys.exit(77)
-engines.unpack("nginx", "nginx")  # This needs the network, which main() leaves.
-main(long=["OwnPage.test_other_origin_*", "OwnPage.test_reader_*", "OwnPageWithDistribution3", "Joxit*"])

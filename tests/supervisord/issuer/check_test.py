@@ -1,19 +1,32 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`reghactl check` with a real registry, issuer and nginx. Usage, as root: check_test.py BIN_DIRECTORY"""
+"""`reghactl check` with a real registry, issuer and nginx.
+
+It names the step that an nginx rule or a damaged blob breaks, and no other server gets a secret.
+"""
 
 import http.server
 import json
 import pathlib
 import threading
 
-import loopback
-from loopback import FILES, ISSUER_PORT, PASSWORD, REGHA_CONF, REGISTRY_PORT, VIP, is_listening, shell
+import pytest
 
-# isort: split
 import engines
-from machine import wait_for
+from supervisord.issuer import loopback
+from supervisord.issuer.loopback import (
+    FILES,
+    ISSUER_PORT,
+    PASSWORD,
+    REGHA_CONF,
+    REGISTRY_PORT,
+    VIP,
+    is_listening,
+    shell,
+)
 from token_client import digest_of
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain]
 
 STORE = pathlib.Path("/var/lib/images")
 SIGNS = {"works": "+", "fails": "!", "not verified": "?"}
@@ -24,6 +37,12 @@ EMPTY_IMAGE = {
     "layers": [],
     "config": {"size": 2, "mediaType": "application/vnd.oci.image.config.v1+json", "digest": digest_of(b"{}")},
 }
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    engines.unpack("nginx", "nginx")  # The first call needs the network.
+    loopback.enter()
 
 
 def write(path, content):
@@ -119,7 +138,6 @@ class Settings(Case):
 
 class Proxy(Case):
     def start_nginx(self, rules="", key=FILES / "tls"):
-        engines.unpack("nginx", "nginx")
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "scgi", "uwsgi"))
         (self.directory / "nginx.conf").write_text(f"""daemon off; master_process off; pid pid; events {{}}
             http {{
@@ -183,7 +201,3 @@ class Proxy(Case):
         self.assertEqual(set((self.directory / "logins").read_text().split()), {"-"})
         shell(f"cat {key}.crt >>{REGHA_CONF.with_name('ca.crt')}")
         self.expect("++++++++", "trusted CA")
-
-
-if __name__ == "__main__":
-    loopback.main()

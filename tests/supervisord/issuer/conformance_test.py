@@ -1,23 +1,30 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The OCI conformance suite has the results of the stock registry, with TLS and roles. Usage, as root: BIN [TEST]."""
+"""On Garage, with TLS and roles, the OCI conformance suite has the results of a bare stock registry."""
 
 import collections
 import subprocess
 import xml.etree.ElementTree as ET
 
-from loopback import CA, PASSWORD, REGISTRY_PORT, VIP, Case, main, real
-
-# isort: split
+import pytest
 
 import garage
 import golang
 from registry import program, stock_program
+from supervisord.gc import real
+from supervisord.issuer import loopback
+from supervisord.issuer.loopback import CA, PASSWORD, REGISTRY_PORT, VIP, Case
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.long]
 
 SOURCE = "github.com/opencontainers/distribution-spec/conformance@v0.0.0-20260831232431-97274622c111"
-# These need the network, which main() leaves.
-SUITE = golang.cached("conformance") or golang.build("conformance", SOURCE)
-HAS_PROGRAMS = SUITE and garage.find() and stock_program()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    # The first calls need the network.
+    suite = golang.cached("conformance") or golang.build("conformance", SOURCE)
+    assert suite and garage.find() and stock_program(), "needs Go 1.24 and Garage"
+    loopback.enter()
 
 
 class OnGarage(Case):
@@ -25,7 +32,8 @@ class OnGarage(Case):
         """Counts the results of each test, because the names are not unique."""
         results = self.directory / name
         environment["OCI_RESULTS_DIR"] = results
-        subprocess.run([SUITE], env=environment, cwd=self.directory, capture_output=True, check=False)
+        suite = golang.cached("conformance")
+        subprocess.run([suite], env=environment, cwd=self.directory, capture_output=True, check=False)
         tests = [(test.get("name"), test.get("status")) for test in ET.parse(results / "junit.xml").iter("testcase")]
         totals = collections.Counter(status for _, status in tests)
         print(f"{self.id()}, {name}: {dict(totals)}", flush=True)
@@ -33,7 +41,6 @@ class OnGarage(Case):
         return collections.Counter(tests)
 
     def compare(self, version):
-        self.assertTrue(HAS_PROGRAMS, "needs Go 1.24 and Garage")
         new_bucket = self.enterContext(real.stores_of("garage"))
         self.configure(storage=new_bucket().yaml)
         self.add_user("ci", "--role pull --repository base/* --role admin --repository conformance/*")
@@ -51,6 +58,3 @@ class OnGarage(Case):
 
     def test_distribution_3(self):
         self.compare(3)
-
-
-main()

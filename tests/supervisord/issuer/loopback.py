@@ -12,21 +12,19 @@ import shutil
 import socket
 import struct
 import subprocess
-import sys
 import tempfile
 import types
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests/kit"), str(ROOT / "tests/supervisord/gc")]
-import lab  # noqa: E402
-import real  # noqa: E402
-import suite  # noqa: E402
-from machine import wait_for  # noqa: E402
-from pretended import message, text  # noqa: E402
-from token_client import TokenClient  # noqa: E402
+import kernel
+import lab
+from paths import PROGRAMS, ROOT
+from processes import run
+from supervisord.gc import real
+from supervisord.gc.pretended import message, text
+from token_client import TokenClient
+from waiting import wait_for
 
-BIN = pathlib.Path(sys.argv[1]).resolve()
 VIP, REGISTRY_PORT, ISSUER_PORT = "192.0.2.100", 5000, 5002
 FILES = pathlib.Path("/etc/docker/registry")
 REGHA_CONF = pathlib.Path("/etc/regha/regha.conf")
@@ -40,13 +38,11 @@ OUTCOMES = ("accepted", "anonymous", "no_credentials", "rejected", "repeated", "
 LIMITS = ("connections", "address_connections", "time", "scopes")
 
 
-def main(long=()):
-    """Runs the tests in their own namespaces, in which the VIP is a local address."""
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        sys.exit(77)
-    if os.getpid() != 1:
-        os.execvp("unshare", ["unshare", "--net", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
+def enter():
+    """Leaves the host's network and mounts for good. Afterwards the VIP is a local address."""
+    assert os.getpid() == 1, "needs its own PID namespace"
+    kernel.unshare(kernel.NEW_MOUNTS | kernel.NEW_NETWORK)
+    kernel.make_private()
     shell("mount -t tmpfs -o mode=755 none /run; cp -a /etc /run/etc")
     lab.add_users("/run", ROOT / "etc/sysusers.d")
     # A link-local address would appear a second or two later, and Chromium aborts its requests when addresses change.
@@ -55,11 +51,10 @@ def main(long=()):
         ip link add lan type veth peer name far; for link in lan far; do ip link set $link addrgenmode none; done
         for link in lo lan far; do ip link set $link up; done
         ip address add 192.0.2.11/24 dev lan; ip address add {VIP}/24 dev lan""")
-    suite.main(argv=[sys.argv[0], *sys.argv[2:]], long=long)
 
 
 def shell(script):
-    subprocess.run(["sh", "-ec", script], check=True)
+    run("sh", "-ec", script)
 
 
 def is_listening(port):
@@ -95,8 +90,8 @@ class Case(unittest.TestCase):
         self.ctl("user enable-roles")
 
     def ctl(self, line, status=0):
-        argv = [BIN / "reghactl", *line.split()]
-        done = subprocess.run(argv, input=PASSWORD, capture_output=True, text=True, check=False)
+        argv = [PROGRAMS / "reghactl", *line.split()]
+        done = run(*argv, text_in=PASSWORD, check=False, seconds=120)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return json.loads(done.stdout) if "-j" in argv else done.stdout + done.stderr
 
@@ -118,7 +113,7 @@ class Case(unittest.TestCase):
         wait_for("the registry", lambda: is_listening(REGISTRY_PORT) or process.poll() is not None, 120)
         self.assertIsNone(process.poll(), self.log.read_text())
 
-    def start_issuer(self, anonymous="", cors="", programs=BIN, proxies=()):
+    def start_issuer(self, anonymous="", cors="", programs=PROGRAMS, proxies=()):
         self.addCleanup(lambda: self.assertEqual(self.issuer.returncode, 0, self.log.read_text()))
         self.issuer = self.spawn(programs / "regha-issuer")
         self.channel = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))

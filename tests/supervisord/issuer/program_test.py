@@ -1,6 +1,5 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Grants and limits of regha-issuer. Usage, as root: BIN [TEST]. The check runs only Grants and Logins."""
+"""Grants and limits of regha-issuer, also with 200 clients that have an old password, and as 0.2.0 reads grants."""
 
 import datetime
 import json
@@ -13,14 +12,21 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from loopback import FILES, ISSUER_PORT, REGHA_CONF, VIP, Case, client, main
-
-# isort: split
+import pytest
 
 import upgrade
+from supervisord.issuer import loopback
+from supervisord.issuer.loopback import FILES, ISSUER_PORT, REGHA_CONF, VIP, Case, client
 from token_client import claims_of
 
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.sanitized]
+
 CI_RIGHTS = "--role push --repository team/* --role pull --repository base/* --catalog"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def node(build):
+    loopback.enter()
 
 
 def access_of(user, *scopes):
@@ -167,6 +173,7 @@ class Logins(WithUser):
         self.assertIn("limit=scopes address=192.0.2.", self.log.read_text())
 
 
+@pytest.mark.long
 class Load(WithUser):
     def setUp(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -217,6 +224,7 @@ class Load(WithUser):
         self.wait_for_counters(time=0, scopes=3)
 
 
+@pytest.mark.long
 class FormerIssuer(Case):
     def test_reads_new_grants_as_fewer_rights(self):
         self.configure()
@@ -227,6 +235,3 @@ class FormerIssuer(Case):
         self.assertEqual(access_of(ci, *scopes, "registry:catalog:*"), {"team/a": ["pull", "push"]})
         self.assertEqual(access_of(scanner, *scopes, "registry:catalog:*"), {"team/a": ["pull"], "base/a": ["pull"]})
         self.assertEqual(client().ask(*scopes).status, 401)
-
-
-main(long=["Load", "FormerIssuer"])
