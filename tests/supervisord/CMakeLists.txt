@@ -44,12 +44,6 @@ target_sources(supervisord_core_maintenance_query_test PRIVATE ${CMAKE_SOURCE_DI
 add_test(NAME supervisord/console/page COMMAND Python3::Interpreter
   ${CMAKE_CURRENT_SOURCE_DIR}/console/page_test.py ${CMAKE_SOURCE_DIR}/tests/golden/page.html)
 set_tests_properties(supervisord/console/page PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "slow;plain")
-add_test(NAME lab/registry_forms COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/settings/forms_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/registry_forms PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 40)
-add_test(NAME lab/registry_storage COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/settings/storage_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/registry_storage PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 30)
 regha_test(supervisord/admin/ca admin)
 regha_test(supervisord/admin/cache admin)
 regha_test(supervisord/admin/certbot admin)

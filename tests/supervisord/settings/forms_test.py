@@ -1,26 +1,21 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Real registries, and reghad -t beside them, on each form of tests/golden/registry_forms.txt.
 
-forms_test.py BIN [FORM...]: with forms it only prints what each says of them. REGHA_WRITE_GOLDEN=1 writes the table
-anew. Needs root, for the registries run where they reach nothing but themselves. Exit status 77: skipped.
+A line without verdicts is a new form. REGHA_WRITE_GOLDEN=1 writes the verdicts of the selected forms into the table.
 """
-import concurrent.futures
 import http.server
-import json
 import os
 import pathlib
-import shutil
 import subprocess
-import sys
 import tempfile
 import threading
-import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests/kit"))
-import registry  # noqa: E402  (the lab knows where the programs are)
-from machine import LabError  # noqa: E402
+import pytest
+
+from paths import PROGRAMS, ROOT
+from waiting import LabError, wait_for
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain, pytest.mark.needs("docker-registry", "openssl")]
 
 TABLE = ROOT / "tests/golden/registry_forms.txt"
 VERDICTS = ("accepted", "refused", "same")
@@ -62,37 +57,20 @@ def answers(folder):
 def serves(program, path, folder):
     process = subprocess.Popen([program, "serve", path], env={"OTEL_TRACES_EXPORTER": "none"}, cwd=folder,
                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    deadline = time.monotonic() + 30
     try:
-        while process.poll() is None and time.monotonic() < deadline:
-            if answers(folder):
-                return True
-            try:
-                process.wait(0.02)
-            except subprocess.TimeoutExpired:
-                pass
+        wait_for("the registry to answer or exit", lambda: process.poll() is not None or answers(folder))
+        return process.returncode is None
+    except LabError:
         return False
     finally:
         process.kill()
         process.wait()
 
 
-def accepts(reghad, program, path, folder):
+def accepts(program, path, folder):
     settings = pathlib.Path(folder, "regha.conf")
     settings.write_text(CONFIGURATION.format(path=path, program=program, folder=folder))
-    return subprocess.run([reghad, "-c", settings, "-t"], capture_output=True).returncode == 0
-
-
-def work(reghad, program, folder):
-    """In a network of its own: [registry, regha] for each form that comes in."""
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", REMOTE), http.server.SimpleHTTPRequestHandler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    path, said = f"{folder}/config.yml", []
-    for form in json.load(sys.stdin):
-        pathlib.Path(path).write_text(complete(form, folder))
-        said.append([serves(program, path, folder), accepts(reghad, program, path, folder)])
-    json.dump(said, sys.stdout)
+    return subprocess.run([PROGRAMS / "reghad", "-c", settings, "-t"], capture_output=True).returncode == 0
 
 
 def make_files(folder):
@@ -106,14 +84,23 @@ def make_files(folder):
     (folder / "htpasswd").write_text("")
 
 
-def ask(reghad, program, forms):
-    with tempfile.TemporaryDirectory(prefix="regha-forms-") as folder:
-        make_files(pathlib.Path(folder))
-        done = subprocess.run(["unshare", "-n", sys.executable, __file__, "--work", reghad, program, folder],
-                              input=json.dumps(forms), capture_output=True, text=True)
-        if done.returncode != 0:
-            sys.exit(done.stderr)
-        return json.loads(done.stdout)
+@pytest.fixture(scope="module")
+def folders(registries):
+    """The folder of each program. Also starts the server that some forms name."""
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", REMOTE), http.server.SimpleHTTPRequestHandler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    with tempfile.TemporaryDirectory(prefix="regha-forms-") as parent:
+        folders = {program: tempfile.mkdtemp(dir=parent) for program in registries.values()}
+        for folder in folders.values():
+            make_files(pathlib.Path(folder))
+        yield folders
+
+
+def ask(program, folder, form):
+    """Whether the registry accepts the form, and whether regha does."""
+    path = f"{folder}/config.yml"
+    pathlib.Path(path).write_text(complete(form, folder))
+    return serves(program, path, folder), accepts(program, path, folder)
 
 
 def row(answers):
@@ -130,33 +117,19 @@ def read_table():
         yield (words[:3], words[3]) if is_judged else (None, line)
 
 
-def main():
-    if sys.argv[1] == "--work":
-        return work(*sys.argv[2:])
-    try:
-        programs = [registry.program(2), registry.program(3)]
-    except LabError as error:
-        print(error)
-        return 77
-    if os.geteuid() != 0 or not shutil.which(programs[0]) or not shutil.which("openssl"):
-        print("needs root, docker-registry and openssl")
-        return 77
-    table = list(read_table()) if len(sys.argv) == 2 else [(None, form) for form in sys.argv[2:]]
-    forms = [form for _, form in table if form and not form.startswith("#")]
-    reghad = f"{pathlib.Path(sys.argv[1]).resolve()}/reghad"
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        columns = list(pool.map(lambda program: ask(reghad, program, forms), programs))
-    found = dict(zip(forms, map(row, zip(*columns))))
-    lines = [" ".join(f"{word:8}" for word in found[form]) + f" {form}" if form in found else form
-             for _, form in table]
-    if len(sys.argv) > 2 or os.environ.get("REGHA_WRITE_GOLDEN"):
-        (sys.stdout if len(sys.argv) > 2 else TABLE.open("w")).write("\n".join([*lines, ""]))
-        return 0
-    wrong = [f"got {line}\n  want {' '.join(wanted or [])}" for (wanted, form), line in zip(table, lines)
-             if form in found and wanted != found[form]]
-    print("\n".join(wrong) or f"{len(forms)} forms are as in the table")
-    return bool(wrong)
+def write_verdicts(form, verdicts):
+    lines = TABLE.read_text().splitlines()
+    for number, (_, other) in enumerate(read_table()):
+        if other == form:
+            lines[number] = " ".join(f"{word:8}" for word in verdicts) + f" {form}"
+    TABLE.write_text("\n".join([*lines, ""]))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("wanted, form", [pytest.param(wanted, form, id=form) for wanted, form in read_table()
+                                          if form and not form.startswith("#")])
+def test_form(folders, wanted, form):
+    found = row([ask(program, folder, form) for program, folder in folders.items()])
+    if os.environ.get("REGHA_WRITE_GOLDEN"):
+        write_verdicts(form, found)
+    else:
+        assert found == wanted

@@ -1,9 +1,7 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """For each way to give the storage settings, regha sends what the real registry sends, or both refuse.
 
-storage_test.py BIN [VERSION...]. Distribution 2.8 and 3, regha-gc and `reghad -t` run against an S3 mock that records
-their requests. Needs root for a network namespace that has only loopback. Exit status 77: skipped.
+Distribution 2.8 and 3, regha-gc and `reghad -t` run against an S3 mock that records their requests.
 
 Every case that a registry accepts must have an endpoint at the mock and a complete pair of keys.
 """
@@ -12,22 +10,21 @@ import hashlib
 import hmac
 import http.client
 import http.server
-import os
 import pathlib
 import re
-import shutil
 import ssl
 import subprocess
-import sys
 import tempfile
 import threading
 import urllib.parse
 
-TESTS = pathlib.Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(TESTS / "kit"), str(TESTS / "supervisord/gc")]
-import registry  # noqa: E402
-from machine import LabError, wait_for  # noqa: E402
-from pretended import TREE, Reghad  # noqa: E402
+import pytest
+
+from paths import PROGRAMS
+from supervisord.gc.pretended import TREE, Reghad
+from waiting import wait_for
+
+pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain, pytest.mark.needs("docker-registry", "openssl")]
 
 PLAIN, PROXY, TLS = 9000, 9001, 9443
 LOCAL, NAMED = f"http://127.0.0.1:{PLAIN}", f"http://store.test:{PLAIN}"
@@ -175,11 +172,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Comparison:
-    def __init__(self, binaries, program, directory):
-        self.binaries, self.program, self.directory = binaries, program, directory
+    def __init__(self, directory):
+        self.program, self.directory = None, directory
         self.config, self.requests, self.dump = directory / "config.yml", [], ""
         (directory / "hosts").write_text(HOSTS)
-        for command in (["ip", "link", "set", "lo", "up"], ["ip", "address", "add", "192.0.2.1/32", "dev", "lo"],
+        for command in (["ip", "address", "add", "192.0.2.1/32", "dev", "lo"],
                         ["mount", "--bind", directory / "hosts", "/etc/hosts"],
                         ["openssl", "req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-subj", "/CN=s3",
                          "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", directory / "ca.key", "-out", directory / "ca.pem"],
@@ -219,7 +216,7 @@ class Comparison:
         return self.take("PUT")
 
     def run_gc(self, environment):
-        Reghad([self.binaries / "regha-gc", "serve", self.config], {**environment, "REGHA_REGISTRY_PROGRAM": self.program}).run(consistent=True)
+        Reghad([PROGRAMS / "regha-gc", "serve", self.config], {**environment, "REGHA_REGISTRY_PROGRAM": self.program}).run(consistent=True)
         return self.take("PUT")
 
     def run_configtest(self, environment, is_inline):
@@ -235,7 +232,7 @@ class Comparison:
             registries = ( {{ config = "{self.config}"; command = ( "{self.program}", "serve", "{{bundle}}/registry.yml" );
                               environment = ( {listed} ); environment_file = "{file}"; }} );
             cluster = {{ key_files = ( "{self.directory}/none" ); }};""")
-        done = subprocess.run([self.binaries / "reghad", "-t", "--dump", "-c", settings], capture_output=True, text=True, env={})
+        done = subprocess.run([PROGRAMS / "reghad", "-t", "--dump", "-c", settings], capture_output=True, text=True, env={})
         self.dump = done.stdout
         return done.returncode, self.take("GET")
 
@@ -259,36 +256,15 @@ class Comparison:
             yield "the derived MinIO probes do not trust the registry's CA"
 
 
-def run_isolated(binaries, version, program):
+@pytest.fixture(scope="module")
+def comparison(registries):
     with tempfile.TemporaryDirectory(prefix="regha-storage-") as directory:
-        comparison = Comparison(pathlib.Path(binaries), program, pathlib.Path(directory))
-        failed = 0
-        for each in CASES:
-            differences = list(comparison.compare(each, int(version) in each.refused_by))
-            failed += bool(differences)
-            for difference in differences:
-                print(f"FAILED version {version}, {each.name}: {difference}", flush=True)
-    print(f"version {version}: {len(CASES) - failed} of {len(CASES)} cases agree")
-    return bool(failed)
+        yield Comparison(pathlib.Path(directory))
 
 
-def main():
-    if sys.argv[1] == "--isolated":
-        return run_isolated(*sys.argv[2:])
-    if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("openssl"):
-        print("needs root, docker-registry and openssl")
-        return 77
-    programs = {}
-    for version in sys.argv[2:] or ("2", "3"):
-        try:
-            programs[version] = registry.program(int(version))
-        except LabError as error:
-            print(error)
-            return 77
-    runs = [subprocess.Popen(["unshare", "--net", "--mount", sys.executable, __file__, "--isolated",
-                              pathlib.Path(sys.argv[1]).resolve(), version, program]) for version, program in programs.items()]
-    return int(any([run.wait() for run in runs]))
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("each", CASES, ids=lambda each: each.name)
+@pytest.mark.parametrize("version", BOTH)
+def test_regha_agrees_with_the_registry(comparison, registries, version, each):
+    comparison.program = registries[version]
+    differences = list(comparison.compare(each, version in each.refused_by))
+    assert not differences, "\n".join(differences)
