@@ -1,12 +1,14 @@
-#!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Each promise of the property tests is broken once, in a copy of the sources, and the test must tell.
 
-policy_mutants.py ROOT COMPILER. A mutant is one replacement in one file; if its text is no longer
+Usage: tests/python policy_mutants.py. A mutant is one replacement in one file; if its text is no longer
 there, that is a failure, too: the list must follow the code.
 """
 import pathlib, subprocess, sys, tempfile
 
+from paths import BUILD, ROOT
+
+LIBRARY = BUILD / "supervisord/libsupervisord_pure.a"
 STREAMS = "40000"
 
 # What is broken, the file, what is there, what is put there, a word of the promise that tells.
@@ -76,19 +78,19 @@ MUTANTS = (
 )
 
 
-def try_one(mutant, root, compiler, library, folder):
+def try_one(mutant, folder):
     """The reason why it is not told, or None. The changed file is linked before the library, which gives all others."""
     name, file, before, after, told = mutant
-    text = (root / "supervisord/policy" / file).read_text()
+    text = (ROOT / "supervisord/policy" / file).read_text()
     if text.count(before) != 1:
         return f"its text is there {text.count(before)} times"
     (folder / file).write_text(text.replace(before, after))
     test = "bundle_property_test.c" if file.startswith("bundle_") else "policy_property_test.c"
-    command = [compiler, "-std=c17", "-D_GNU_SOURCE", "-O1", f"-I{root}", f"-I{root}/supervisord"]
+    command = ["gcc", "-std=c17", "-D_GNU_SOURCE", "-O1", f"-I{ROOT}", f"-I{ROOT}/supervisord"]
     test_object = folder / f"{test}.o"
     if not test_object.exists():
-        subprocess.run([*command, "-c", "-o", test_object, root / "tests/supervisord/policy" / test], check=True)
-    built = subprocess.run([*command, "-s", "-o", folder / "test", test_object, folder / file, library], capture_output=True, text=True)
+        subprocess.run([*command, "-c", "-o", test_object, ROOT / "tests/supervisord/policy" / test], check=True)
+    built = subprocess.run([*command, "-s", "-o", folder / "test", test_object, folder / file, LIBRARY], capture_output=True, text=True)
     if built.returncode:
         return f"it does not build: {built.stderr}"
     done = subprocess.run([folder / "test", STREAMS], capture_output=True, text=True, timeout=600)
@@ -101,11 +103,10 @@ def try_one(mutant, root, compiler, library, folder):
 
 
 def main():
-    root, compiler, library = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2], sys.argv[3]
     failed = 0
     with tempfile.TemporaryDirectory() as folder:
         for mutant in MUTANTS:
-            wrong = try_one(mutant, root, compiler, library, pathlib.Path(folder))
+            wrong = try_one(mutant, pathlib.Path(folder))
             if wrong:
                 print(f"FAILED {mutant[0]}: {wrong}")
             failed += wrong is not None
@@ -113,4 +114,5 @@ def main():
     return 1 if failed else 0
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
