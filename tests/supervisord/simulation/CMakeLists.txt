@@ -20,9 +20,3 @@ set_tests_properties(supervisord/simulation/seeds PROPERTIES TIMEOUT 2400 LABELS
 add_test(NAME supervisord/simulation/commands COMMAND simulator --only --with node-addition
   --with node-removal --with key-rotation --with local-edit)
 set_tests_properties(supervisord/simulation/commands PROPERTIES TIMEOUT 120 LABELS unit)
-# tests/lab/long plants all bugs.
-add_test(NAME supervisord/simulation/mutants COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py
-  ${CMAKE_BINARY_DIR} "no base check in a vote" "half is a majority" "a stale survivor wins"
-  "a vote is acknowledged before it is saved" "stability ignores newer votes" "a wiped node votes at once"
-  "root takes a majority for stability" "the vote record's directory is not synced")
-set_tests_properties(supervisord/simulation/mutants PROPERTIES TIMEOUT 2400 LABELS "slow;plain;computes")

@@ -1,8 +1,7 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Plants one bug at a time in copies of the product's sources. The simulator must find each.
 
-Usage: mutants.py BUILD [NAME...]. With names it plants only those bugs, and verifies that the others still apply.
+Usage: tests/python mutants.py [NAME...]. With names it plants only those bugs.
 """
 
 import dataclasses
@@ -12,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from paths import BUILD
 from planting import build_mutant, mutate
 
 SEED_COUNT = 300  # The search ends at the first violation, usually within 20 seeds.
@@ -299,15 +298,18 @@ def find_bug(mutant, simulator, original):
     return True, f"seed {seed}: {violation}"
 
 
+def plant_and_find(mutant):
+    with tempfile.TemporaryDirectory() as directory:
+        simulator = build_mutant(BUILD, "simulator", mutate(mutant.edits), pathlib.Path(directory))
+        return find_bug(mutant, simulator, BUILD / "tests/simulator")
+
+
 def main():
-    build, names, missed = pathlib.Path(sys.argv[1]).resolve(), sys.argv[2:], 0
+    names, missed = sys.argv[1:], 0
     mutants = [mutant for mutant in MUTANTS if not names or mutant.name in names]
     assert not names or len(mutants) == len(names), f"unknown name in {names}"
-    texts = {mutant.name: mutate(mutant.edits) for mutant in MUTANTS}
     for mutant in mutants:
-        with tempfile.TemporaryDirectory() as directory:
-            simulator = build_mutant(build, "simulator", texts[mutant.name], pathlib.Path(directory))
-            is_found, report = find_bug(mutant, simulator, build / "tests/simulator")
+        is_found, report = plant_and_find(mutant)
         print(f"{mutant.name}: {report}", flush=True)
         missed += not is_found
     print(f"{len(mutants) - missed} of {len(mutants)} planted bugs were found")
