@@ -50,12 +50,6 @@ regha_test(supervisord/admin/intent admin)
 regha_test(supervisord/issuer/grant supervisord_issuer_pure)
 regha_test(supervisord/issuer/forwarded issuer)
 regha_test(supervisord/issuer/login issuer)
-add_test(NAME supervisord/admin/tls COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/admin/tls_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/admin/tls PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
-add_test(NAME supervisord/admin/files COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/admin/files_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(supervisord/admin/files PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized")
 regha_test(supervisord/admin/join_file admin)
 regha_test(supervisord/admin/ticket admin)
 regha_test(supervisord/admin/shared admin)

@@ -1,21 +1,26 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The root commands on one machine: they lose no file, publish only root's edits, and do not open the registry.
-Usage: files_test.py BIN (as root).
-"""
+"""The root commands on one machine: they lose no file, publish only root's edits, and do not open the registry."""
 import contextlib
 import json
-import os
-import pathlib
 import re
-import sys
-import tempfile
 import textwrap
 
-from tls_test import CONFIG, DIRECTORY, EC, REGHA_CONF, ROOT, SERVER, YAML, Stage, expect, wait_for
+import pytest
+
+from paths import ROOT
+from supervisord.admin.stage import CONFIG, DIRECTORY, EC, REGHA_CONF, SERVER, YAML, expect, open_stage
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }')
+
+
+@pytest.fixture(scope="module")
+def stage(build):
+    with open_stage() as stage:
+        yield stage
 
 
 def reset(stage, regha_conf=REGHA_CONF):
@@ -43,7 +48,7 @@ def with_mock_daemon(stage, replies):
     return "mock/regha-admin"
 
 
-def restores_the_files_after_a_failed_write(stage):
+def test_restores_the_files_after_a_failed_write(stage):
     reset(stage)
     stage.ctl("certificate install --own-ca")
     for name in ("tls.crt", "tls.key"):
@@ -52,14 +57,14 @@ def restores_the_files_after_a_failed_write(stage):
         stage.sh(f"rmdir {DIRECTORY}/{name}.new")
 
 
-def keeps_the_mode_of_regha_conf(stage):
+def test_keeps_the_mode_of_regha_conf(stage):
     reset(stage)
     stage.sh(f"chgrp regha {CONF}; chmod 640 {CONF}; reghactl setup --yes --vrid 52")
     expect("vrid = 52" in stage.path(CONF).read_text(), "setup changed nothing")
     expect(stage.sh(f"stat -c '%G %a' {CONF}").stdout == "regha 640\n", "regha.conf became readable for all")
 
 
-def refuses_outdated_files(stage):
+def test_refuses_outdated_files(stage):
     reset(stage, TWO_NODES)
     stage.ctl("certificate install --own-ca")
     stage.path(CONF).write_text(TWO_NODES.replace("192.0.2.100", "192.0.2.101"))  # The renewal is due.
@@ -68,7 +73,7 @@ def refuses_outdated_files(stage):
         expect("files differ" in stage.sh(f"{admin} {command}", 6).stderr and stage.files() == before, command)
 
 
-def waits_for_a_quorum_before_it_publishes(stage):
+def test_waits_for_a_quorum_before_it_publishes(stage):
     reset(stage, TWO_NODES)
     admin = with_mock_daemon(stage, """
         *waiting) if [ -e mock/polled ]; then touch mock/quorum; echo no; else touch mock/polled; echo yes; fi;;
@@ -77,7 +82,7 @@ def waits_for_a_quorum_before_it_publishes(stage):
     stage.sh(f"{admin} user add bob")
 
 
-def names_the_nodes_that_need_the_edited_files(stage):
+def test_names_the_nodes_that_need_the_edited_files(stage):
     reset(stage, TWO_NODES)
     admin = with_mock_daemon(stage, "*outcome) echo serving;;")
     output = stage.sh(f"{admin} apply").stdout
@@ -86,14 +91,14 @@ def names_the_nodes_that_need_the_edited_files(stage):
     expect("Copy these files" in output, output)
 
 
-def prints_no_control_characters_of_reghad(stage):
+def test_prints_no_control_characters_of_reghad(stage):
     reset(stage)
     admin = with_mock_daemon(stage, r"*outcome) printf 'failed: a\033[2Jb\n';;")
     message = stage.sh(f"{admin} user add bob", 1).stderr
     expect("failed: a [2Jb" in message, repr(message))
 
 
-def keeps_the_login_of_the_running_registry(stage):
+def test_keeps_the_login_of_the_running_registry(stage):
     reset(stage)
     stage.ctl("user add alice")
     with running(stage):
@@ -102,7 +107,7 @@ def keeps_the_login_of_the_running_registry(stage):
         stage.refuses("setup --yes --tls", "requires a login")
 
 
-def stale_files_do_not_turn_the_login_off(stage):
+def test_stale_files_do_not_turn_the_login_off(stage):
     reset(stage, TWO_NODES)
     admin = with_mock_daemon(stage, "*closed*) echo yes;; *expects-login*) cat mock/reply;; *outcome) echo serving;;")
     for command in ("apply", "apply --force"):
@@ -113,7 +118,7 @@ def stale_files_do_not_turn_the_login_off(stage):
         expect("the login off" in stage.sh(f"{admin} {command}", status).stderr, command)
 
 
-def guards_clients_without_a_shared_configuration(stage):
+def test_guards_clients_without_a_shared_configuration(stage):
     reset(stage)
     stage.ctl("user add alice")
     closed = stage.path(YAML).read_text()
@@ -143,7 +148,7 @@ def guards_clients_without_a_shared_configuration(stage):
     expect('changed user="carol" origin="n1" command="apply"' in stage.path("regha.log").read_text(), "no audit record")
 
 
-def setup_pushes_the_image_that_a_cluster_never_had(stage):
+def test_setup_pushes_the_image_that_a_cluster_never_had(stage):
     def needs_image():
         return stage.sh("reghactl bundle admin needs-image").stdout == "yes\n"
 
@@ -164,7 +169,7 @@ def setup_pushes_the_image_that_a_cluster_never_had(stage):
         expect("has no image" in stage.sh("reghactl check").stdout, "setup has hidden the loss of the image")
 
 
-def ignores_byte_order_marks(stage):
+def test_ignores_byte_order_marks(stage):
     reset(stage)
     stage.sh("mkdir -m 700 /etc/regha/credentials; install -m 600 /dev/null /etc/regha/credentials/registry-probe")
     stage.path("/etc/regha/credentials/registry-probe").write_text("\ufeffwatcher:watching\r\n\r\n")
@@ -181,7 +186,7 @@ def ignores_byte_order_marks(stage):
         expect("attention" not in stage.sh("reghactl", stdin="\ufeffshow probes\r\n").stdout, "the probe's login")
 
 
-def setup_knows_whether_all_nodes_have_joined(stage):
+def test_setup_knows_whether_all_nodes_have_joined(stage):
     reset(stage, TWO_NODES)
     with_mock_daemon(stage, '*"admin shared n2") cat mock/reply;; *) exit 3;;')
     stage.sh("cp /usr/local/sbin/regha-setup mock")
@@ -192,7 +197,7 @@ def setup_knows_whether_all_nodes_have_joined(stage):
         expect("setup --join -" in output and ("All nodes have joined" in output) == has_joined, output)
 
 
-def refuses_the_files_of_certbot(stage):
+def test_refuses_the_files_of_certbot(stage):
     live, archive = "/etc/letsencrypt/live/a", "/etc/letsencrypt/archive/a"
     reset(stage)
     stage.issue("leaf", f"{EC} {SERVER}")
@@ -204,7 +209,7 @@ def refuses_the_files_of_certbot(stage):
         stage.refuses("apply", "deploy hook", 6)
 
 
-def publishes_only_edits_of_root(stage):
+def test_publishes_only_edits_of_root(stage):
     reset(stage, REGHA_CONF.replace("config =", 'environment_file = "/etc/regha/registry.env"; config ='))
     stage.sh("cd /etc/regha; echo A=b >registry.env; chmod 600 registry.env; chown docker-registry registry.env")
     stage.sh("regha-admin init")
@@ -221,13 +226,13 @@ def publishes_only_edits_of_root(stage):
     expect(stage.sh(f"stat -c %U {KEY}.unpublished*").stdout == "regha\nregha\n", "root has copied the edits")
 
 
-def refuses_files_too_large_to_change(stage):
+def test_refuses_files_too_large_to_change(stage):
     reset(stage)
     stage.sh("truncate -s 600K /etc/regha/large")
     stage.refuses("setup --yes --shared-config", "too large")
 
 
-def ignores_unrelated_files_until_the_opt_in(stage):
+def test_ignores_unrelated_files_until_the_opt_in(stage):
     for command, cause in (("truncate -s 2M large", "/etc/regha/large has"), ("mkfifo fifo", "/etc/regha/fifo is"),
                            ("mkdir many; cd many; touch $(seq 201)", "exceeds the limit of 200 files")):
         reset(stage, '@include "first.conf"\n')
@@ -240,7 +245,7 @@ def ignores_unrelated_files_until_the_opt_in(stage):
         expect(cause in message and "to /etc/regha/local" in message, message)
 
 
-def puts_only_used_files_into_the_join_file(stage):
+def test_puts_only_used_files_into_the_join_file(stage):
     reset(stage, TWO_NODES.replace("config =", 'environment_file = "/etc/regha/registry.env"; config ='))
     stage.path(YAML).write_text(CONFIG.replace("inmemory: {}", "s3: {region: a, bucket: b, regionendpoint: 'https://127.0.0.1:1'}"))
     stage.sh("cd /etc/regha; touch notes storage.pem; umask 077; echo SSL_CERT_FILE=$PWD/storage.pem >registry.env")
@@ -248,7 +253,7 @@ def puts_only_used_files_into_the_join_file(stage):
     expect(" /etc/regha/storage.pem\n" in text and "/etc/regha/notes" not in text, text)
 
 
-def refuses_directories_that_regha_can_write(stage):
+def test_refuses_directories_that_regha_can_write(stage):
     for directory, command in (("/etc/regha/a", "chown regha ."), ("/etc/regha/a", "chgrp regha .; chmod 775 ."),
                                ("/etc/regha/a/b", "chmod 1777 ."), (DIRECTORY, "chown regha .")):
         reset(stage)
@@ -261,7 +266,7 @@ def refuses_directories_that_regha_can_write(stage):
         stage.refuses("apply --force", "user regha can write /etc/regha/a;", 6)
 
 
-def keeps_hooks_executable(stage):
+def test_keeps_hooks_executable(stage):
     hook = "/etc/regha/hook"
     reset(stage, REGHA_CONF + f'hook_user = "nobody"; on_transition = ["{hook}"];\n')
     stage.sh(f"echo '#!/bin/sh' >{hook}; chown nobody: {hook}; chmod 700 {hook}")
@@ -274,7 +279,7 @@ def write_join_file(stage):
     stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
 
 
-def sets_aside_only_the_votes_of_a_different_cluster(stage):
+def test_sets_aside_only_the_votes_of_a_different_cluster(stage):
     join, votes = "setup --yes --keep-join-file --join join", "/var/lib/regha/bundles/votes"
     reset(stage)
     stage.sh("regha-admin init; cp -a /etc/regha/shared former-state; cp -a /etc/regha/cluster.key former.key")
@@ -296,7 +301,7 @@ def sets_aside_only_the_votes_of_a_different_cluster(stage):
         stage.sh(f"reghactl {join} && test ! -e {votes} && test -e /var/lib/regha/bundles.former-*/votes")
 
 
-def keeps_the_files_of_a_former_cluster(stage):
+def test_keeps_the_files_of_a_former_cluster(stage):
     reset(stage)
     stage.sh("regha-admin init")
     write_join_file(stage)
@@ -309,7 +314,7 @@ def keeps_the_files_of_a_former_cluster(stage):
     expect(all(stage.path(f"{path}.unpublished").read_bytes() == data for path, data in former.items()), "lost")
 
 
-def wrong_arguments_and_help_change_nothing(stage):
+def test_wrong_arguments_and_help_change_nothing(stage):
     """Each command that reghad does not run; command_test.c covers the others."""
     def names(listing):
         return {re.match(r"[a-z][a-z-]*(?: [a-z][a-z-]*)?", line)[0] for line in listing.splitlines() if line[:1].islower()}
@@ -344,35 +349,3 @@ def wrong_arguments_and_help_change_nothing(stage):
         stage.refuses(typo, f"the closest match is: {name}", 2)
     expect(state() == before, "bundle publish changed something")
     stage.refuses("bundle publish registry", "reghad is not running")  # The right name gets as far as the commit.
-
-
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="regha-files-") as name:
-        os.chmod(name, 0o755)
-        stage = Stage(pathlib.Path(name), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            stage.start()
-            for case in (restores_the_files_after_a_failed_write, keeps_the_mode_of_regha_conf,
-                         refuses_outdated_files, waits_for_a_quorum_before_it_publishes,
-                         names_the_nodes_that_need_the_edited_files, prints_no_control_characters_of_reghad,
-                         keeps_the_files_of_a_former_cluster, keeps_the_login_of_the_running_registry,
-                         stale_files_do_not_turn_the_login_off,
-                         guards_clients_without_a_shared_configuration, ignores_byte_order_marks,
-                         setup_pushes_the_image_that_a_cluster_never_had,
-                         setup_knows_whether_all_nodes_have_joined, refuses_the_files_of_certbot,
-                         publishes_only_edits_of_root, refuses_files_too_large_to_change,
-                         ignores_unrelated_files_until_the_opt_in, refuses_directories_that_regha_can_write,
-                         keeps_hooks_executable, sets_aside_only_the_votes_of_a_different_cluster,
-                         puts_only_used_files_into_the_join_file, wrong_arguments_and_help_change_nothing):
-                case(stage)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            stage.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

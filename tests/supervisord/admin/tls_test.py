@@ -1,111 +1,37 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`reghactl certificate` and `reghactl user` on one machine without reghad, checked with the real
-registries, curl, skopeo and podman. Usage: tls_test.py BIN (as root).
+registries, curl, skopeo and podman.
 """
-import contextlib
-import json
-import os
-import pathlib
 import re
-import shutil
-import subprocess
-import sys
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests/kit"))
+import pytest
+
 import certificates
 import images
-import lab
-from machine import Machine, wait_for
+from paths import BUILD
 from registry import find_without_building
+from supervisord.admin.stage import CONFIG, DIRECTORY, EC, REGHA_CONF, SERVER, VIP, YAML, expect, open_stage
 
-VIP = "192.0.2.100"
-DIRECTORY = "/etc/docker/registry"
-YAML = f"{DIRECTORY}/config.yml"
-REGHA_CONF = f"""nodes = ( {{ name = "n1"; address = "192.0.2.11"; }} );
-virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); }} );
-registries = ( {{ config = "{YAML}"; }} );
-"""
-CONFIG = "version: 0.1\nstorage: {inmemory: {}}\nhttp:\n  addr: :5000 # keep this\n  secret: s\n"
-EC = "-newkey ec -pkeyopt ec_paramgen_curve:P-256"
-SERVER = f"-addext subjectAltName=IP:{VIP} -addext basicConstraints=CA:FALSE"
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 
-def expect(condition, message):
-    if not condition:
-        raise AssertionError(message)
-
-
-class Stage:
-    def __init__(self, directory, programs):
-        self.directory, self.build = directory, programs.parent
-        subprocess.run(["cp", "-a", "/etc", directory / "etc"], check=True)
-        lab.add_users(directory, ROOT / "etc/sysusers.d")
-        (directory / "state").mkdir()
-        self.machine = Machine("tls", [["bind", str(directory / "etc"), "/etc"], ["tmpfs", "/run", "mode=755"],
-                                       ["bind", str(programs), "/usr/local/sbin"],
-                                       ["bind", str(directory / "state"), "/var/lib"]])
-
-    def start(self):
-        self.machine.switch_on()
-        self.sh("ip link set lo up; ip link add lan type veth peer name far; ip link set lan up; ip link set far up;"
-                f"ip address add 192.0.2.11/24 dev lan; ip address add {VIP}/24 dev lan")
-
-    def path(self, name):
-        return self.directory / name.lstrip("/")
-
-    def reset(self, config=CONFIG):
-        for name in ("etc/regha", "etc/docker"):
-            shutil.rmtree(self.path(name), ignore_errors=True)
-        self.path(DIRECTORY).mkdir(parents=True)
-        self.path("etc/regha").mkdir()
-        self.path("etc/regha/regha.conf").write_text(REGHA_CONF)
-        self.path(YAML).write_text(config)
-
-    def sh(self, line, status=0, stdin=""):
-        done = self.machine.run("sh", "-c", f"cd {self.directory}; {line}", check=False, seconds=120, text_in=stdin)
-        expect(status is None or done.returncode == status, f"{line}: {done.returncode}: {done.stdout}{done.stderr}")
-        return done
-
-    def ctl(self, line, stdin=""):
-        return json.loads(self.sh(f"reghactl -j {line}", stdin=stdin).stdout)
-
-    def files(self):
-        return {path: path.read_bytes() for name in ("etc/regha", DIRECTORY)
-                for path in self.path(name).rglob("*") if path.is_file() and not path.name.startswith(".")}
-
-    def refuses(self, line, cause, status=1, stdin=""):
-        before = self.files()
-        message = self.sh(f"reghactl {line}", status, stdin).stderr
-        expect(cause in message, f"{line}: {message}")
-        expect(self.files() == before, f"{line} changed a file")
-
-    def status(self, options="", scheme="https"):
-        return self.sh(f"curl -s -m 30 -o /dev/null -w '%{{http_code}}' {options} {scheme}://{VIP}:5000/v2/", None).stdout
-
-    @contextlib.contextmanager
-    def serving(self, program="/usr/bin/docker-registry"):
-        registry = self.machine.spawn("sh", "-c", f"echo $$ >/run/registry.pid; exec {program} serve {YAML}",
-                                      log=self.path("registry.log"), environment={"OTEL_TRACES_EXPORTER": "none"})
-        try:
-            wait_for("the registry", lambda: self.status(scheme="http") != "000", 30, every=0.05)
-            yield
-        finally:
-            self.sh("kill -KILL $(cat /run/registry.pid)", None)
-            registry.wait(30)
-
-    def issue(self, name, options, issuer=None):
-        signer = f"-CA {issuer}.crt -CAkey {issuer}.key" if issuer else ""
-        self.sh(f"openssl req -x509 -nodes -days 30 -subj /CN={name} {options} {signer} -keyout {name}.key -out {name}.crt")
+@pytest.fixture(scope="module")
+def stage(build):
+    with open_stage() as stage:
+        stage.issue("root", EC)
+        stage.issue("middle", EC, "root")
+        stage.issue("leaf", f"{EC} {SERVER}", "middle")
+        stage.issue("rsa", f"-newkey rsa:2048 {SERVER}")
+        stage.issue("ed25519", f"-newkey ed25519 {SERVER}")
+        certificates.make(stage.path("pki"))
+        yield stage
 
 
 def registries():
     return ["/usr/bin/docker-registry", *filter(None, [find_without_building(3)])]
 
 
-def clients_work_after_pasting_the_instructions(stage):
+def test_clients_work_after_pasting_the_instructions(stage):
     stage.reset(CONFIG + f"  host: http://{VIP}:5000\n")
     expect(stage.ctl("certificate install --own-ca --dry-run")["changed"] and len(stage.files()) == 2, "dry run")
     expect(stage.ctl("certificate install --own-ca")["names"] == [VIP], "the names")
@@ -132,7 +58,7 @@ def clients_work_after_pasting_the_instructions(stage):
             expect(stage.status('--cacert ca.crt -u "$(cat /etc/regha/credentials/registry-probe)"') == "200", "probe")
 
 
-def renews_only_its_own_certificate(stage):
+def test_renews_only_its_own_certificate(stage):
     stage.reset()
     expect(not stage.ctl("certificate renew --if-due")["changed"], "renewed without TLS")
     stage.refuses("certificate renew", "plain HTTP", 6)
@@ -150,7 +76,7 @@ def renews_only_its_own_certificate(stage):
     expect(stage.ctl("certificate install --own-ca")["ca_sha256"] == first["ca_sha256"], "the CA was replaced")
 
 
-def accepts_ordinary_variants(stage):
+def test_accepts_ordinary_variants(stage):
     stage.reset()
     stage.sh("cat leaf.crt middle.crt >chain.crt")
     stage.ctl("certificate install chain.crt leaf.key")
@@ -177,7 +103,7 @@ def accepts_ordinary_variants(stage):
                 expect(stage.status(f"--cacert {name}.crt") == "200", name)
 
 
-def refuses_broken_pairs(stage):
+def test_refuses_broken_pairs(stage):
     stage.reset()
     stage.ctl("certificate install leaf.crt leaf.key")
     stage.issue("other", f"{EC} {SERVER}")
@@ -209,7 +135,7 @@ def refuses_broken_pairs(stage):
             stage.refuses("apply", cause)
 
 
-def refuses_what_clients_reject(stage):
+def test_refuses_what_clients_reject(stage):
     def install(name):
         return f"certificate install pki/{name}.pem pki/leaf.key"
 
@@ -237,7 +163,7 @@ def refuses_what_clients_reject(stage):
     stage.refuses(install("other-host"), f"no subjectAltName for {certificates.NAME}")
 
 
-def replaces_the_ca(stage):
+def test_replaces_the_ca(stage):
     def trusted():
         return stage.ctl("certificate ca")["certificate"]
 
@@ -263,7 +189,7 @@ def replaces_the_ca(stage):
     expect(stage.ctl("certificate install --own-ca")["names"] == first["names"], "a new CA dropped a name")
 
 
-def one_script_renews_the_ca_of_every_port(stage):
+def test_one_script_renews_the_ca_of_every_port(stage):
     def paste(commands):
         stage.sh("set -e\n" + commands.rpartition("docker login")[0])
 
@@ -286,10 +212,10 @@ def one_script_renews_the_ca_of_every_port(stage):
                 expect(stage.status(f"--cacert /etc/{tool}/certs.d/{VIP}:{port}/ca.crt") == "401", (tool, port))
 
 
-def survives_a_wrong_clock(stage):
+def test_survives_a_wrong_clock(stage):
     """No other node can outvote the clock."""
     def renew(days):
-        variables = certificates.shifted_clock(stage.build, stage.directory, days)
+        variables = certificates.shifted_clock(BUILD, stage.directory, days)
         return stage.machine.run("reghactl", "certificate", "renew", "--if-due", environment=variables).stdout
 
     stage.reset()
@@ -308,7 +234,7 @@ def survives_a_wrong_clock(stage):
     stage.refuses("certificate replace-ca --finish", "no replacement", 6)
 
 
-def certbot_takes_the_settings_of_a_renewal_file(stage):
+def test_certbot_takes_the_settings_of_a_renewal_file(stage):
     def options():
         return stage.path("etc/regha/certbot/registry.ini").read_text().splitlines()[1:]
 
@@ -357,7 +283,7 @@ def certbot_takes_the_settings_of_a_renewal_file(stage):
     expect("certbot_renews" not in stage.ctl("certificate show"), "still on")
 
 
-def last_user_leaves_the_registry_closed(stage):
+def test_last_user_leaves_the_registry_closed(stage):
     stage.reset()
     stage.refuses("user remove alice", "requires no login", 6)
     expect("password" not in stage.ctl("user add alice --dry-run") and len(stage.files()) == 2, "dry run")
@@ -378,7 +304,7 @@ def last_user_leaves_the_registry_closed(stage):
         expect([stage.status(login, "http") for login in ("", f"-u alice:{password}")] == ["401", "401"], "open")
 
 
-def keeps_foreign_authentication(stage):
+def test_keeps_foreign_authentication(stage):
     foreign = "# ours\r\ncarol:$apr1$x$y\r\n"
     for path in (f"{DIRECTORY}/users", "/etc/web-users"):
         stage.reset(CONFIG + f"auth: {{htpasswd: {{realm: ours, path: {path}}}}}\n")
@@ -397,7 +323,7 @@ def keeps_foreign_authentication(stage):
     stage.refuses("user add alice", "token authentication", 6)
 
 
-def adopted_apr1_users_are_not_locked_out_silently(stage):
+def test_adopted_apr1_users_are_not_locked_out_silently(stage):
     def marked():
         return [user["name"] for user in stage.ctl("user list")["users"] if user["adopted_apr1"]]
 
@@ -417,7 +343,7 @@ def adopted_apr1_users_are_not_locked_out_silently(stage):
     expect(marked() == [], "the mark outlived the password")
 
 
-def realm_follows_the_certificate(stage):
+def test_realm_follows_the_certificate(stage):
     def realm():
         return re.search("realm: '(.*)'", stage.path(YAML).read_text())[1]
 
@@ -446,35 +372,3 @@ def realm_follows_the_certificate(stage):
     stage.refuses("user enable-roles", "manage its users on that server", 6)
     stage.reset(CONFIG + "  host: https://proxy.test\n")
     stage.refuses("user enable-roles", "names a proxy", 6)
-
-
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="regha-tls-") as name:
-        os.chmod(name, 0o755)
-        stage = Stage(pathlib.Path(name), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            stage.start()
-            stage.issue("root", EC)
-            stage.issue("middle", EC, "root")
-            stage.issue("leaf", f"{EC} {SERVER}", "middle")
-            stage.issue("rsa", f"-newkey rsa:2048 {SERVER}")
-            stage.issue("ed25519", f"-newkey ed25519 {SERVER}")
-            certificates.make(stage.path("pki"))
-            for case in (renews_only_its_own_certificate, accepts_ordinary_variants, refuses_broken_pairs,
-                         refuses_what_clients_reject, replaces_the_ca, survives_a_wrong_clock,
-                         one_script_renews_the_ca_of_every_port, certbot_takes_the_settings_of_a_renewal_file,
-                         last_user_leaves_the_registry_closed, keeps_foreign_authentication,
-                         adopted_apr1_users_are_not_locked_out_silently, realm_follows_the_certificate,
-                         clients_work_after_pasting_the_instructions):
-                case(stage)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            stage.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
