@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The config.yml that `reghactl setup --tls` writes, beside Distribution's defaults on the same store.
 
@@ -24,23 +23,19 @@ import pathlib
 import re
 import statistics
 import subprocess
-import sys
 import tarfile
 import tempfile
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "kit"), str(TESTS / "supervisord/setup"), str(TESTS / "supervisord/gc")]
-import ceph  # noqa: E402
-import client_programs  # noqa: E402
-import default_cluster  # noqa: E402
-import garage  # noqa: E402
-import real  # noqa: E402
-import registry  # noqa: E402
-from lab import VIP  # noqa: E402
-from machine import wait_for  # noqa: E402
-
-from program_test import ADDRESS, NODE, Stage  # noqa: E402  # isort: skip
+import ceph
+import client_programs
+import default_cluster
+import garage
+import registry
+from lab import VIP
+from supervisord.gc import real
+from supervisord.setup.stage import ADDRESS, NODE, Stage
+from waiting import wait_for
 
 MB, SMALL_IMAGES, SMALL_LAYER_BYTES = 1_000_000, 100, 100_000
 SETUP, DEFAULTS = "setup", "Distribution's defaults"

@@ -72,55 +72,16 @@ regha_test(supervisord/setup/garage admin)
 regha_test(supervisord/setup/metadata setup)
 regha_test(supervisord/setup/step setup)
 regha_test(supervisord/setup/plan setup)
-add_test(NAME supervisord/setup/planning COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/planning_test.py ${CMAKE_BINARY_DIR})
-set_tests_properties(supervisord/setup/planning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "slow;plain")
 regha_test(supervisord/setup/filter setup)
 add_executable(port_filter_print setup/port_filter_print.c)
 target_link_libraries(port_filter_print PRIVATE setup strict)
 set_target_properties(port_filter_print PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME lab/setup_port_filter COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/port_filter_test.py $<TARGET_FILE:port_filter_print>)
-set_tests_properties(lab/setup_port_filter PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
 regha_test(supervisord/setup/firewalld setup)
 regha_test(supervisord/setup/source setup)
 regha_test(supervisord/setup/compose setup)
 regha_test(supervisord/setup/setup setup)
 target_compile_definitions(supervisord_setup_setup_test PRIVATE
   EXAMPLE="${CMAKE_SOURCE_DIR}/etc/registry-minio.yml")
-add_test(NAME lab/setup COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/program_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 60)
-add_test(NAME lab/setup_stores COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/stores_test.py ${CMAKE_BINARY_DIR}/bin garage)
-set_tests_properties(lab/setup_stores PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
-add_test(NAME lab/setup_ceph COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/s3_stores_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_ceph PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 10)
-add_test(NAME lab/setup_defaults COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/defaults_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_defaults PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 15)
-add_test(NAME lab/setup_tuning COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/tuning_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_tuning PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
-add_test(NAME lab/setup_names COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/names_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_names PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
-add_test(NAME lab/setup_adoption COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/adoption_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_adoption PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
-add_test(NAME lab/setup_switch COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/switch_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_switch PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 30)
-add_test(NAME lab/setup_actions COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/actions_test.py ${CMAKE_BINARY_DIR} --short)
-set_tests_properties(lab/setup_actions PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 15)
-add_test(NAME lab/setup_first_day COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/first_day_test.py ${CMAKE_BINARY_DIR}/bin)
-set_tests_properties(lab/setup_first_day PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;sanitized" COST 5)
-add_test(NAME lab/setup_with_a_join_file COMMAND Python3::Interpreter
-  ${CMAKE_CURRENT_SOURCE_DIR}/setup/cluster_test.py ${CMAKE_BINARY_DIR}/bin with_a_join_file)
-set_tests_properties(lab/setup_with_a_join_file PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS "root;plain" COST 50)
 
 
 regha_test(supervisord/backup/parts store)

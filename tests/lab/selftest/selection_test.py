@@ -13,8 +13,6 @@ COMMANDS = """
 bench/guard_silence.py BIN --only typo
 bench/share.py typo
 bench/vrrp_heal.py BIN 1 cut typo
-supervisord/setup/cluster_test.py BIN typo
-supervisord/setup/switch_test.py BIN typo
 """.strip().splitlines()
 
 

@@ -1,18 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Interrupts, declines and resets each kind of setup's plans: actions_test.py BUILD [--short] [CASE...]."""
+"""Interrupts, declines and resets each kind of setup's plans.
 
-import pathlib
+A plan survives a kill after each action, changes nothing if it is declined, and leaves in /etc only what `reset` names.
+"""
+
 import re
-import sys
 import unittest
 from collections.abc import Callable
 
-import setup_machine
-import suite
-from machine import wait_for
-from setup_machine import ADOPT, CONFIG, DRILL, GARAGE, MOVE, OLD_CONFIG, PLACE, RESTORE, SECOND, SETUP, VIP
+import pytest
 
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+import setup_machine
+from paths import BUILD, PROGRAMS
+from setup_machine import ADOPT, CONFIG, DRILL, GARAGE, MOVE, OLD_CONFIG, PLACE, RESTORE, SECOND, SETUP, VIP
+from waiting import wait_for
+
+pytestmark = [
+    pytest.mark.root,
+    pytest.mark.plain,
+    pytest.mark.needs("docker-registry", "skopeo"),
+    pytest.mark.usefixtures("build", "garage_program"),
+]
+
 SYSCTL, PORT_FILE = "net.ipv4.ip_unprivileged_port_start", "/etc/sysctl.d/60-regha-port.conf"
 WITH_HOST = "--port 1000 --open-firewall --node-proxy"
 RECOVERY_KEY = r"recovery key .*:\s+\w{64}"
@@ -25,7 +34,7 @@ def kill_at(trace: str) -> str:
 
 class Case(unittest.TestCase):
     def setUp(self) -> None:
-        self.node = self.enterContext(setup_machine.open_machine(BUILD / "bin"))
+        self.node = self.enterContext(setup_machine.open_machine(PROGRAMS))
         self.node.erase()
 
     def ctl(self, line: str) -> str:
@@ -39,6 +48,7 @@ class Case(unittest.TestCase):
         self.node.shell(f"skopeo inspect --raw --tls-verify=false --creds admin:{password} docker://{VIP}:5000/regha/any")
 
 
+@pytest.mark.long
 class Interruption(Case):
     def read_result(self) -> list[str]:
         tags = self.node.shell("find /var/lib -path '*/tags/*/current/link' | sort")
@@ -58,14 +68,13 @@ class Interruption(Case):
         self.assertGreater(len(traces), 2, output)
         self.maxDiff = None
         for trace in traces:
-            with self.subTest(trace):
-                prepare()
-                self.assertIn(self.node.run(f"{kill_at(trace)} reghactl {line}").returncode, (-9, 137))
-                done = self.node.run(f"reghactl {line} 2>&1")
-                self.assertEqual(done.returncode, 0, done.stdout)
-                self.assertEqual(self.read_result(), expected)
-                check(done.stdout)
-        print(f"{len(traces)} interruptions of {line}", flush=True)
+            print(f"killing at {trace}")
+            prepare()
+            self.assertIn(self.node.run(f"{kill_at(trace)} reghactl {line}").returncode, (-9, 137))
+            done = self.node.run(f"reghactl {line} 2>&1")
+            self.assertEqual(done.returncode, 0, done.stdout)
+            self.assertEqual(self.read_result(), expected)
+            check(done.stdout)
 
     def test_setup(self) -> None:
         self.interrupt(f"{SETUP} --recommended", self.node.go_live, check=self.check_login)
@@ -112,6 +121,7 @@ class Interruption(Case):
         self.interrupt("reset --yes", self.add_host_files, lambda: self.ctl(line))
 
 
+@pytest.mark.long
 class Refusal(Case):
     def decline(self, line: str, **answers: str) -> str:
         def read_state() -> tuple:
@@ -175,6 +185,7 @@ class Reset(Case):
         self.add_host_files()
         self.check_remains(f"{SETUP} --recommended {WITH_HOST}")
 
+    @pytest.mark.long
     def test_other_plans(self) -> None:
         for prepare, line in (
             (self.add_host_files, f"{GARAGE} {WITH_HOST} --metadata-directory /var/lib/ssd"),
@@ -184,10 +195,10 @@ class Reset(Case):
             (self.node.lose_cluster, f"{RESTORE} <key"),
             (self.node.lose_cluster, f"{DRILL} <key"),
         ):
-            with self.subTest(line):
-                self.node.erase()
-                prepare()
-                self.check_remains(line)
+            print(line)
+            self.node.erase()
+            prepare()
+            self.check_remains(line)
 
     def test_port_limit_stays_while_it_is_needed(self) -> None:
         self.ctl(f"{SETUP} --port 443")
@@ -233,13 +244,16 @@ class Screen(Case):
         command = f"reghactl setup {options} --shared-config --tls --login admin"
         return self.node.converse(command, BACKUP_ANSWERS).stdout
 
+    @pytest.mark.long
     def test_takeover_with_its_move(self) -> None:
         self.check_screen(self.take_over(f"{PLACE} --adopt"), RECOVERY_KEY, "Next: point")
 
+    @pytest.mark.long
     def test_takeover_before_its_move(self) -> None:
         self.node.shell("ln -s /bin/true /usr/local/lib/regha/join-nodes")
         self.check_screen(self.take_over(f"{PLACE},{SECOND}"), RECOVERY_KEY, "Next: repeat this command")
 
+    @pytest.mark.long
     def test_takeover_whose_move_fails(self) -> None:
         self.node.shell("touch /var/lib/images")
         screen = "\n".join(self.take_over(f"{PLACE} --adopt").splitlines()[-12:])
@@ -249,6 +263,7 @@ class Screen(Case):
         output = self.node.converse(f"reghactl setup {PLACE} --adopt", BACKUP_ANSWERS).stdout
         self.assertRegex(output, r"URL is .*\s+Pulls .* at https.*\s+Next: point.*\n$")
 
+    @pytest.mark.long
     def test_rebuild(self) -> None:
         self.node.erase()
         answers = {"Recovery": self.node.lose_cluster(), "Restore": "y", "Make these": "y"}
@@ -256,17 +271,10 @@ class Screen(Case):
         output = self.node.converse("reghactl setup --restore /mnt/backup", answers).stdout
         self.assertRegex(output, rf"URL is https://{VIP}:5000\s+Pulls .*\s+Next: run `reghactl restore`.*\n.*\n$")
 
+    @pytest.mark.long
     def test_interruption_loses_no_secret(self) -> None:
         command = f"reghactl setup {PLACE}"
         output = self.node.converse(f"{kill_at('action init-backup')} {command}", BACKUP_ANSWERS).stdout
         key = re.search(r"recovery key .*:\s+(\w{64})", output)[1]
         self.check_screen(self.node.converse(command, BACKUP_ANSWERS).stdout, "Next: paste")
         self.node.shell(f"reghactl backup; echo {key} | reghactl backup check --key-stdin")
-
-
-if __name__ == "__main__":
-    if not setup_machine.is_available():
-        print("skipped: needs root, docker-registry, skopeo and Garage")
-        sys.exit(77)
-    screens = "Screen.test_inter*", "Screen.test_takeover*", "Screen.test_rebuild*"
-    suite.main(long=("Interruption", "Refusal", "Reset.test_other*", *screens))

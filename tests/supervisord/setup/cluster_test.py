@@ -1,8 +1,6 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """reghactl setup on two machines of the lab: storage with TLS, a firewall, joining, later changes, and Ansible.
 
-usage: cluster_test.py PROGRAMS [CASE]. Exit status 77: root or a program is missing.
 One MinIO runs on the first machine, and socat makes it local to the second.
 """
 import contextlib
@@ -11,21 +9,27 @@ import os
 import pathlib
 import re
 import shlex
-import shutil
 import subprocess
-import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-import selection
-from program_test import ADDRESS, FILES, KEY, NODE, PATH, ROOT, Stage, minio, node, wait_for
+import pytest
+
+import minio
+from machine import PATH
+from node import SANITIZER
+from paths import PROGRAMS, ROOT
+from supervisord.setup.stage import ADDRESS, FILES, KEY, NODE, Stage
+from waiting import wait_for
+
+pytestmark = [
+    pytest.mark.root,
+    pytest.mark.plain,
+    pytest.mark.needs("docker-registry", "socat"),
+    pytest.mark.usefixtures("build"),
+]
 
 OTHER, GATEWAY, SECRET = "192.0.2.12", "192.0.2.1", "pass wörd 12"
 CONFIG = FILES[2]
-
-
-def ok(text):
-    print("  ok", text, flush=True)
 
 
 def write(stage, path, text):
@@ -47,13 +51,13 @@ def make_server_certificate(folder, name, *addresses):
 
 
 @contextlib.contextmanager
-def two_machines(programs, scheme, region):
+def two_machines(scheme, region):
     with tempfile.TemporaryDirectory() as name, contextlib.ExitStack() as undo:
         os.chmod(name, 0o755)
         stages = []
         for address in (NODE, OTHER):
             pathlib.Path(name, address).mkdir()
-            stage = Stage(pathlib.Path(name, address), programs)
+            stage = Stage(pathlib.Path(name, address), PROGRAMS)
             stages.append(stage)
             write(stage, "secret", SECRET + "\n")
             stage.machine.switch_on()
@@ -72,7 +76,7 @@ def two_machines(programs, scheme, region):
             for file, target in zip(make_server_certificate(first.folder, "minio", NODE, "127.0.0.1"),
                                     ("public.crt", "private.key")):
                 file.rename(certificates / target)
-        first.machine.spawn(minio.find(), "server", "--quiet", "--certs-dir", certificates, first.folder / "disk",
+        first.machine.spawn(minio.require(), "server", "--quiet", "--certs-dir", certificates, first.folder / "disk",
                             environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET, "HOME": name,
                                          "MINIO_REGION": region, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"})
         second.machine.spawn("socat", "TCP-LISTEN:9000,bind=127.0.0.1,fork,reuseaddr", f"TCP:{NODE}:9000")
@@ -85,8 +89,6 @@ def expect(stage, status, text, *options, text_in=None):
     done = stage.setup("--yes", *options, text_in=text_in)
     output = done.stdout + done.stderr
     assert done.returncode == status and text in output and SECRET not in output, (options, done.returncode, output)
-    if "-v" in sys.argv:
-        print(output)
     return done
 
 
@@ -106,13 +108,13 @@ def with_token(stage, login, repository="app"):
 
 
 def storage_with_tls(stage, options):
+    """A private CA, and answers that cannot work."""
     expect(stage, 1, "--storage-ca", *options)
     options += ("--storage-ca", stage.folder / "ca.crt", "--dry-run")
     expect(stage, 0, "single point of failure", *options, "--minio", f"https://{NODE}:9000/")
     expect(stage, 0, "skipverify", *options, "--minio", "https://localhost:9000")
     expect(stage, 1, "the storage uses port 9000", *options, "--port", "9000")
     expect(stage, 1, "broadcast", *options, "--address", "192.0.2.255")
-    ok("a private CA, and answers that cannot work")
 
 
 def firewalld_commands(stage, options):
@@ -128,10 +130,10 @@ def firewalld_commands(stage, options):
         stage.machine.run("firewall-offline-cmd", *rule.split())
     assert "firewalld" not in expect(stage, 0, "", *options).stderr
     write(stage, "sbin/systemctl", systemctl)
-    ok("the commands for firewalld add what is missing")
 
 
 def firewall_and_join(first, second, options):
+    """MINIO_VOLUMES has host names. A join waits for another node, and is idempotent."""
     second.machine.run("ip", "address", "add", f"{GATEWAY}/24", "dev", "lan")
     first.machine.run("ip", "route", "add", "default", "via", GATEWAY)
     for stage in (first, second):
@@ -145,7 +147,6 @@ def firewall_and_join(first, second, options):
     assert push_status(first, f"http://{ADDRESS}:443") == "202"
     assert "= 443" in first.read("/etc/sysctl.d/60-regha-port.conf")
     first.machine.run("test", "-e", "/run/drain", "-a", "!", "-e", "/etc/regha/shared")
-    ok("host names in MINIO_VOLUMES, the gateway, port 443, the drain unit, and both warnings")
 
     assert changed(first, "--open-firewall") and not changed(first, "--open-firewall")
     expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
@@ -160,10 +161,10 @@ def firewall_and_join(first, second, options):
     expect(second, 0, "The registry answers", "--join", join)
     assert not join.exists()
     assert push_status(second, "http://127.0.0.1:443") == "202"
-    ok("a join waits for another node, and is idempotent")
 
 
 def changes_keep_the_rest(first, second):
+    """A certificate keeps the login and the comments, and old keys do not accumulate."""
     config = first.read(CONFIG).replace("  level: warn\n", "  level: error # by hand\n")
     write(first, CONFIG, config)
     password = json.loads(expect(first, 0, "", "-j", "--login", "me").stdout)["password"]
@@ -179,11 +180,11 @@ def changes_keep_the_rest(first, second):
     assert set(config.splitlines()) <= set(first.read(CONFIG).splitlines()), first.read(CONFIG)
     for stage in (first, second):
         assert len(list((stage.folder / "etc/docker/registry").glob("tls.key*"))) <= 2
-    ok("a certificate keeps the login and the comments, and old keys do not accumulate")
     return password
 
 
 def recommended_on_an_existing_cluster(first, second, password):
+    """--recommended needs the issuer's port, and keeps the users, the certificate and the undo period."""
     write(first, FILES[0], first.read(FILES[0]).replace('mode = ', 'gc = { keep_deleted = "1h"; }; mode = '))
     before, certificate = first.files(), first.read("/etc/docker/registry/tls.crt")
     done = expect(first, 0, "clients must also reach TCP port 5002", "--recommended", "--dry-run")
@@ -198,11 +199,11 @@ def recommended_on_an_existing_cluster(first, second, password):
         assert "daily_at" not in stage.read(FILES[0])
     wait_for("a push with a token", lambda: push_status(
         second, f"https://{ADDRESS}", *with_token(second, f"me:{password}")) == "202", 60, every=0.5)
-    ok("--recommended needs the issuer's port, and keeps the users, the certificate and the undo period")
 
 
-def with_a_join_file(programs):
-    with two_machines(programs, "https", "DC1") as (first, second):
+@pytest.mark.needs("ufw", "firewall-offline-cmd")
+def test_with_a_join_file():
+    with two_machines("https", "DC1") as (first, second):
         write(first, "/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 m1\n{OTHER} m2\n")
         write(first, "/etc/default/minio", 'MINIO_VOLUMES="http://m{1...2}:9000/a \\\n  http://m{1...2}:9000/b"\n')
         options = ("--address", ADDRESS, "--access-key", KEY, "--secret-file", first.folder / "secret", "--region", "DC1")
@@ -216,7 +217,7 @@ def run_playbook(stages, *options, path=PATH):
     """Returns the number of changed tasks for each host."""
     folder, hosts = stages[0].folder, {}
     for stage, name, address in zip(stages, ("n1", "n2"), (NODE, OTHER)):
-        environment = {**node.SANITIZER, "PATH": f"{stage.folder}/sbin:{path}"}
+        environment = {**SANITIZER, "PATH": f"{stage.folder}/sbin:{path}"}
         python = stage.machine.enter_words(["env", *map("=".join, environment.items()), "/usr/bin/python3"])
         write(stage, "python", f'#!/bin/sh\nexec {shlex.join(python)} "$@"\n')
         (stage.folder / "python").chmod(0o755)
@@ -233,13 +234,15 @@ def run_playbook(stages, *options, path=PATH):
     return [int(count) for count in re.findall(r"^n\d +: ok=\d+ +changed=(\d+)", done.stdout, re.M)]
 
 
-def with_ansible(programs):
-    with two_machines(programs, "http", "") as stages:
+@pytest.mark.long
+@pytest.mark.needs("ansible-playbook")
+def test_with_ansible():
+    """--check passes on fresh hosts, with and without regha. The playbook sets up TLS and roles, and is idempotent."""
+    with two_machines("http", "") as stages:
         before = [stage.files() for stage in stages]
         assert run_playbook(stages, "--check", path="/nowhere") == [1, 1]
         assert run_playbook(stages, "--check") == [2, 1]
         assert [stage.files() for stage in stages] == before
-        ok("--check passes on fresh hosts, with and without regha")
         assert run_playbook(stages) == [2, 1]
         url = f"https://{ADDRESS}:5000"
         assert push_status(stages[1], url) == "401"
@@ -248,25 +251,8 @@ def with_ansible(programs):
                               f"{url}/v2/regha/any/tags/list")
         assert run_playbook(stages) == [0, 0]
         assert run_playbook(stages, "--check") == [0, 0]
-        ok("the playbook sets up TLS and roles, and then changes nothing")
         expect(stages[1], 1, "reghactl node", "--nodes", f"{NODE} {OTHER} 192.0.2.13")
         assert changed(stages[1], "--bucket", "other")
         assert all("bucket: 'other'" in stage.read(CONFIG) for stage in stages)
-        ok("setup on one node changes the files of all")
         run_playbook(stages, "--extra-vars=regha_public_name=registry.example.org")
         assert all("https://registry.example.org:5002/token" in stage.read(CONFIG) for stage in stages)
-        ok("the playbook sets the public name")
-
-
-def main():
-    cases = selection.by_names((with_a_join_file, with_ansible), [word for word in sys.argv[2:] if word != "-v"])
-    missing = [name for name in ("docker-registry", "ufw", "firewall-offline-cmd", "socat", "ansible-playbook") if not shutil.which(name, path=PATH)]
-    if os.geteuid() != 0 or missing or not minio.find():
-        print("skipped: needs root, MinIO", *missing)
-        return 77
-    for case in cases:
-        case(pathlib.Path(sys.argv[1]).resolve())
-    return 0
-
-
-sys.exit(main())

@@ -1,26 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What the recommended setup writes, and that it survives each recipe of the guides: defaults_test.py PROGRAMS.
+"""What the recommended setup writes, and that it survives each configuration recipe of the guides.
 
 One machine is the first of three nodes. A small systemctl starts the real Garage and regha-init.
 """
 
 import itertools
 import os
-import pathlib
 import pty
 import re
 import subprocess
-import sys
-import tempfile
 import time
 
-import recipes
-from program_test import ADDRESS, ENVIRONMENT, NODE, PATH, ROOT, Stage, hear, wait_for
-from recipes import CONFIG_YML, REGHA_CONF
+import pytest
 
-sys.path.insert(0, str(ROOT / "tests/kept"))
-import garage
-import programs
+from kept import programs
+from machine import ENVIRONMENT, PATH
+from paths import ROOT
+from supervisord.setup import recipes
+from supervisord.setup.recipes import CONFIG_YML, REGHA_CONF
+from supervisord.setup.stage import ADDRESS, NODE, Stage, hear, open_stage
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.plain, pytest.mark.steps]
 
 SYSTEMCTL = """#!/bin/sh
 start() {
@@ -67,13 +68,21 @@ class Node(Stage):
         return programs.values(done.stdout)
 
 
-def images_stay_out_of_directories_that_a_purge_deletes(node):
+@pytest.fixture(scope="module")
+def node(build, garage_program):
+    with open_stage(Node) as node:
+        node.write({"sbin/systemctl": SYSTEMCTL})
+        node.install(garage_program)
+        yield node
+
+
+def test_images_stay_out_of_directories_that_a_purge_deletes(node):
     folder_setup = SETUP.partition("--create-store")[0] + "--folder /var/lib/regha"
     for command in (SETUP.replace("/var/lib/garage", "/var/lib/regha/garage"), folder_setup):
         assert "a purge of regha deletes" in node.run(f"PATH={node.folder}/sbin:$PATH {command} --yes", False).stderr
 
 
-def setup_offers_a_backup(node):
+def test_setup_offers_a_backup(node):
     master, terminal = pty.openpty()
     environment = {**ENVIRONMENT, "PATH": f"{node.folder}/sbin:{PATH}"}
     words = node.machine.enter_words(SETUP.split())
@@ -92,13 +101,13 @@ def setup_offers_a_backup(node):
     node.run("reghactl backup list")
 
 
-def first_collection_is_hours_away(node):
+def test_first_collection_is_hours_away(node):
     text = node.read(REGHA_CONF)
     hour = int(re.search(r'daily_at = "(\d+)h";', text)[1])
     assert (hour - time.gmtime().tm_hour) % 24 in (11, 12) and "untagged" not in text, text
 
 
-def own_schedule_can_be_added(node):
+def test_own_schedule_can_be_added(node):
     original = node.read(REGHA_CONF)
     for added, expected in (("", ("24h", "5h")), ('offset = "3h";', ("24h", "3h")), ('every = "1h";', ("1h", "0s"))):
         node.write({REGHA_CONF: re.sub("daily_at = .*", f'daily_at = "5h"; {added}', original)})
@@ -107,7 +116,7 @@ def own_schedule_can_be_added(node):
     node.write({REGHA_CONF: original})
 
 
-def each_key_has_its_own_line(node):
+def test_each_key_has_its_own_line(node):
     lines = node.read(REGHA_CONF).splitlines()
     assert not [line for line in lines if line.count(" = ") > 1 and "address = " not in line], lines
 
@@ -137,24 +146,20 @@ def paste_all(node, markdown):
     return sections
 
 
-def recommended_settings_survive_each_recipe(node):
+def test_recommended_settings_survive_each_recipe(node):
     sections = paste_all(node, "".join(guide.read_text() for guide in recipes.GUIDES))
     expected = {"Keep only the newest tags", "Add a witness", "Allow a page of another origin", "Without multicast"}
     assert expected <= set(sections)
 
 
-def harmful_recipes_are_found(node):
+def test_harmful_recipes_are_found(node):
     errors = {'Add `gc = { grace = "1h"; };`.': "duplicate", f"Set `{WHOLE_REGISTRY}`.": "keep_deleted"}
     for recipe, error in errors.items():
-        try:
+        with pytest.raises(AssertionError, match=error):
             paste_all(node, f"# Harmful\n\n{recipe}\n")
-        except AssertionError as failure:
-            assert error in str(failure), failure
-        else:
-            raise AssertionError(f"{recipe} was accepted")
 
 
-def apply_names_each_lost_protection(node):
+def test_apply_names_each_lost_protection(node):
     def find_losses(text):
         node.write({REGHA_CONF: text})
         return set(re.findall(r"loses .* \(([\w.]+)", node.run("reghactl apply --dry-run", check=False).stderr))
@@ -168,7 +173,7 @@ def apply_names_each_lost_protection(node):
     assert find_losses(original) == set()
 
 
-def health_notes_a_schedule_that_is_neither_set_nor_declined(node):
+def test_health_notes_a_schedule_that_is_neither_set_nor_declined(node):
     def wait_for_notes(text, notes):
         node.write({REGHA_CONF: text})
         node.run("reghactl reload")
@@ -180,40 +185,3 @@ def health_notes_a_schedule_that_is_neither_set_nor_declined(node):
     wait_for_notes(without_target.replace('every = "24h";', ""), ["gc-unscheduled", "backup-missing"])
     wait_for_notes(without_target.replace('"24h"', '"0s"').replace("gc = {", 'gc = { every = "0s";'), [])
     wait_for_notes(original, [])
-
-
-CASES = (
-    images_stay_out_of_directories_that_a_purge_deletes,
-    setup_offers_a_backup,
-    first_collection_is_hours_away,
-    own_schedule_can_be_added,
-    each_key_has_its_own_line,
-    recommended_settings_survive_each_recipe,
-    harmful_recipes_are_found,
-    apply_names_each_lost_protection,
-    health_notes_a_schedule_that_is_neither_set_nor_declined,
-)
-
-
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    program = garage.find_or_skip("setup's defaults")
-    with tempfile.TemporaryDirectory(prefix="regha-defaults-") as directory:
-        os.chmod(directory, 0o755)
-        node = Node(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
-        node.write({"sbin/systemctl": SYSTEMCTL})
-        try:
-            node.begin()
-            node.install(program)
-            for case in CASES:
-                case(node)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            node.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

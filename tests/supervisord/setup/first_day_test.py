@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Setup's checks, drafts and reset on one machine, whose systemctl starts nothing.
 
-usage: first_day_test.py PROGRAMS [--all]. Most cases need --all, because each setup waits some seconds for reghad.
+Most cases are long, because each setup waits some seconds for reghad.
 """
 
 import json
@@ -9,10 +9,15 @@ import os
 import pty
 import re
 import subprocess
-import sys
 
-from names_test import NAME, Node, run_cases
-from program_test import ADDRESS, ENVIRONMENT, KEY, NODE, PATH, hear, minio
+import pytest
+
+import minio
+from machine import ENVIRONMENT, PATH
+from supervisord.setup.nodes import NAME, Node
+from supervisord.setup.stage import ADDRESS, KEY, NODE, hear, open_stage
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 CONF, RECORD, MARK = "/etc/regha/regha.conf", "/etc/regha/local/draft.json", "/var/lib/regha/draft"
 SECOND, THIRD = "192.0.2.12", "192.0.2.13"
@@ -58,145 +63,13 @@ class FirstNode(Node):
         self.shell("echo 'hosts: files' >/etc/nsswitch.conf")
 
 
-def nodes_are_resolved_and_checked(node):
-    node.shell(f"printf '127.0.1.1 one\\n{SECOND} two.example.org\\n' >/etc/hosts")
-    for wrong, cause in (
-        ("three", "three does not resolve"),
-        ("192.0.12", "must be an IP address or a host name"),
-        (NODE, "two nodes have the address"),
-    ):
-        node.refuses(f"{SETUP} --nodes one,{wrong}", cause)
-    assert "is not in any subnet" in node.ctl(f"{SETUP} --dry-run --nodes one,198.51.100.12")
-    output = node.ctl(f"{SETUP} --nodes one,two.example.org")
-    assert f"one ({NODE}), two ({SECOND})" in output and f"two ({SECOND}) does not answer" in output, output
-    assert f'"{SECOND}"' in node.read(CONF)
-    assert "start it over" not in node.ctl(f"{SETUP}/ --nodes two.example.org,one")
+@pytest.fixture(scope="module")
+def shared_node(build):
+    with open_stage(FirstNode) as node:
+        yield node
 
 
-def the_plan_is_short_and_ends_with_the_next_step(node):
-    output = node.ctl(f"{SETUP} 2>/dev/null")
-    plan = output.partition("Setup will:\n")[2].partition("With --verbose")[0]
-    assert 0 < len(plan.splitlines()) <= 12 and "/etc" not in plan, output
-    assert "To grow" in output and output.splitlines()[-1].startswith("Next: "), output
-    node.reset()
-    assert f"add {CONF}" in node.ctl(f"{SETUP} --verbose")
-
-
-def blanks_around_an_answer_are_ignored(node):
-    dialogue = {"all nodes": f"{NODE}\t", "clients use": f" {ADDRESS} ", "port 443": " "}
-    dialogue |= {"Name that": " ", "backup": " ", "Make": "y "}
-    node.converse("setup --recommended --folder /var/lib/images", dialogue, "Next:")
-    assert f'"{ADDRESS}"' in node.read(CONF)
-
-
-def the_node_proxy_is_offered_and_survives_a_correction(node):
-    node.refuses(f"{DRAFT.replace(' --recommended', '')} --node-proxy", "add --recommended")
-    node.shell("mkdir /run/top; touch /run/top/nginx; mount -t overlay -o lowerdir=/run/top:/usr/sbin x /usr/sbin")
-    node.shell("mount --bind /run/top/nginx /usr/sbin/nginx")
-    node.shell("printf '#!/bin/sh\\n' >sbin/apt-get; chmod +x sbin/apt-get")
-    assert "install nginx" in node.ctl(f"{DRAFT} --node-proxy", fails=True)
-    node.reset()
-    node.shell("""echo 'case $* in *nginx) chmod +x /run/top/nginx; esac' >>sbin/apt-get""")
-    dialogue = dict.fromkeys(("Share the", "Use TLS", "a login", "first user"), "")
-    dialogue |= {"port 443": "y", "Name that": NAME, "Daily backup": "", "Make these": "y"}
-    assert "install the package nginx" in node.converse(DRAFT.replace(" --recommended", ""), dialogue, "Next:")
-    node.shell("mkdir -p /etc/regha/local; cd /etc/regha/local; touch ufw-rules other")
-    node.ctl(CORRECTION)
-    assert node.shell("ls /etc/regha/local").split() == ["draft.json", "ufw-rules"]
-    assert node.realm().startswith(f"https://{NAME}/")
-    node.shell("umount -l /usr/sbin")
-
-
-def a_password_is_kept_until_it_is_shown(node):
-    node.ctl(f"{DRAFT} --json >/dev/full", fails=True)
-    assert "shown only now" not in node.ctl("setup --dry-run")
-    password = re.search(r"of admin is shown only now:\s+(\S+)", node.ctl("setup --yes"))[1]
-    assert "shown only now" not in node.ctl("setup --yes")
-    node.shell(f"grep -rF -e {password} /etc/regha /var/lib", fails=True)
-    node.shell("printf admin:replaced >/etc/regha/.unshown-password")
-    assert "shown only now" not in node.ctl("setup --yes")
-
-
-def a_correction_keeps_the_other_answers(node):
-    node.ctl(f"{DRAFT} --port 5001 --login me --public-name wrong.example.org")
-    before = node.contents()
-    assert "would start it over" in node.ctl(f"{CORRECTION} --dry-run") and node.contents() == before
-    node.refuses(CORRECTION.replace(" --yes", ""), "nothing was changed")
-    node.refuses("setup --yes --public-name https://a", "DNS name")
-    node.refuses("setup --yes --address 198.51.100.1", "not in any subnet")
-    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
-    output = node.ctl(f"{CORRECTION} --folder /var/lib/images --address 192.0.2.101 --public-name {NAME}")
-    assert f"me {NAME}:5001" in output and "password of me" in output and "--join" in output, output
-    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "daily_at"):
-        assert text in node.read(CONF), text
-
-
-def a_correction_finds_a_moved_certificate(node):
-    node.issue(f"IP:{ADDRESS}")
-    node.shell("mkdir /etc/regha; cp own.crt own.key /etc/regha")
-    node.ctl(f"{DRAFT} --certificate /etc/regha/own.crt --certificate-key /etc/regha/own.key")
-    node.ctl(CORRECTION)
-    assert THIRD in node.read(CONF) and node.read("/etc/docker/registry/tls.crt") == node.read("own.crt")
-
-
-def a_correction_takes_over_only_the_backup_of_its_draft(node):
-    dialogue = {"port 443": "", "Daily backup": "/run/backup/", "Make these": "y"}
-    node.shell("mkdir /run/backup")
-    assert "recovery key outside" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
-    node.ctl("backup --confirm")  # The storage is empty.
-    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
-    output = node.ctl(f"{CORRECTION} --folder /var/lib/images")
-    assert "recovery key outside" in output and '"/run/backup"' in node.read(CONF), output
-    node.ctl("backup --confirm")
-    node.ctl("reset --yes")
-    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
-    assert "snapshots of another cluster" in node.ctl(CORRECTION)
-
-
-def only_a_proven_draft_starts_over(node):
-    node.ctl(DRAFT)
-    node.shell("mv /var/lib/images/docker /var/lib/unmounted")
-    node.refuses(CORRECTION, "cannot be checked")
-    node.shell(f"mv /var/lib/unmounted /var/lib/images/docker; mv {MARK} mark")
-    node.refuses(CORRECTION, "reghactl node")
-    node.shell(f"mv mark {MARK}")
-    record = json.loads(node.read(RECORD))
-    for damaged in ([], record | {"port": 1}, record | {"port": "1" * 9}, record | {"dns-names": [None]}):
-        (node.folder / RECORD[1:]).write_text(json.dumps(damaged))
-        node.refuses(CORRECTION, "is damaged")
-
-
-def a_garage_that_was_taken_over_stays(node):
-    node.ctl(SETUP)
-    (node.folder / "etc/garage.toml").write_text('# Written by reghactl setup.\n' + GARAGE_TOML)
-    assert "Garage" not in node.ctl("reset --yes") and "Nothing to reset" in node.ctl("reset --yes")
-    assert node.read("/etc/garage.toml") == GARAGE_TOML
-    node.shell("rm /etc/garage.toml")
-
-
-def a_reset_moves_what_a_purge_has_kept(node):
-    node.ctl(SETUP)
-    node.shell("find /etc/regha /var/lib/regha -mindepth 1 -delete")
-    node.refuses(SETUP, "run `reghactl reset`")
-    node.ctl("reset --yes")
-    assert "shown only now" in node.ctl(SETUP)
-
-
-def a_bucket_is_checked_for_images(node):
-    node.shell("echo 127.0.0.1 localhost >/etc/hosts")
-    node.start_minio(minio.find())
-    node.ctl(DRAFT)
-    assert "start it over" in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
-    assert "start it over" not in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
-    assert "in the bucket registry" in node.ctl(CORRECTION) and THIRD in node.read(CONF)
-    url = BLOB.replace("/var/lib/images", "http://127.0.0.1:9000/registry")
-    signing = f'--aws-sigv4 aws:amz:us-east-1:s3 -u "{KEY}:$(cat secret)" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"'
-    node.shell(f"curl -sSf {signing} -T {CONF} {url}")
-    node.refuses(f"setup --yes --nodes {NODE},{SECOND}", "the storage has images")
-    node.server.stop()
-
-
-def images_end_a_draft_and_a_reset_deletes_nothing(node):
+def test_images_end_a_draft_and_a_reset_deletes_nothing(node):
     assert "Nothing to reset" in node.ctl("reset")
     node.ctl(DRAFT)
     node.shell(f"install -D {CONF} {BLOB}")
@@ -219,7 +92,156 @@ def images_end_a_draft_and_a_reset_deletes_nothing(node):
     assert "Nothing to reset" in node.ctl("reset")
 
 
-def debian_13s_example_is_no_login(node):
+@pytest.mark.long
+def test_nodes_are_resolved_and_checked(node):
+    node.shell(f"printf '127.0.1.1 one\\n{SECOND} two.example.org\\n' >/etc/hosts")
+    for wrong, cause in (
+        ("three", "three does not resolve"),
+        ("192.0.12", "must be an IP address or a host name"),
+        (NODE, "two nodes have the address"),
+    ):
+        node.refuses(f"{SETUP} --nodes one,{wrong}", cause)
+    assert "is not in any subnet" in node.ctl(f"{SETUP} --dry-run --nodes one,198.51.100.12")
+    output = node.ctl(f"{SETUP} --nodes one,two.example.org")
+    assert f"one ({NODE}), two ({SECOND})" in output and f"two ({SECOND}) does not answer" in output, output
+    assert f'"{SECOND}"' in node.read(CONF)
+    assert "start it over" not in node.ctl(f"{SETUP}/ --nodes two.example.org,one")
+
+
+@pytest.mark.long
+def test_the_plan_is_short_and_ends_with_the_next_step(node):
+    output = node.ctl(f"{SETUP} 2>/dev/null")
+    plan = output.partition("Setup will:\n")[2].partition("With --verbose")[0]
+    assert 0 < len(plan.splitlines()) <= 12 and "/etc" not in plan, output
+    assert "To grow" in output and output.splitlines()[-1].startswith("Next: "), output
+    node.reset()
+    assert f"add {CONF}" in node.ctl(f"{SETUP} --verbose")
+
+
+@pytest.mark.long
+def test_blanks_around_an_answer_are_ignored(node):
+    dialogue = {"all nodes": f"{NODE}\t", "clients use": f" {ADDRESS} ", "port 443": " "}
+    dialogue |= {"Name that": " ", "backup": " ", "Make": "y "}
+    node.converse("setup --recommended --folder /var/lib/images", dialogue, "Next:")
+    assert f'"{ADDRESS}"' in node.read(CONF)
+
+
+@pytest.mark.long
+def test_the_node_proxy_is_offered_and_survives_a_correction(node):
+    node.refuses(f"{DRAFT.replace(' --recommended', '')} --node-proxy", "add --recommended")
+    node.shell("mkdir /run/top; touch /run/top/nginx; mount -t overlay -o lowerdir=/run/top:/usr/sbin x /usr/sbin")
+    node.shell("mount --bind /run/top/nginx /usr/sbin/nginx")
+    node.shell("printf '#!/bin/sh\\n' >sbin/apt-get; chmod +x sbin/apt-get")
+    assert "install nginx" in node.ctl(f"{DRAFT} --node-proxy", fails=True)
+    node.reset()
+    node.shell("""echo 'case $* in *nginx) chmod +x /run/top/nginx; esac' >>sbin/apt-get""")
+    dialogue = dict.fromkeys(("Share the", "Use TLS", "a login", "first user"), "")
+    dialogue |= {"port 443": "y", "Name that": NAME, "Daily backup": "", "Make these": "y"}
+    assert "install the package nginx" in node.converse(DRAFT.replace(" --recommended", ""), dialogue, "Next:")
+    node.shell("mkdir -p /etc/regha/local; cd /etc/regha/local; touch ufw-rules other")
+    node.ctl(CORRECTION)
+    assert node.shell("ls /etc/regha/local").split() == ["draft.json", "ufw-rules"]
+    assert node.realm().startswith(f"https://{NAME}/")
+    node.shell("umount -l /usr/sbin")
+
+
+@pytest.mark.long
+def test_a_password_is_kept_until_it_is_shown(node):
+    node.ctl(f"{DRAFT} --json >/dev/full", fails=True)
+    assert "shown only now" not in node.ctl("setup --dry-run")
+    password = re.search(r"of admin is shown only now:\s+(\S+)", node.ctl("setup --yes"))[1]
+    assert "shown only now" not in node.ctl("setup --yes")
+    node.shell(f"grep -rF -e {password} /etc/regha /var/lib", fails=True)
+    node.shell("printf admin:replaced >/etc/regha/.unshown-password")
+    assert "shown only now" not in node.ctl("setup --yes")
+
+
+@pytest.mark.long
+def test_a_correction_keeps_the_other_answers(node):
+    node.ctl(f"{DRAFT} --port 5001 --login me --public-name wrong.example.org")
+    before = node.contents()
+    assert "would start it over" in node.ctl(f"{CORRECTION} --dry-run") and node.contents() == before
+    node.refuses(CORRECTION.replace(" --yes", ""), "nothing was changed")
+    node.refuses("setup --yes --public-name https://a", "DNS name")
+    node.refuses("setup --yes --address 198.51.100.1", "not in any subnet")
+    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
+    output = node.ctl(f"{CORRECTION} --folder /var/lib/images --address 192.0.2.101 --public-name {NAME}")
+    assert f"me {NAME}:5001" in output and "password of me" in output and "--join" in output, output
+    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "daily_at"):
+        assert text in node.read(CONF), text
+
+
+def test_a_correction_finds_a_moved_certificate(node):
+    node.issue(f"IP:{ADDRESS}")
+    node.shell("mkdir /etc/regha; cp own.crt own.key /etc/regha")
+    node.ctl(f"{DRAFT} --certificate /etc/regha/own.crt --certificate-key /etc/regha/own.key")
+    node.ctl(CORRECTION)
+    assert THIRD in node.read(CONF) and node.read("/etc/docker/registry/tls.crt") == node.read("own.crt")
+
+
+@pytest.mark.long
+def test_a_correction_takes_over_only_the_backup_of_its_draft(node):
+    dialogue = {"port 443": "", "Daily backup": "/run/backup/", "Make these": "y"}
+    node.shell("mkdir /run/backup")
+    assert "recovery key outside" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    node.ctl("backup --confirm")  # The storage is empty.
+    assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
+    output = node.ctl(f"{CORRECTION} --folder /var/lib/images")
+    assert "recovery key outside" in output and '"/run/backup"' in node.read(CONF), output
+    node.ctl("backup --confirm")
+    node.ctl("reset --yes")
+    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    assert "snapshots of another cluster" in node.ctl(CORRECTION)
+
+
+@pytest.mark.long
+def test_only_a_proven_draft_starts_over(node):
+    node.ctl(DRAFT)
+    node.shell("mv /var/lib/images/docker /var/lib/unmounted")
+    node.refuses(CORRECTION, "cannot be checked")
+    node.shell(f"mv /var/lib/unmounted /var/lib/images/docker; mv {MARK} mark")
+    node.refuses(CORRECTION, "reghactl node")
+    node.shell(f"mv mark {MARK}")
+    record = json.loads(node.read(RECORD))
+    for damaged in ([], record | {"port": 1}, record | {"port": "1" * 9}, record | {"dns-names": [None]}):
+        (node.folder / RECORD[1:]).write_text(json.dumps(damaged))
+        node.refuses(CORRECTION, "is damaged")
+
+
+@pytest.mark.long
+def test_a_garage_that_was_taken_over_stays(node):
+    node.ctl(SETUP)
+    (node.folder / "etc/garage.toml").write_text('# Written by reghactl setup.\n' + GARAGE_TOML)
+    assert "Garage" not in node.ctl("reset --yes") and "Nothing to reset" in node.ctl("reset --yes")
+    assert node.read("/etc/garage.toml") == GARAGE_TOML
+    node.shell("rm /etc/garage.toml")
+
+
+@pytest.mark.long
+def test_a_reset_moves_what_a_purge_has_kept(node):
+    node.ctl(SETUP)
+    node.shell("find /etc/regha /var/lib/regha -mindepth 1 -delete")
+    node.refuses(SETUP, "run `reghactl reset`")
+    node.ctl("reset --yes")
+    assert "shown only now" in node.ctl(SETUP)
+
+
+@pytest.mark.long
+def test_a_bucket_is_checked_for_images(node):
+    node.shell("echo 127.0.0.1 localhost >/etc/hosts")
+    node.start_minio(minio.require())
+    node.ctl(DRAFT)
+    assert "start it over" in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
+    assert "start it over" not in node.ctl(f"setup --yes --access-key {KEY} --secret-file secret")
+    assert "in the bucket registry" in node.ctl(CORRECTION) and THIRD in node.read(CONF)
+    url = BLOB.replace("/var/lib/images", "http://127.0.0.1:9000/registry")
+    signing = f'--aws-sigv4 aws:amz:us-east-1:s3 -u "{KEY}:$(cat secret)" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"'
+    node.shell(f"curl -sSf {signing} -T {CONF} {url}")
+    node.refuses(f"setup --yes --nodes {NODE},{SECOND}", "the storage has images")
+    node.server.stop()
+
+
+def test_debian_13s_example_is_no_login(node):
     config, users = "/etc/docker/registry/config.yml", "/etc/docker/registry/htpasswd"
     example = (
         "version: 0.1\nstorage:\n  filesystem:\n    rootdirectory: /var/lib/docker-registry\nhttp:\n  addr: :5000\n"
@@ -229,35 +251,3 @@ def debian_13s_example_is_no_login(node):
     assert "shown only now" in node.ctl(DRAFT)
     assert "basic-realm" not in node.read(config)
     assert node.shell(f"find {users} -perm /o=r") == "", "anyone can read the password hashes"
-
-
-CASES = (
-    images_end_a_draft_and_a_reset_deletes_nothing,
-    a_correction_finds_a_moved_certificate,
-    debian_13s_example_is_no_login,
-)
-LONG_CASES = (
-    nodes_are_resolved_and_checked,
-    the_plan_is_short_and_ends_with_the_next_step,
-    blanks_around_an_answer_are_ignored,
-    the_node_proxy_is_offered_and_survives_a_correction,
-    a_password_is_kept_until_it_is_shown,
-    a_correction_keeps_the_other_answers,
-    a_correction_takes_over_only_the_backup_of_its_draft,
-    only_a_proven_draft_starts_over,
-    a_bucket_is_checked_for_images,
-    a_garage_that_was_taken_over_stays,
-    a_reset_moves_what_a_purge_has_kept,
-)
-
-
-def main():
-    if os.geteuid() != 0 or not minio.find():
-        print("skipped: needs root and MinIO")
-        return 77
-    run_cases(FirstNode, CASES + LONG_CASES if "--all" in sys.argv else CASES)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

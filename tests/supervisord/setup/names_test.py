@@ -1,56 +1,30 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The public name, the CA's constraints and a proxy's URL, while regha does not run: names_test.py PROGRAMS."""
+"""The public name, the CA's constraints and a proxy's URL, while regha does not run."""
 
 import os
-import pathlib
 import pty
 import re
 import subprocess
-import sys
-import tempfile
 
-from program_test import ADDRESS, ENVIRONMENT, NODE, Stage, hear
+import pytest
 
-NAME = "registry.example.org"
-CONFIG = "/etc/docker/registry/config.yml"
+from machine import ENVIRONMENT
+from supervisord.setup.nodes import CONFIG, NAME, Node
+from supervisord.setup.stage import ADDRESS, NODE, hear, open_stage
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+
 FIRST_SETUP = f"setup --recommended --nodes {NODE} --address {ADDRESS} --folder /var/lib/images"
 PAIR = "--certificate own.crt --certificate-key own.key"
 
 
-class Node(Stage):
-    def shell(self, script, fails=False):
-        done = self.machine.run("sh", "-ec", f"cd {self.folder}; {script}", check=False, seconds=120)
-        assert (done.returncode != 0) == fails, f"{script}: {done.stdout}{done.stderr}"
-        return done.stdout + done.stderr
-
-    def ctl(self, line, fails=False):
-        output = self.shell(f"reghactl {line}" + " --yes" * line.startswith("setup"), fails)
-        self.shell("rm -rf /etc/regha/shared")  # A shared change would need reghad.
-        return output
-
-    def refuses(self, line, cause):
-        before = self.contents()
-        output = self.ctl(line, fails=True)
-        assert cause in output and self.contents() == before, output
-        return output
-
-    def contents(self):
-        return {path: path.read_bytes() for path in map(pathlib.Path, self.files()) if path.is_file()}
-
-    def reset(self):
-        self.shell("rm -rf /run/systemd /etc/regha /etc/docker/registry/* /etc/hosts /etc/resolv.conf")
-
-    def realm(self):
-        return re.search("realm: '(.*)'", self.read(CONFIG))[1]
-
-    def issue(self, names, options=""):
-        self.shell(
-            "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /O=test -keyout own.key "
-            f"-out own.crt -addext 'subjectAltName={names}' -addext basicConstraints=CA:FALSE {options}"
-        )
+@pytest.fixture(scope="module")
+def shared_node(build):
+    with open_stage(Node) as node:
+        yield node
 
 
-def everything_follows_the_name(node):
+def test_everything_follows_the_name(node):
     output = node.ctl(f"{FIRST_SETUP} --public-name Registry.Example.org.")
     assert node.realm() == f"https://{NAME}:5002/token"
     for text in (node.realm(), f"admin {NAME}:5000", f"{NAME} does not resolve", "update-ca-certificates"):
@@ -66,7 +40,7 @@ def everything_follows_the_name(node):
         node.refuses(f"setup --public-name {wrong}", "DNS name")
 
 
-def only_the_public_name_moves_a_realm(node):
+def test_only_the_public_name_moves_a_realm(node):
     output = node.ctl(FIRST_SETUP)
     assert "Note: clients log in at" in output and "BUILDKIT_NO_CLIENT_TOKEN" in output, output
     assert "update-ca" not in output, output
@@ -80,7 +54,7 @@ def only_the_public_name_moves_a_realm(node):
     assert "not shown" not in output and f"USER {NAME}:5000" in node.ctl("setup"), output
 
 
-def the_warning_has_the_command_for_logins_at_the_vip(node):
+def test_the_warning_has_the_command_for_logins_at_the_vip(node):
     line = f"{FIRST_SETUP} --dns-name {NAME}"
     node.shell(f"echo {ADDRESS} {NAME} >/etc/hosts")  # A client may still lack the name.
     output = node.ctl(line)
@@ -91,7 +65,7 @@ def the_warning_has_the_command_for_logins_at_the_vip(node):
     assert node.realm() == f"https://{ADDRESS}:5002/token"
 
 
-def the_first_of_several_plain_names_is_taken(node):
+def test_the_first_of_several_plain_names_is_taken(node):
     node.issue(f"DNS:localhost,DNS:{NAME},DNS:docker.example.org")
     output = node.ctl(f"{FIRST_SETUP} {PAIR}")
     assert node.realm() == f"https://{NAME}:5002/token"
@@ -101,13 +75,13 @@ def the_first_of_several_plain_names_is_taken(node):
     assert "https://new.example.org:5002/token instead of" in node.ctl("certificate install own.crt own.key --force")
 
 
-def a_wildcard_certificate_has_no_default_name(node):
+def test_a_wildcard_certificate_has_no_default_name(node):
     for names in ("DNS:*.example.org,DNS:example.org", "DNS:example.org,DNS:*.example.org", "DNS:*.example.org"):
         node.issue(names)
         node.refuses(f"{FIRST_SETUP} {PAIR}", "--public-name")
 
 
-def an_unambiguous_name_is_preferred(node):
+def test_an_unambiguous_name_is_preferred(node):
     node.issue(f"DNS:www.example.org,DNS:{NAME}")
     node.shell(f"echo {ADDRESS} {NAME} >/etc/hosts")
     assert f"log in at https://{NAME}:" in node.ctl(f"{FIRST_SETUP} {PAIR} --dry-run")
@@ -116,7 +90,7 @@ def an_unambiguous_name_is_preferred(node):
     assert f"log in at https://{NAME}:" in node.ctl(f"{FIRST_SETUP} {PAIR} --dry-run")
 
 
-def a_wildcard_gets_its_name(node):
+def test_a_wildcard_gets_its_name(node):
     node.issue("DNS:*.example.org,DNS:example.org")
     node.refuses(f"{FIRST_SETUP} {PAIR} --public-name a.b.example.org", "not valid for")
     assert f"admin {NAME}:5000" in node.ctl(f"{FIRST_SETUP} {PAIR} --dns-name {NAME}")
@@ -127,7 +101,7 @@ def a_wildcard_gets_its_name(node):
     assert node.realm() == "https://images.example.org:5002/token"
 
 
-def a_wildcard_replaces_the_own_ca_and_back(node):
+def test_a_wildcard_replaces_the_own_ca_and_back(node):
     node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
     node.issue("DNS:*.example.org,DNS:example.org")
     node.ctl("certificate install own.crt own.key")
@@ -135,7 +109,7 @@ def a_wildcard_replaces_the_own_ca_and_back(node):
     assert node.realm() == f"https://{NAME}:5002/token"
 
 
-def constraints_bind_the_key_of_the_ca(node):
+def test_constraints_bind_the_key_of_the_ca(node):
     def verify(names, fails):
         node.issue(names, "-CA /etc/regha/ca.crt -CAkey /etc/regha/ca.key")
         assert ("subtree violation" in node.shell("openssl verify -CAfile /etc/regha/ca.crt own.crt", fails)) == fails
@@ -155,7 +129,7 @@ def constraints_bind_the_key_of_the_ca(node):
     verify("DNS:example.org", fails=True)
 
 
-def a_named_registry_keeps_its_ca_at_another_vip(node):
+def test_a_named_registry_keeps_its_ca_at_another_vip(node):
     node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
     ca = node.read("/etc/regha/ca.crt")
     assert "must connect by name" in node.ctl("setup --shared-config --vip 192.0.2.101")
@@ -165,13 +139,13 @@ def a_named_registry_keeps_its_ca_at_another_vip(node):
     node.shell(f"openssl verify -CAfile /etc/regha/ca.crt -verify_hostname {NAME} /etc/docker/registry/tls.crt")
 
 
-def logins_at_the_vip_need_a_ca_for_the_new_vip(node):
+def test_logins_at_the_vip_need_a_ca_for_the_new_vip(node):
     node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
     node.ctl(f"user enable-roles --host {ADDRESS}")
     node.refuses("setup --shared-config --vip 192.0.2.101", "name constraints exclude")
 
 
-def the_node_proxy_survives_other_changes(node):
+def test_the_node_proxy_survives_other_changes(node):
     node.ctl(f"{FIRST_SETUP} --public-name {NAME}")
     node.refuses(f"user enable-roles --node-proxy --proxy https://{NAME}", "cannot be combined")
     assert "TCP port 443" in node.ctl("user enable-roles --node-proxy --force")
@@ -188,7 +162,7 @@ def the_node_proxy_survives_other_changes(node):
     assert node.realm() == f"https://{NAME}:5002/token" and "nodeproxy" not in node.read(CONFIG)
 
 
-def the_realm_can_name_a_proxy(node):
+def test_the_realm_can_name_a_proxy(node):
     node.ctl(FIRST_SETUP)
     for wrong in (NAME, f"https://{NAME}/v2", "https://localhost", f"tcp://{NAME}:1", f"https://me@{NAME}"):
         node.refuses(f"user enable-roles --proxy {wrong}", "must be a URL")
@@ -207,7 +181,7 @@ def the_realm_can_name_a_proxy(node):
     assert node.realm() == f"https://{ADDRESS}:6000/token" and " port:" not in node.read(CONFIG)
 
 
-def a_terminal_asks_for_the_name(node):
+def test_a_terminal_asks_for_the_name(node):
     for name in (NAME, ""):
         node.reset()
         master, terminal = pty.openpty()
@@ -221,48 +195,3 @@ def a_terminal_asks_for_the_name(node):
         assert "update-ca-certificates" in hear(master, "", "shown only now")
         assert process.wait(120) == 0 and node.realm() == f"https://{name or ADDRESS}:5002/token"
         os.close(master)
-
-
-CASES = (
-    everything_follows_the_name,
-    only_the_public_name_moves_a_realm,
-    the_warning_has_the_command_for_logins_at_the_vip,
-    the_first_of_several_plain_names_is_taken,
-    a_wildcard_certificate_has_no_default_name,
-    an_unambiguous_name_is_preferred,
-    a_wildcard_gets_its_name,
-    a_wildcard_replaces_the_own_ca_and_back,
-    constraints_bind_the_key_of_the_ca,
-    a_named_registry_keeps_its_ca_at_another_vip,
-    logins_at_the_vip_need_a_ca_for_the_new_vip,
-    the_node_proxy_survives_other_changes,
-    the_realm_can_name_a_proxy,
-    a_terminal_asks_for_the_name,
-)
-
-
-def run_cases(node_class, cases):
-    """Resets one node before each case. The first argument of the test is the directory of the programs."""
-    with tempfile.TemporaryDirectory(prefix="regha-setup-") as directory:
-        os.chmod(directory, 0o755)
-        node = node_class(pathlib.Path(directory), pathlib.Path(sys.argv[1]).resolve())
-        try:
-            node.begin()
-            for case in cases:
-                node.reset()
-                case(node)
-                print(f"ok {case.__name__}", flush=True)
-        finally:
-            node.machine.switch_off()
-
-
-def main():
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return 77
-    run_cases(Node, CASES)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,27 +1,27 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Checks what regha-setup plans, writes and refuses, without root: planning_test.py BUILD [CASE...].
+"""Checks what regha-setup plans, writes and refuses, without root.
 
 Each case has an empty machine in a user namespace. No daemon runs there, and all users have the ID 0.
 """
 
 import base64
-import http.server
 import json
-import os
 import pathlib
 import re
-import shutil
-import socket
 import subprocess
 import sys
-import threading
-import unittest
 
-import suite
-from setup_machine import ADOPT, CONFIG, GARAGE, NODE, OLD_CONFIG, ROOT, SECOND, SETUP, STAND_INS, THIRD, VIP
+import pytest
 
-BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+import processes
+from paths import BUILD, ROOT
+from setup_machine import ADOPT, CONFIG, GARAGE, NODE, OLD_CONFIG, SECOND, SETUP, STAND_INS, THIRD, VIP
+from waiting import wait_for
+
+pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.needs("openssl")]
+
 UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--kill-child", "--mount-proc"]
+ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin"}
 CONF, VERSION_2, VERSION_3 = "/etc/regha/regha.conf", "/usr/bin/docker-registry", "/usr/lib/regha/registry"
 BUCKET = "--s3 http://127.0.0.1:9000 --access-key key --secret-file secret"
 PROGRAMS = {**STAND_INS, "garage": """echo '"version": "v2.5.0"'""", "apt-get": "", "regha-net": ""}
@@ -44,6 +44,7 @@ for name in bin/docker-registry lib/regha/registry; do mount --bind top/$name /u
 ip link set lo up
 ip link add lan up type veth peer name far
 ip link set far up
+{sys.executable} {ROOT}/tests/supervisord/setup/fake_minio.py >/dev/null 2>&1 &
 """
 MACHINE = f"""
 for directory in /etc /run /var/lib /srv; do mount -t tmpfs -o mode=755 empty $directory; done
@@ -58,71 +59,63 @@ ip address flush lan
 """
 
 
-def run(script: str) -> subprocess.CompletedProcess:
-    words = "sh", "-ec", f"exec 2>&1; {script}"
-    return subprocess.run(words, check=False, input="", capture_output=True, text=True, timeout=300)
+class Host:
+    """The namespaces of the unshare(1) process `pid`. Commands run in /srv, and relative paths begin there."""
 
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
 
-def shell(script: str) -> str:
-    done = run(script)
-    assert done.returncode == 0, f"{script}: {done.stdout}"
-    return done.stdout
+    def run(self, script: str) -> processes.Output:
+        namespaces = "--user", "--net", "--mount", f"--pid=/proc/{self.pid}/ns/pid_for_children"
+        enter = "nsenter", "--target", self.pid, "--preserve-credentials", *namespaces
+        words = "sh", "-ec", f"exec 2>&1; umask 022; cd /srv; {script}"
+        return processes.run(*enter, *words, check=False, seconds=300, text_in="", env=ENVIRONMENT)
 
+    def shell(self, script: str) -> str:
+        done = self.run(script)
+        assert done.returncode == 0, f"{script}: {done.stdout}{done.stderr}"
+        return done.stdout
 
-def read(path: str) -> str:
-    return pathlib.Path(path).read_text()
+    def path(self, name: str) -> pathlib.Path:
+        return pathlib.Path(f"/proc/{self.pid}/root{pathlib.Path('/srv', name)}")
 
+    def read(self, name: str) -> str:
+        return self.path(name).read_text()
 
-def erase(address: str = NODE) -> None:
-    shell(f"{MACHINE} ip address add {address}/24 dev lan")
-    for other in {NODE, SECOND, THIRD} - {address}:
-        shell(f"ip route replace unreachable {other}")
-    os.chdir("/srv")
-    shell("umask 077; echo secret >secret")
+    def write(self, name: str, text: str, mode: int = 0o644) -> None:
+        self.path(name).write_text(text)
+        self.path(name).chmod(mode)
 
+    def wait_for_listener(self, port: int) -> None:
+        wait_for(f"a listener on port {port}", lambda: self.shell(f"ss -Hltn sport {port}"))
 
-def make_certificate(name: str, key: str = "ec -pkeyopt ec_paramgen_curve:P-256") -> None:
-    shell(f"openssl req -config /dev/null -x509 -nodes -subj /CN=a -newkey {key} -keyout {name}.key -out {name}.crt")
+    def erase(self, address: str = NODE) -> None:
+        self.shell(f"{MACHINE} ip address add {address}/24 dev lan")
+        for other in {NODE, SECOND, THIRD} - {address}:
+            self.shell(f"ip route replace unreachable {other}")
+        self.write("secret", "secret\n", 0o600)
 
+    def make_certificate(self, name: str, key: str = "ec -pkeyopt ec_paramgen_curve:P-256") -> None:
+        files = f"-keyout {name}.key -out {name}.crt"
+        self.shell(f"openssl req -config /dev/null -x509 -nodes -subj /CN=a -newkey {key} {files}")
 
-def add_old_registry(settings: str) -> None:
-    pathlib.Path(CONFIG).write_text(OLD_CONFIG + settings)
-    tag = "/var/lib/docker-registry/docker/registry/v2/repositories/app/_manifests/tags/v1/current"
-    blob = f"/var/lib/docker-registry/docker/registry/v2/blobs/sha256/00/{64 * '0'}"
-    shell(f"mkdir -p {tag} {blob}; printf sha256:{64 * '0'} >{tag}/link; echo >{blob}/data")
-
-
-class Minio(http.server.BaseHTTPRequestHandler):
-    """Has every bucket, and accepts every key."""
-
-    server_version = "MinIO"
-
-    def do_GET(self) -> None:
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.send_response(204 if self.command == "DELETE" else 200)
-        self.end_headers()
-
-    do_PUT = do_DELETE = do_GET
-
-    def log_message(self, *_: object) -> None:
-        pass
-
-
-class Case(unittest.TestCase):
-    def setUp(self) -> None:
-        erase()
+    def add_old_registry(self, settings: str) -> None:
+        self.write(CONFIG, OLD_CONFIG + settings)
+        tag = "/var/lib/docker-registry/docker/registry/v2/repositories/app/_manifests/tags/v1/current"
+        blob = f"/var/lib/docker-registry/docker/registry/v2/blobs/sha256/00/{64 * '0'}"
+        self.shell(f"mkdir -p {tag} {blob}; printf sha256:{64 * '0'} >{tag}/link; echo >{blob}/data")
 
     def check(self, line: str, *patterns: str, status: int = 0) -> None:
-        done = run(f"LD_PRELOAD=/usr/local/lib/libkeep_groups.so reghactl {line}")
-        self.assertEqual(done.returncode, status, done.stdout)
+        done = self.run(f"LD_PRELOAD=/usr/local/lib/libkeep_groups.so reghactl {line}")
+        assert done.returncode == status, done.stdout
         for pattern in patterns:
-            self.assertRegex(done.stdout, pattern)
+            assert re.search(pattern, done.stdout), done.stdout
 
     def check_without_change(self, line: str, *patterns: str, status: int) -> None:
         listing = "find /etc /var/lib -type f -size +0 -exec cksum {} + | sort"
-        before = shell(listing)
+        before = self.shell(listing)
         self.check(line, *patterns, status=status)
-        self.assertEqual(shell(listing), before)
+        assert self.shell(listing) == before
 
     def plan(self, line: str, *patterns: str) -> None:
         self.check_without_change(f"{line} --dry-run", *patterns, status=0)
@@ -131,160 +124,163 @@ class Case(unittest.TestCase):
         self.check_without_change(line, pattern, status=1)
 
 
-class Edits(Case):
-    def test_addresses_and_nodes(self) -> None:
-        self.check(f"{SETUP},{SECOND} --tls")
-        self.check("setup --yes --vip 192.0.2.101 --vrid 7 --port 6000")
-        self.assertRegex(read(CONF), r"(?s)vrid = 7;.*192.0.2.101")
-        self.assertIn(":6000", read(CONFIG))
-        self.assertIn("192.0.2.101", shell("openssl x509 -text -in /etc/docker/registry/tls.crt"))
-        self.plan(f"setup --yes --nodes n1={NODE},n2={THIRD}", rf"\+.*n2.*{THIRD}")
-        self.plan(f"setup --yes --nodes n1={NODE},n3={THIRD}", r"-.*n2", r"\+.*n3")
-        self.refuse("setup --yes --constrain-ca", "only a new CA")
+@pytest.fixture(scope="module")
+def shared_host(plain_build):
+    overlay = "mount", "-t", "overlay", "-o", "lowerdir=/usr/bin:/usr/lib", "overlay", "/srv"
+    if processes.run(*UNSHARE, *overlay, check=False).returncode != 0:
+        pytest.skip("needs user namespaces with overlayfs")
+    # All processes of the namespaces end with cat, whose input is closed at the end of the block.
+    with subprocess.Popen([*UNSHARE, "sh", "-c", "echo; cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as first:
+        assert first.stdout.readline()
+        host = Host(first.pid)
+        host.shell(HOST)
+        for name, script in PROGRAMS.items():
+            host.write(f"/usr/local/bin/{name}", f"#!/bin/sh\n{script}\n", 0o755)
+        host.wait_for_listener(9000)
+        yield host
 
-    def test_port_limit_admits_every_registry(self) -> None:
-        self.check(SETUP)
+
+@pytest.fixture
+def host(shared_host):
+    shared_host.erase()
+    return shared_host
+
+
+class TestEdits:
+    def test_addresses_and_nodes(self, host: Host) -> None:
+        host.check(f"{SETUP},{SECOND} --tls")
+        host.check("setup --yes --vip 192.0.2.101 --vrid 7 --port 6000")
+        assert re.search(r"(?s)vrid = 7;.*192.0.2.101", host.read(CONF))
+        assert ":6000" in host.read(CONFIG)
+        assert "192.0.2.101" in host.shell("openssl x509 -text -in /etc/docker/registry/tls.crt")
+        host.plan(f"setup --yes --nodes n1={NODE},n2={THIRD}", rf"\+.*n2.*{THIRD}")
+        host.plan(f"setup --yes --nodes n1={NODE},n3={THIRD}", r"-.*n2", r"\+.*n3")
+        host.refuse("setup --yes --constrain-ca", "only a new CA")
+
+    def test_port_limit_admits_every_registry(self, host: Host, request: pytest.FixtureRequest) -> None:
+        host.check(SETUP)
         for port in (900, 800, 1000):
-            shell(f"sed s/:5000/:{port}/ {CONFIG} >/etc/docker/registry/{port}.yml")
+            host.shell(f"sed s/:5000/:{port}/ {CONFIG} >/etc/docker/registry/{port}.yml")
             entry = f'{{ name = "r{port}"; config = "/etc/docker/registry/{port}.yml"; }}'
-            pathlib.Path(CONF).write_text(re.sub(r"(?ms)^(registries = .*?\}) \);$", rf"\1, {entry} );", read(CONF)))
-        self.plan("setup --yes", r"set net\S+=800 in")
-        with socket.create_server(("127.0.0.1", 800)):  # Like a registry that has a capability.
-            self.plan("setup --yes", r"set net\S+=900 in")
+            host.write(CONF, re.sub(r"(?ms)^(registries = .*?\}) \);$", rf"\1, {entry} );", host.read(CONF)))
+        host.plan("setup --yes", r"set net\S+=800 in")
+        # This listener is like a registry that has a capability.
+        program = "import signal, socket; server = socket.create_server(('127.0.0.1', 800)); signal.pause()"
+        pid = host.shell(f'{sys.executable} -c "{program}" >/dev/null 2>&1 & echo $!')
+        request.addfinalizer(lambda: host.shell(f"kill {pid}"))
+        host.wait_for_listener(800)
+        host.plan("setup --yes", r"set net\S+=900 in")
 
-    def test_directory_to_bucket_and_back(self) -> None:
-        self.check(SETUP)
-        self.check(f"setup --yes {BUCKET}", "are not copied", "remove regha-directory.conf")
-        self.assertNotIn("filesystem", read(CONFIG))
-        self.assertIn("forcepathstyle: true", read(CONFIG))
-        self.check("setup --yes --directory /srv/images", "are not copied", "write regha-directory.conf")
-        self.assertNotIn("s3:", read(CONFIG))
+    def test_directory_to_bucket_and_back(self, host: Host) -> None:
+        host.check(SETUP)
+        host.check(f"setup --yes {BUCKET}", "are not copied", "remove regha-directory.conf")
+        assert "filesystem" not in host.read(CONFIG)
+        assert "forcepathstyle: true" in host.read(CONFIG)
+        host.check("setup --yes --directory /srv/images", "are not copied", "write regha-directory.conf")
+        assert "s3:" not in host.read(CONFIG)
 
-    def test_storage_ca(self) -> None:
+    def test_storage_ca(self, host: Host) -> None:
         line = f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET} --storage-ca"
-        make_certificate("ca")
-        self.refuse(f"{line} ca.key", "no private key")
-        self.check(f"{line} ca.crt")
-        self.assertIn("SSL_CERT_FILE=", read(CONF))
-        shell(f"sed -i 's|SSL_CERT_FILE=[^\"]*|SSL_CERT_FILE=/srv/ca.crt|' {CONF}")
-        self.refuse(f"{line} ca.crt", "already names the CA file")
+        host.make_certificate("ca")
+        host.refuse(f"{line} ca.key", "no private key")
+        host.check(f"{line} ca.crt")
+        assert "SSL_CERT_FILE=" in host.read(CONF)
+        host.shell(f"sed -i 's|SSL_CERT_FILE=[^\"]*|SSL_CERT_FILE=/srv/ca.crt|' {CONF}")
+        host.refuse(f"{line} ca.crt", "already names the CA file")
 
-    def test_environment_overrides_the_edit(self) -> None:
-        self.check(f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET}")
-        shell("umask 077; echo REGISTRY_STORAGE_S3_ACCESSKEY=key >/etc/regha/environment")
-        shell(f"sed -i 's|config = [^;]*;|& environment_file = \"/etc/regha/environment\";|' {CONF}")
-        self.refuse("setup --yes --access-key other --secret-file secret", "overrides accesskey")
+    def test_environment_overrides_the_edit(self, host: Host) -> None:
+        host.check(f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET}")
+        host.shell("umask 077; echo REGISTRY_STORAGE_S3_ACCESSKEY=key >/etc/regha/environment")
+        host.shell(f"sed -i 's|config = [^;]*;|& environment_file = \"/etc/regha/environment\";|' {CONF}")
+        host.refuse("setup --yes --access-key other --secret-file secret", "overrides accesskey")
 
-    def test_node_proxy(self) -> None:
-        self.refuse(f"{SETUP} --node-proxy", "add --recommended")
-        self.plan(f"{SETUP} --recommended --node-proxy --dns-name a.test", "regha-proxy.service", "https://a.test")
-        shell("rm -r /run/systemd")
-        self.refuse(f"{SETUP} --recommended --node-proxy", "needs systemd")
-
-
-class Storage(Case):
-    def test_garage(self) -> None:
-        self.plan(f"{GARAGE} --metadata-directory /srv/ssd", "write /etc/garage.toml", "metadata in /srv/ssd")
-        self.refuse(f"{SETUP} --metadata-directory /srv/ssd", "only to a node with the Garage")
-
-    def test_join_needs_the_mounted_directory(self) -> None:
-        self.check(f"{SETUP},{SECOND}")
-        shell("cp /run/regha/join /usr/local")
-        erase(SECOND)
-        self.refuse("join /usr/local/join --yes", "is its file system mounted")
-        shell("mkdir -p /var/lib/images/docker/registry/v2")
-        self.plan("join /usr/local/join --yes", "node n2", f"write {CONF}")
+    def test_node_proxy(self, host: Host) -> None:
+        host.refuse(f"{SETUP} --node-proxy", "add --recommended")
+        host.plan(f"{SETUP} --recommended --node-proxy --dns-name a.test", "regha-proxy.service", "https://a.test")
+        host.shell("rm -r /run/systemd")
+        host.refuse(f"{SETUP} --recommended --node-proxy", "needs systemd")
 
 
-class Versions(Case):
-    def test_new_cluster_prefers_version_3(self) -> None:
-        shell(f"chmod +x {VERSION_3}")
-        self.check(SETUP)
-        self.assertIn(VERSION_3, read(CONF))
+class TestStorage:
+    def test_garage(self, host: Host) -> None:
+        host.plan(f"{GARAGE} --metadata-directory /srv/ssd", "write /etc/garage.toml", "metadata in /srv/ssd")
+        host.refuse(f"{SETUP} --metadata-directory /srv/ssd", "only to a node with the Garage")
 
-    def test_missing_program(self) -> None:
-        shell(f"chmod -x {VERSION_2}")
-        self.plan(SETUP, "install the package docker-registry")
-        shell("rm -r /run/systemd")
-        self.check(SETUP, "has no registry program")
-        shell(f"chmod +x {VERSION_3}")
-        self.plan("setup --yes", "which this machine lacks", "registry upgrade")
+    def test_join_needs_the_mounted_directory(self, host: Host) -> None:
+        host.check(f"{SETUP},{SECOND}")
+        host.shell("cp /run/regha/join /usr/local")
+        host.erase(SECOND)
+        host.refuse("join /usr/local/join --yes", "is its file system mounted")
+        host.shell("mkdir -p /var/lib/images/docker/registry/v2")
+        host.plan("join /usr/local/join --yes", "node n2", f"write {CONF}")
 
-    def test_rebuild_without_the_saved_version(self) -> None:
-        shell("tar -xof /usr/local/backup.tar.xz")
-        pathlib.Path("key").write_text(json.loads(read("/usr/local/facts.json"))["recovery_key"])
-        shell(f"chmod -x {VERSION_2}; chmod +x {VERSION_3}")
+
+class TestVersions:
+    def test_new_cluster_prefers_version_3(self, host: Host) -> None:
+        host.shell(f"chmod +x {VERSION_3}")
+        host.check(SETUP)
+        assert VERSION_3 in host.read(CONF)
+
+    def test_missing_program(self, host: Host) -> None:
+        host.shell(f"chmod -x {VERSION_2}")
+        host.plan(SETUP, "install the package docker-registry")
+        host.shell("rm -r /run/systemd")
+        host.check(SETUP, "has no registry program")
+        host.shell(f"chmod +x {VERSION_3}")
+        host.plan("setup --yes", "which this machine lacks", "registry upgrade")
+
+    def test_rebuild_without_the_saved_version(self, host: Host) -> None:
+        host.shell("tar -xof /usr/local/backup.tar.xz")
+        host.write("key", json.loads(host.read("/usr/local/facts.json"))["recovery_key"])
+        host.shell(f"chmod -x {VERSION_2}; chmod +x {VERSION_3}")
         line = "setup --yes --restore /srv/media/backup <key"
-        self.plan(line, "would install docker-registry", "will use Distribution 3")
+        host.plan(line, "would install docker-registry", "will use Distribution 3")
 
-    def test_adoption_keeps_version_2_for_schema_1(self) -> None:
-        shell(f"chmod +x {VERSION_3}")
-        add_old_registry("compatibility:\n  schema1:\n    enabled: true\n")
-        self.plan(ADOPT, "keep Distribution 2.8", "add /etc/regha/registry/config.yml")
+    def test_adoption_keeps_version_2_for_schema_1(self, host: Host) -> None:
+        host.shell(f"chmod +x {VERSION_3}")
+        host.add_old_registry("compatibility:\n  schema1:\n    enabled: true\n")
+        host.plan(ADOPT, "keep Distribution 2.8", "add /etc/regha/registry/config.yml")
 
-    def test_takeover_lists_the_token_keys_for_version_3(self) -> None:
-        make_certificate("rsa", "rsa:2048")
-        make_certificate("ec")
+    def test_takeover_lists_the_token_keys_for_version_3(self, host: Host) -> None:
+        host.make_certificate("rsa", "rsa:2048")
+        host.make_certificate("ec")
         bundle = "/etc/docker/registry/bundle.crt"
-        shell(f"cat rsa.crt ec.crt >{bundle}; chmod +x {VERSION_3}")
+        host.shell(f"cat rsa.crt ec.crt >{bundle}; chmod +x {VERSION_3}")
         token = "realm: https://a.test", "service: a", "issuer: a", f"rootcertbundle: {bundle}"
-        add_old_registry("auth:\n  token:\n" + "".join(f"    {setting}\n" for setting in token))
+        host.add_old_registry("auth:\n  token:\n" + "".join(f"    {setting}\n" for setting in token))
         line = f"setup --yes --adopt --vip {VIP} --nodes {NODE}"
-        self.plan(line, "keep Distribution 2.8")
-        shell(f"chmod -x {VERSION_2}")
-        self.check(line, "use Distribution 3")
-        rsa, ec = json.loads(shell("cat /etc/docker/registry/*jwks*"))["keys"]
+        host.plan(line, "keep Distribution 2.8")
+        host.shell(f"chmod -x {VERSION_2}")
+        host.check(line, "use Distribution 3")
+        rsa, ec = json.loads(host.shell("cat /etc/docker/registry/*jwks*"))["keys"]
         modulus = base64.urlsafe_b64decode(rsa["n"] + "==").hex().upper()
-        self.assertEqual(shell("openssl x509 -noout -modulus -in rsa.crt"), f"Modulus={modulus}\n")
-        self.assertEqual(ec["crv"], "P-256")
-        self.plan("reset", "put back the adopted registry's files")
+        assert host.shell("openssl x509 -noout -modulus -in rsa.crt") == f"Modulus={modulus}\n"
+        assert ec["crv"] == "P-256"
+        host.plan("reset", "put back the adopted registry's files")
 
 
-class Reset(Case):
-    def test_drop_ins_of_an_invalid_configuration_are_named(self) -> None:
-        self.check(SETUP)
-        shell(f"echo '(' >>{CONF}")
-        self.refuse("reset --yes", "use --force")
-        self.check("reset --yes --force", "(?s)Reset leaves:.*regha-launcher.service.d/regha-directory.conf")
+class TestReset:
+    def test_drop_ins_of_an_invalid_configuration_are_named(self, host: Host) -> None:
+        host.check(SETUP)
+        host.shell(f"echo '(' >>{CONF}")
+        host.refuse("reset --yes", "use --force")
+        host.check("reset --yes --force", "(?s)Reset leaves:.*regha-launcher.service.d/regha-directory.conf")
 
-    def test_rules_without_a_record_are_named(self) -> None:
-        self.check(SETUP)
-        shell("mkdir /etc/ufw")
-        self.check("reset --yes", "(?s)Reset leaves:.*firewall rule")
+    def test_rules_without_a_record_are_named(self, host: Host) -> None:
+        host.check(SETUP)
+        host.shell("mkdir /etc/ufw")
+        host.check("reset --yes", "(?s)Reset leaves:.*firewall rule")
 
-    def test_garage_of_a_purged_node(self) -> None:
+    def test_garage_of_a_purged_node(self, host: Host) -> None:
         text = '# Written by reghactl setup.\nmetadata_dir = "/srv/g/meta"\nreplication_factor = 3\n'
-        pathlib.Path("/etc/garage.toml").write_text(text)
-        shell("mkdir g; ln -s /srv/ssd/meta g/meta")
-        self.plan("reset", "data to /srv/g/reset-", "metadata to /srv/ssd/reset-")
-        shell("sed -i 1d /etc/garage.toml")
-        self.plan("reset", "Nothing to reset")
+        host.write("/etc/garage.toml", text)
+        host.shell("mkdir g; ln -s /srv/ssd/meta g/meta")
+        host.plan("reset", "data to /srv/g/reset-", "metadata to /srv/ssd/reset-")
+        host.shell("sed -i 1d /etc/garage.toml")
+        host.plan("reset", "Nothing to reset")
 
-    def test_refused_port_limit_leaves_no_file(self) -> None:
-        shell("mount --bind -o ro /proc/sys/net /proc/sys/net")
-        self.addCleanup(shell, "umount /proc/sys/net")
-        self.check(f"{SETUP} --port 443", "cannot set net.ipv4", status=1)
-        self.assertFalse(os.path.exists("/etc/sysctl.d"))
-
-
-def main() -> None:
-    if "REGHA_UNSHARED" not in os.environ or os.getpid() != 1:
-        environment = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "PYTHONPATH": ":".join(sys.path)}
-        probe = [*UNSHARE, "mount", "-t", "overlay", "-o", "lowerdir=/usr/bin:/usr/lib", "overlay", "/srv"]
-        if not shutil.which("openssl") or subprocess.run(probe, check=False).returncode != 0:
-            print("skipped: needs openssl, and user namespaces with overlayfs")
-            sys.exit(suite.SKIPPED)
-        words = [*UNSHARE, sys.executable, __file__, str(BUILD), *sys.argv[1:]]
-        os.execvpe(words[0], words, {**environment, "REGHA_UNSHARED": "1"})
-    os.umask(0o022)
-    shell(HOST)
-    for name, script in PROGRAMS.items():
-        path = pathlib.Path("/usr/local/bin", name)
-        path.write_text(f"#!/bin/sh\n{script}\n")
-        path.chmod(0o755)
-    threading.Thread(target=http.server.HTTPServer(("127.0.0.1", 9000), Minio).serve_forever, daemon=True).start()
-    suite.main()
-
-
-if __name__ == "__main__":
-    main()
+    def test_refused_port_limit_leaves_no_file(self, host: Host, request: pytest.FixtureRequest) -> None:
+        host.shell("mount --bind -o ro /proc/sys/net /proc/sys/net")
+        request.addfinalizer(lambda: host.shell("umount /proc/sys/net"))
+        host.check(f"{SETUP} --port 443", "cannot set net.ipv4", status=1)
+        assert not host.path("/etc/sysctl.d").exists()

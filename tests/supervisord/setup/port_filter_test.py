@@ -1,14 +1,11 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Loads rules into the kernel, each case in its own namespaces, and checks what adopt concludes from them.
+"""Loads rules into the kernel, each case in its own namespaces, and checks what adopt concludes from them."""
 
-Usage: port_filter_test.py PORT_FILTER_PRINT
-"""
-
-import os
-import shutil
 import subprocess
-import sys
+
+import pytest
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized, pytest.mark.needs("nft", "iptables", "ufw")]
 
 MACHINE = """
 mount -t tmpfs none /run
@@ -118,20 +115,10 @@ CASES = [
 ]
 
 
-def main():
-    if os.geteuid() != 0 or not all(map(shutil.which, ("nft", "iptables", "ufw"))):
-        print("skipped: needs root, nft, iptables and ufw")
-        return 77
-    failures = 0
-    for commands, conclusion, rule in CASES:
-        script = f'{{ {MACHINE}{commands}\n}} >/dev/null\nexec "$0" "$@"'
-        output = subprocess.check_output(["unshare", "--net", "--mount", "sh", "-ec", script, sys.argv[1]], text=True)
-        first_line, _, rules = output.partition("\n")
-        if first_line.strip() != conclusion or rule not in rules:
-            print(f"{commands}\nexpected {conclusion!r} with {rule!r}, but got: {output}")
-            failures += 1
-    return int(failures > 0)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize(("commands", "conclusion", "rule"), CASES, ids=range(len(CASES)))
+def test_conclusion(build, commands, conclusion, rule):
+    script = f'{{ {MACHINE}{commands}\n}} >/dev/null\nexec "$0" "$@"'
+    program = build / "tests/port_filter_print"
+    output = subprocess.check_output(["unshare", "--net", "--mount", "sh", "-ec", script, program], text=True)
+    first_line, _, rules = output.partition("\n")
+    assert first_line.strip() == conclusion and rule in rules, f"{commands}\n{output}"

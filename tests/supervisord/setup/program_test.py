@@ -1,115 +1,39 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on a machine of the lab: from a real MinIO and docker-registry to the first pull.
-
-program_test.py PROGRAMS. Needs root; skips (77) without, or without a MinIO, docker-registry and skopeo.
-A small systemctl stands in for systemd, and has regha-init start regha.
-"""
+"""reghactl setup on a machine of the lab: from a real MinIO and docker-registry to the first pull."""
 import os
 import pathlib
 import pty
-import select
 import re
-import shutil
 import subprocess
-import sys
-import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "tests/kit"))
+import pytest
+
 import changing_tree
 import images
-import lab
 import minio
-import node
-from machine import ENVIRONMENT, PATH, Machine, wait_for
+from machine import ENVIRONMENT, PATH
+from supervisord.setup.stage import (ADDRESS, FILES, KEY, NODE, PROGRAM, REGISTRY, SECRET, TAKEN, hear, open_stage,
+                                     refuses)
 
-PROGRAM = "/usr/local/sbin/reghactl"
+pytestmark = [
+    pytest.mark.root,
+    pytest.mark.sanitized,
+    pytest.mark.steps,
+    pytest.mark.needs("docker-registry", "skopeo"),
+]
 
-NODE, ADDRESS, TAKEN, REGISTRY = "192.0.2.11", "192.0.2.100", "192.0.2.60", "192.0.2.100:5000"
-KEY, SECRET = "setup-key", "it's a 'secret'".replace(" ", "-")
-FILES = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/docker/registry/config.yml")
-SYSTEMCTL = """#!/bin/sh
-[ "$1" = --quiet ] && shift
-echo "$*" >> /run/asked
-case "$*" in
-"is-enabled docker-registry.service") [ ! -e /run/disabled ] ;;
-"disable --now docker-registry.service") touch /run/disabled ;;
-"is-active reghad.service") [ -e /run/active ] ;;
-"enable --now reghad.service")
-    touch /run/active
-    setsid regha-init > /run/regha.log 2>&1 < /dev/null & ;;
-"restart reghad.service") reghactl reload ;;
-daemon-reload) ;;
-"try-restart regha-launcher.service") ;;
-"is-enabled regha-drain.service") [ -e /run/drain ] ;;
-"enable --now regha-drain.service") touch /run/drain ;;
-*) exit 1 ;;
-esac
-"""
+OPTIONS = ("--nodes", NODE, "--address", ADDRESS, "--access-key", KEY)
 
 
-class Stage:
-    def __init__(self, folder, programs, mounts=()):
-        self.folder = folder
-        subprocess.run(["cp", "-a", "/etc", str(folder / "etc")], check=True)
-        shutil.rmtree(folder / "etc/regha", ignore_errors=True)
-        (folder / "etc/default/minio").write_text(f'MINIO_VOLUMES="http://{NODE}:9000/srv/d1"\n')
-        lab.add_users(folder, ROOT / "etc/sysusers.d")
-        for name in ("sbin", "state"):
-            (folder / name).mkdir()
-        (folder / "sbin/systemctl").write_text(SYSTEMCTL)
-        (folder / "sbin/systemctl").chmod(0o755)
-        (folder / "secret").write_text(SECRET + "\n")
-        (folder / "wrong").write_text("another\n")
-        for name in ("secret", "wrong"):
-            (folder / name).chmod(0o600)
-        self.machine = Machine("setup", [["bind", str(folder / "etc"), "/etc"], ["tmpfs", "/run", "mode=755"],
-                                         ["bind", str(programs), "/usr/local/sbin"],
-                                         ["bind", str(folder / "state"), "/var/lib"], *mounts])
-
-    def begin(self):
-        self.machine.switch_on()
-        self.machine.run("mkdir", "-p", "/run/systemd/system")
-        for words in ("link set lo up", "link add lan type veth peer name far", "link set far up",
-                      f"address add {NODE}/24 dev lan", "link set lan up",
-                      f"route add local {TAKEN} dev lo"):  # which answers, and is no address of this machine
-            self.machine.run("ip", *words.split())
-
-    def start_minio(self, program):
-        (self.folder / "disk").mkdir()
-        self.server = self.machine.spawn(program, "server", "--quiet", "--address", ":9000", self.folder / "disk",
-                                         log=self.folder / "minio.log",
-                                         environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,
-                                                      "HOME": "/tmp"})
-        wait_for("MinIO", lambda: self.machine.run(
-            "curl", "-sf", "http://127.0.0.1:9000/minio/health/cluster", check=False).returncode == 0, 60, every=0.2)
-
-    def setup(self, *words, text_in=None, **environment):
-        environment = {**node.SANITIZER, "PATH": f"{self.folder}/sbin:{PATH}", **environment}
-        done = self.machine.run(PROGRAM, "setup", *words, check=False, seconds=600, environment=environment,
-                                text_in=text_in)
-        assert SECRET not in done.stdout + done.stderr, "the secret is shown"
-        return done
-
-    def files(self):
-        """All that is there, with when it was written."""
-        etc = self.folder / "etc"
-        return {str(path): path.stat().st_mtime_ns for name in ("regha", "docker") for path in (etc / name).rglob("*")}
-
-    def read(self, path):
-        return (self.folder / path.lstrip("/")).read_text()
+@pytest.fixture(scope="module")
+def stage(build):
+    program = minio.require()
+    with open_stage() as stage:
+        stage.start_minio(program)
+        yield stage
 
 
-def refuses(stage, text, *words):
-    before = stage.files()
-    done = stage.setup("--yes", *words)
-    assert done.returncode != 0 and text in done.stderr, (text, done.returncode, done.stdout, done.stderr)
-    assert stage.files() == before and not (stage.folder / "disk/registry").exists(), f"{text}: something was changed"
-    print(f"  ok refuses: {done.stderr.strip()}", flush=True)
-
-
-def wrong_answers(stage):
+def test_wrong_answers_are_refused(stage):
     keys = ("--access-key", KEY, "--secret-file", stage.folder / "secret")
     usual = ("--nodes", NODE, "--address", ADDRESS)
     refuses(stage, "the secret key is wrong", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
@@ -132,66 +56,17 @@ def wrong_answers(stage):
     refuses(stage, "readable by other users", *usual, "--access-key", KEY, "--secret-file", stage.folder / "wrong")
 
 
-def dry_run(stage, words):
+def test_dry_run_lists_and_changes_nothing(stage):
     before = stage.files()
-    done = stage.setup("--dry-run", *words)
+    done = stage.setup("--dry-run", *OPTIONS, "--secret-file", stage.folder / "secret")
     assert done.returncode == 0, done.stderr
     for text in ("create the bucket registry", "change /etc/docker/registry/config.yml", "add /etc/regha/regha.conf",
                  "disable --now docker-registry", "enable --now reghad"):
         assert text in done.stdout, (text, done.stdout)
     assert stage.files() == before and not (stage.folder / "disk/registry").exists(), "--dry-run changed something"
-    print("  ok --dry-run lists, and changes nothing", flush=True)
 
 
-def first_pull(stage, words):
-    done = stage.setup("--yes", *words, REGHA_SECRET_KEY=SECRET)
-    if "-v" in sys.argv:
-        print(done.stdout)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert f"The registry answers at http://{REGISTRY}" in done.stdout, done.stdout
-    assert f'"insecure-registries": [ "{REGISTRY}" ]' in done.stdout, done.stdout
-    assert stage.read("/etc/docker/registry/config.yml.before-setup") == pathlib.Path(
-        "/etc/docker/registry/config.yml").read_text()
-    for path, mode in zip(FILES, (0o644, 0o600, 0o640)):
-        assert (stage.folder / path.lstrip("/")).stat().st_mode & 0o777 == mode, path
-    assert not changing_tree.find(stage.folder / "disk/registry", "setup*"), "the test object is still there"
-    probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.manifest.v1+json",
-                               f"http://{REGISTRY}/v2/regha/any/manifests/latest").stdout
-    assert '"config":' in probed, f"the probe finds no image: {probed}"
-    image = images.make(stage.folder, "first", [300_000])
-    images.push(stage.machine, image, REGISTRY)
-    images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
-    assert changing_tree.find(stage.folder / "disk/registry", "link*"), "the image is not in MinIO"
-    print("  ok --yes: an image was pushed, pulled, and is in MinIO", flush=True)
-
-
-def again(stage):
-    before, asked = stage.files(), len(stage.machine.run("cat", "/run/asked").stdout.splitlines())
-    done = stage.setup("--yes")
-    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
-    later = stage.machine.run("cat", "/run/asked").stdout.splitlines()[asked:]
-    assert stage.files() == before and all(line.startswith(("is-", "show ")) for line in later), later
-    print("  ok again, without an option: nothing is changed", flush=True)
-
-
-def storage_in_environment(stage):
-    paths = [stage.folder / "etc" / name for name in ("regha/regha.conf", "docker/registry/config.yml")]
-    regha, config = originals = [path.read_text() for path in paths]
-    assert "    region: us-east-1\n" in config and "mode =" in regha
-    paths[0].write_text(regha.replace("mode =", 'environment = ( "REGISTRY_STORAGE_S3_REGION=us-east-1" ); mode ='))
-    paths[1].write_text(config.replace("    region: us-east-1\n", ""))
-    before = stage.files()
-    done = stage.setup("--yes")
-    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
-    done = stage.setup("--yes", "--region", "other")
-    assert done.returncode != 0 and "edit the files by hand" in done.stderr, done.stdout + done.stderr
-    assert stage.files() == before
-    for path, text in zip(paths, originals):
-        path.write_text(text)
-    print("  ok storage settings in the environment are used, and never dropped", flush=True)
-
-
-def long_paths_survive_an_edit(stage):
+def test_long_paths_survive_an_edit(stage):
     """Without a running reghad, so that only the file changes."""
     folder = stage.folder / ("d" * 150)
     folder.mkdir(parents=True)
@@ -215,21 +90,11 @@ def long_paths_survive_an_edit(stage):
     assert all(text in stage.read(FILES[0]) for text in ('"192.0.2.12"', '"192.0.2.101"', "52")), done.stderr
     stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha")
     config.write_text(original)
-    print("  ok an existing configuration is edited, and keeps long paths", flush=True)
 
 
-def hear(terminal, heard, question):
-    """Until it is asked; a program that ends or hangs without asking is a failure."""
-    while question not in heard:
-        assert select.select([terminal], [], [], 60)[0], f"no question {question} within a minute: {heard}"
-        try:
-            heard += os.read(terminal, 4096).decode()
-        except OSError:
-            raise AssertionError(f"it ended before it asked {question}: {heard}") from None
-    return heard
-
-
-def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
+@pytest.mark.parametrize("choice", ["n", ""], ids=["declined", "recommended"])
+def test_only_a_terminal_sets_an_undo_period(stage, choice):
+    words = (*OPTIONS, "--secret-file", stage.folder / "secret")
     config = stage.folder / "etc/docker/registry/config.yml"
     original = config.read_text()
     stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
@@ -251,11 +116,55 @@ def only_a_terminal_sets_an_undo_period(stage, words, choice="n"):
     stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha && "
                       "find /etc/docker/registry -type f ! -name config.yml -delete")
     config.write_text(original)
-    print(f"  ok on a terminal, a new cluster gets {'an undo period' if choice else 'what --recommended selects'}", flush=True)
 
 
-def by_hand(stage):
+def test_first_pull(stage):
+    done = stage.setup("--yes", *OPTIONS, REGHA_SECRET_KEY=SECRET)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert f"The registry answers at http://{REGISTRY}" in done.stdout, done.stdout
+    assert f'"insecure-registries": [ "{REGISTRY}" ]' in done.stdout, done.stdout
+    assert stage.read("/etc/docker/registry/config.yml.before-setup") == pathlib.Path(
+        "/etc/docker/registry/config.yml").read_text()
+    for path, mode in zip(FILES, (0o644, 0o600, 0o640)):
+        assert (stage.folder / path.lstrip("/")).stat().st_mode & 0o777 == mode, path
+    assert not changing_tree.find(stage.folder / "disk/registry", "setup*"), "the test object is still there"
+    probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.manifest.v1+json",
+                               f"http://{REGISTRY}/v2/regha/any/manifests/latest").stdout
+    assert '"config":' in probed, f"the probe finds no image: {probed}"
+    image = images.make(stage.folder, "first", [300_000])
+    images.push(stage.machine, image, REGISTRY)
+    images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
+    assert changing_tree.find(stage.folder / "disk/registry", "link*"), "the image is not in MinIO"
+    assert "keep_deleted" not in stage.read(FILES[0])
+
+
+def test_repetition_changes_nothing(stage):
+    before, asked = stage.files(), len(stage.machine.run("cat", "/run/asked").stdout.splitlines())
+    done = stage.setup("--yes")
+    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
+    later = stage.machine.run("cat", "/run/asked").stdout.splitlines()[asked:]
+    assert stage.files() == before and all(line.startswith(("is-", "show ")) for line in later), later
+
+
+def test_storage_in_environment_is_used_and_never_dropped(stage):
+    paths = [stage.folder / "etc" / name for name in ("regha/regha.conf", "docker/registry/config.yml")]
+    regha, config = originals = [path.read_text() for path in paths]
+    assert "    region: us-east-1\n" in config and "mode =" in regha
+    paths[0].write_text(regha.replace("mode =", 'environment = ( "REGISTRY_STORAGE_S3_REGION=us-east-1" ); mode ='))
+    paths[1].write_text(config.replace("    region: us-east-1\n", ""))
+    before = stage.files()
+    done = stage.setup("--yes")
+    assert done.returncode == 0 and "Nothing to change" in done.stdout, done.stdout + done.stderr
+    done = stage.setup("--yes", "--region", "other")
+    assert done.returncode != 0 and "edit the files by hand" in done.stderr, done.stdout + done.stderr
+    assert stage.files() == before
+    for path, text in zip(paths, originals):
+        path.write_text(text)
+
+
+def test_by_hand(stage):
     """On a terminal: a file that differs is asked about, and the secret is not echoed."""
+    (stage.folder / "wrong").chmod(0o600)
     master, terminal = pty.openpty()
     before = stage.files()
     conversation = subprocess.Popen(
@@ -273,10 +182,9 @@ def by_hand(stage):
     assert SECRET not in heard and "the secret key is wrong" in heard and "nothing was changed" in heard, heard
     assert stage.files() == before
     os.close(master)
-    print("  ok on a terminal", flush=True)
 
 
-def configtest(stage):
+def test_configtest(stage):
     """reghad -t warns of what setup refuses."""
     def says(text=""):
         told = stage.machine.run("reghad", "-t", *text.split()).stderr
@@ -295,37 +203,3 @@ def configtest(stage):
     config.write_text(good)
     stage.server.stop()
     assert says() == (False, True)
-    print("  ok reghad -t", flush=True)
-
-
-def main(programs):
-    server = minio.find() if os.geteuid() == 0 else None
-    if not server or not shutil.which("docker-registry") or not shutil.which("skopeo"):
-        print("skipped: needs root, a MinIO, docker-registry and skopeo")
-        return 77
-    with tempfile.TemporaryDirectory() as folder:
-        os.chmod(folder, 0o755)
-        stage = Stage(pathlib.Path(folder), programs)
-        try:
-            stage.begin()
-            stage.start_minio(server)
-            wrong_answers(stage)
-            words = ("--nodes", NODE, "--address", ADDRESS, "--access-key", KEY)
-            dry_run(stage, (*words, "--secret-file", stage.folder / "secret"))
-            long_paths_survive_an_edit(stage)
-            only_a_terminal_sets_an_undo_period(stage, (*words, "--secret-file", stage.folder / "secret"))
-            only_a_terminal_sets_an_undo_period(stage, (*words, "--secret-file", stage.folder / "secret"), choice="")
-            first_pull(stage, words)
-            assert "keep_deleted" not in stage.read(FILES[0])
-            again(stage)
-            storage_in_environment(stage)
-            (stage.folder / "wrong").chmod(0o600)
-            by_hand(stage)
-            configtest(stage)
-        finally:
-            stage.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(pathlib.Path(sys.argv[1]).resolve()))

@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Compares the output, exit status, files and units of setup's commands with tests/golden/setup.
 
-usage: recordings_test.py PROGRAMS [CASE...]. PROGRAMS can be of any release. REGHA_WRITE_GOLDEN=1 records them.
+REGHA_BUILD can be a build of any release. REGHA_WRITE_GOLDEN=1 records its commands.
 """
 
 import difflib
 import json
 import os
-import pathlib
 import re
-import sys
+
+import pytest
 
 import setup_machine
-from setup_machine import ADOPT, DRILL, GARAGE, MOVE, PLACE, RESTORE, ROOT, SECOND, SETUP, SetupMachine, normalize
+from paths import PROGRAMS, TESTS
+from setup_machine import ADOPT, DRILL, GARAGE, MOVE, PLACE, RESTORE, SECOND, SETUP, SetupMachine, normalize
+
+pytestmark = [pytest.mark.root, pytest.mark.plain, pytest.mark.needs("docker-registry", "skopeo")]
 
 LIVE, OLD_REGISTRY = SetupMachine.go_live, SetupMachine.start_old_registry
 
@@ -101,21 +104,16 @@ def record_case(node: SetupMachine, steps: list) -> str:
     return "\n".join(records)
 
 
-def main(programs: str, *names: str) -> int:
-    if not setup_machine.is_available():
-        print("skipped: needs root, docker-registry, skopeo and Garage")
-        return 77
-    status = 0
-    with setup_machine.open_machine(pathlib.Path(programs)) as node:
-        for name in names or CASES:
-            path, text = ROOT / f"tests/golden/setup/{name}.txt", record_case(node, CASES[name])
-            if os.environ.get("REGHA_WRITE_GOLDEN"):
-                path.write_text(text)
-            difference = "".join(difflib.unified_diff(path.read_text().splitlines(True), text.splitlines(True), name))
-            print(difference or f"ok {name}", flush=True)
-            status |= bool(difference)
-    return status
+@pytest.fixture(scope="module")
+def node(build, garage_program):
+    with setup_machine.open_machine(PROGRAMS) as node:
+        yield node
 
 
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+@pytest.mark.parametrize("name", CASES)
+def test_recording(node: SetupMachine, name: str) -> None:
+    path, text = TESTS / f"golden/setup/{name}.txt", record_case(node, CASES[name])
+    if os.environ.get("REGHA_WRITE_GOLDEN"):
+        path.write_text(text)
+    if difference := "".join(difflib.unified_diff(path.read_text().splitlines(True), text.splitlines(True), name)):
+        pytest.fail(difference, pytrace=False)

@@ -1,23 +1,47 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on a real Ceph and on a simulated Amazon S3 and Swift: s3_stores_test.py PROGRAMS. Needs root."""
+"""reghactl setup on a real Ceph and on a simulated Amazon S3 and Swift."""
 import contextlib
 import http.server
-import os
-import pathlib
 import re
-import sys
-import tempfile
 import threading
 import time
 
-from program_test import ADDRESS, NODE, Stage
+import pytest
 
-# isort: split
 import ceph
-import garage
-from machine import wait_for
 from registry import Registry
+from supervisord.setup.stage import ADDRESS, NODE, open_stage
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
+
+
+@pytest.fixture(scope="module")
+def stage(build):
+    with open_stage(mounts=Registry().mounts()) as stage:
+        (stage.folder / "etc/default/minio").unlink()
+        yield stage
+
+
+@pytest.fixture
+def ceph_server(stage):
+    programs = ceph.find() or pytest.skip("needs Ceph")
+    with contextlib.ExitStack() as stack:
+        with stage.machine.inside_network():
+            server = stack.enter_context(ceph.Loopback(programs))
+        yield server
+
+
+@contextlib.contextmanager
+def serve(stage, handler):
+    with stage.machine.inside_network():
+        server = http.server.HTTPServer(("127.0.0.1", 0), handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    try:
+        yield server
+    finally:
+        server.shutdown()
+        server.server_close()
 
 
 def run_setup(stage, url, *words):
@@ -57,20 +81,18 @@ class Amazon(http.server.BaseHTTPRequestHandler):
         return self.reply(200, "")
 
 
-def on_amazon(stage):
-    with stage.machine.inside_network():
-        server = http.server.HTTPServer(("127.0.0.1", 0), Amazon)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    for server.product, region, locations in (("AmazonS3", "eu-west-1", ["eu-west-1"] * 2),
-                                              ("AmazonS3", "us-east-1", ["", ""]),
-                                              ("nginx", "eu-west-1", ["", "", "eu-west-1"])):
-        server.creations, server.location = [], locations[-1]
+@pytest.mark.parametrize(("product", "region", "locations"), [
+    ("AmazonS3", "eu-west-1", ["eu-west-1"] * 2),
+    ("AmazonS3", "us-east-1", ["", ""]),
+    ("nginx", "eu-west-1", ["", "", "eu-west-1"]),
+], ids=["other_region", "default_region", "behind_a_proxy"])
+def test_bucket_is_created_on_a_throttling_amazon(stage, product, region, locations):
+    with serve(stage, Amazon) as server:
+        server.product, server.creations, server.location = product, [], locations[-1]
         done = run_setup(stage, f"http://127.0.0.1:{server.server_port}", "--region", region)
-        assert "is denied PUT registry/regha/setup" in done.stderr, done.stderr
-        assert [location for _, location in server.creations] == locations, server.creations
-        assert server.creations[1][0] - server.creations[0][0] >= 1, "Retry-After was ignored"
-    server.shutdown()
-    print("ok setup creates a bucket in each region of a throttling Amazon S3", flush=True)
+    assert "is denied PUT registry/regha/setup" in done.stderr, done.stderr
+    assert [location for _, location in server.creations] == locations, server.creations
+    assert server.creations[1][0] - server.creations[0][0] >= 1, "Retry-After was ignored"
 
 
 class Swift(Amazon):
@@ -82,27 +104,24 @@ class Swift(Amazon):
         return self.send_error(404)
 
 
-def on_swift(stage):
-    with stage.machine.inside_network():
-        server = http.server.HTTPServer(("127.0.0.1", 0), Swift)
-    server.product = ""
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    for server.has_s3_api, error in ((True, "the secret key is wrong"), (False, "is not the port of an S3 API")):
-        done = run_setup(stage, f"http://127.0.0.1:{server.server_port}")
-        assert error in done.stderr, done.stderr
-    server.shutdown()
-    print("ok a signed request decides whether a server has an S3 API", flush=True)
+def test_signed_request_decides_whether_a_server_has_an_s3_api(stage):
+    with serve(stage, Swift) as server:
+        server.product = ""
+        for server.has_s3_api, error in ((True, "the secret key is wrong"), (False, "is not the port of an S3 API")):
+            done = run_setup(stage, f"http://127.0.0.1:{server.server_port}")
+            assert error in done.stderr, done.stderr
 
 
-def on_ceph(stage, server):
+def test_setup_quota_and_gc_on_ceph(stage, ceph_server):
     def reghactl(*words):
         return stage.machine.run("reghactl", *words, check=False, seconds=120)
 
     def set_quota(*words):
         with stage.machine.inside_network():
-            server.run("radosgw-admin", "quota", *words, "--quota-scope=bucket", "--bucket=registry")
+            ceph_server.run("radosgw-admin", "quota", *words, "--quota-scope=bucket", "--bucket=registry")
 
-    done = run_setup(stage, server.url, "--region", "eu-west-1")  # Ceph rejects this region as a LocationConstraint
+    # Ceph rejects this region as a LocationConstraint.
+    done = run_setup(stage, ceph_server.url, "--region", "eu-west-1")
     assert done.returncode == 0, done.stdout + done.stderr
     assert 'kind = "ceph"' in stage.read("/etc/regha/regha.conf")
     assert "multipartcopythresholdsize: 5368709120" in stage.read("/etc/docker/registry/config.yml")
@@ -116,26 +135,3 @@ def on_ceph(stage, server):
     path.write_text(path.read_text().replace('kind = "ceph"', 'kind = "s3"'))
     assert reghactl("reload").returncode == 0
     wait_for('gc with kind = "s3"', lambda: reghactl("gc").returncode == 0, 60, every=0.5)
-    print("ok setup, a quota in health, and gc on Ceph", flush=True)
-
-
-def main(programs):
-    if os.geteuid() != 0 or not ceph.find():
-        print("skipped: needs root and Ceph")
-        return garage.SKIPPED
-    with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
-        os.chmod(directory, 0o755)
-        stage = Stage(pathlib.Path(directory), pathlib.Path(programs).resolve(), Registry().mounts())
-        (stage.folder / "etc/default/minio").unlink()
-        stack.callback(stage.machine.switch_off)
-        stage.begin()
-        on_amazon(stage)
-        on_swift(stage)
-        with stage.machine.inside_network():
-            server = stack.enter_context(ceph.Loopback(ceph.find()))
-        on_ceph(stage, server)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

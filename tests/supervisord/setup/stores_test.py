@@ -1,21 +1,27 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on one machine with a real store: stores_test.py PROGRAMS garage|seaweedfs|swift. Needs root."""
+"""reghactl setup on one machine with a real store."""
 import json
-import os
-import pathlib
-import sys
-import tempfile
 
-from program_test import ADDRESS, NODE, REGISTRY, Stage, refuses
+import pytest
+
 import conda_forge
 import garage
 import images
 import swift
-from machine import wait_for
 from registry import Registry
+from supervisord.setup.stage import ADDRESS, NODE, REGISTRY, open_stage, refuses
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 CLUSTER = ("--nodes", NODE, "--address", ADDRESS)
+
+
+@pytest.fixture
+def stage(build):
+    with open_stage(mounts=Registry().mounts()) as stage:
+        (stage.folder / "etc/default/minio").unlink()
+        yield stage
 
 
 def keys(stage, store=garage):
@@ -40,17 +46,16 @@ def set_up(stage, group, *words, store=garage):
     assert stage.machine.pids(Registry().process)
     before = stage.files()
     assert stage.setup("--yes", *keys(stage, store)).returncode == 0 and stage.files() == before
-    print(f"ok setup wrote {group}", flush=True)
 
 
-def with_garage(stage, program):
+def test_garage(stage, garage_program):
     """All ports differ from the defaults, so that setup must read them from garage.toml."""
     path = stage.folder / "etc/garage.toml"
     good = garage.configuration(stage.folder, "127.0.0.1", 1, (4900, 4901, 4903), durable=True)
     path.write_text(good)
     path.chmod(0o600)
-    stage.machine.spawn(program, "server", log=stage.folder / "garage.log")
-    garage.initialize([lambda *words: stage.machine.run(program, *words, check=False)])
+    stage.machine.spawn(garage_program, "server", log=stage.folder / "garage.log")
+    garage.initialize([lambda *words: stage.machine.run(garage_program, *words, check=False)])
     refuses(stage, "the secret key is wrong", *CLUSTER, *keys(stage)[:3], stage.folder / "wrong")
     refuses(stage, "has no access key GK00", *CLUSTER, "--access-key", "GK00", *keys(stage)[2:])
     refuses(stage, "may not create the bucket other", *CLUSTER, *keys(stage), "--bucket", "other")
@@ -78,7 +83,10 @@ def with_garage(stage, program):
                   "peer_ports = ( 4901 ); }")
 
 
-def with_seaweedfs(stage, program):
+@pytest.mark.long
+def test_seaweedfs(stage):
+    program = conda_forge.find("seaweedfs", "weed")
+    assert program, "SeaweedFS could not be installed"
     (stage.folder / "weed").mkdir()
     stage.machine.spawn(program, "server", "-ip=127.0.0.1", f"-dir={stage.folder}/weed", "-master.telemetry=false",
                         "-master.volumeSizeLimitMB=64", "-volume.max=40", "-s3", "-s3.port.iceberg=0",
@@ -89,7 +97,9 @@ def with_seaweedfs(stage, program):
     set_up(stage, 'store = { kind = "seaweedfs"; spare_nodes = 0; }')
 
 
-def with_swift(stage, root):
+@pytest.mark.long
+def test_swift(stage):
+    """Push, pull, verify, backup, restore and a move work on Swift, but gc deletes nothing."""
     def reghactl(*words, status=0):
         done = stage.machine.run("reghactl", *words, check=False, seconds=300)
         assert done.returncode == status, (words, done.returncode, done.stdout, done.stderr)
@@ -98,6 +108,8 @@ def with_swift(stage, root):
     def pull():
         images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
 
+    root = swift.find()
+    assert root, "Swift could not be installed"
     swift.start(root, stage.machine, stage.folder)
     refuses(stage, "the secret key is wrong", *CLUSTER, "--s3", swift.URL, *keys(stage, swift)[:3], stage.folder / "wrong")
     refuses(stage, "is not the port of an S3 API", *CLUSTER, "--s3", "http://127.0.0.1:6200", *keys(stage, swift))
@@ -108,7 +120,6 @@ def with_swift(stage, root):
     reghactl("verify", "--deep")
     reghactl("gc", "--dry-run")
     assert "gc.consistent_listing" in reghactl("gc", status=1)
-    print("ok push, pull and verify on Swift, where gc deletes nothing", flush=True)
 
     reghactl("backup", "init", "/run/systemd")
     reghactl("backup")
@@ -119,29 +130,3 @@ def with_swift(stage, root):
     done = stage.setup("--yes", "--move", "--folder", "/var/lib/images")
     assert done.returncode == 0 and "listings may lag" in done.stdout, done.stdout + done.stderr
     pull()
-    print("ok a backup of Swift, a restore into it, and a move from it", flush=True)
-
-
-def main(programs, store):
-    if os.geteuid() != 0:
-        print("skipped: needs root")
-        return garage.SKIPPED
-    find, check = {"garage": (lambda: garage.find_or_skip("setup on Garage"), with_garage),
-                   "seaweedfs": (lambda: conda_forge.find(store, "weed"), with_seaweedfs),
-                   "swift": (swift.find, with_swift)}[store]
-    if not (program := find()):
-        return f"{store} could not be installed"
-    with tempfile.TemporaryDirectory() as folder:
-        os.chmod(folder, 0o755)
-        stage = Stage(pathlib.Path(folder), pathlib.Path(programs).resolve(), Registry().mounts())
-        (stage.folder / "etc/default/minio").unlink()
-        try:
-            stage.begin()
-            check(stage, program)
-        finally:
-            stage.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))

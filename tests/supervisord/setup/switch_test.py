@@ -1,20 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""`reghactl adopt` on one machine whose registry was started by hand: switch_test.py PROGRAMS [--all]."""
+"""`reghactl adopt` on one machine whose registry was started by hand."""
 
 import json
 import os
-import shutil
 import sys
 
-from adoption_test import CLOSED_CONFIG, CONF, HTPASSWD, LOGIN, OLD, OPEN_CONFIG, USERS, OldNode, keeps_clients_out
-from names_test import CONFIG, run_cases
-from program_test import ADDRESS, NODE, images, wait_for
+import pytest
 
-# isort: split
 import conda_forge
+import images
 import registry
-import selection
-from machine import LabError
+from supervisord.setup.nodes import (
+    CLOSED_CONFIG,
+    CONF,
+    CONFIG,
+    HTPASSWD,
+    LOGIN,
+    OLD,
+    OPEN_CONFIG,
+    USERS,
+    OldNode,
+    keeps_clients_out,
+)
+from supervisord.setup.stage import ADDRESS, NODE, open_stage
+from waiting import LabError, wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized, pytest.mark.needs("docker-registry", "skopeo")]
 
 NAME, TREE = "registry.example.org", f"{OLD}/docker/registry/v2"
 NEW_CONFIG = "/etc/regha/registry/config.yml"
@@ -148,11 +159,17 @@ class SwitchingNode(OldNode):
         return {image["tag"]: image["digest"] for image in result["images"]}
 
 
+@pytest.fixture(scope="module")
+def shared_node(build):
+    with open_stage(SwitchingNode) as node:
+        yield node
+
+
 def blob_path(digest):
     return f"{TREE}/blobs/sha256/{digest[:2]}/{digest}"
 
 
-def a_registry_becomes_open_only_by_choice(node):
+def test_a_registry_becomes_open_only_by_choice(node):
     node.start_old(OPEN_CONFIG)
     assert "Move any other registry" in node.refuses(node.line(), "choose open access with --open")
     assert "They need no login" in node.ctl(node.line("--open --dry-run"))
@@ -161,7 +178,7 @@ def a_registry_becomes_open_only_by_choice(node):
     node.refuses(node.line("--open", OLD), "give it with --port")
 
 
-def weak_passwords_need_a_decision(node):
+def test_weak_passwords_need_a_decision(node):
     node.start_old(OPEN_CONFIG)
     line = node.line(f"--users {HTPASSWD} --public-name {NAME}")
     node.write(HTPASSWD, USERS + APR1_USER)
@@ -172,7 +189,7 @@ def weak_passwords_need_a_decision(node):
         assert password not in node.refuses(f"{line} --keep-apr1", "dave: ")
 
 
-def a_token_server_stays_unless_it_has_the_registrys_name(node):
+def test_a_token_server_stays_unless_it_has_the_registrys_name(node):
     node.start_old()
     node.stop_old()
     node.config.write_text(OPEN_CONFIG + TOKEN_AUTH % f"{NAME}:5001")
@@ -181,7 +198,7 @@ def a_token_server_stays_unless_it_has_the_registrys_name(node):
     assert "the same token server" in node.ctl(node.line(f"--public-name {NAME} --dry-run"))
 
 
-def a_firewall_keeps_its_restrictions(node):
+def test_a_firewall_keeps_its_restrictions(node):
     def rules():
         return node.shell("ufw show added; cat /etc/ufw/before.rules")
 
@@ -207,7 +224,8 @@ def a_firewall_keeps_its_restrictions(node):
     node.shell("ufw --force reset")
 
 
-def the_old_port_opens_at_the_cutover(node):
+@pytest.mark.long
+def test_the_old_port_opens_at_the_cutover(node):
     def is_open():
         node.ctl("setup --check-node")
         return "allow 5000/tcp" in node.shell("ufw show added")
@@ -226,7 +244,7 @@ def the_old_port_opens_at_the_cutover(node):
     node.shell("ufw --force reset")
 
 
-def a_source_zone_keeps_its_ports_private(node):
+def test_a_source_zone_keeps_its_ports_private(node):
     systemctl = node.read("sbin/systemctl")
     node.write("sbin/systemctl", systemctl.replace("*firewalld* | ", ""))
     node.write("sbin/firewall-cmd", FIREWALL_CMD)
@@ -241,7 +259,7 @@ def a_source_zone_keeps_its_ports_private(node):
     node.shell("rm sbin/firewall-cmd")
 
 
-def the_plan_names_what_would_stop_working(node):
+def test_the_plan_names_what_would_stop_working(node):
     live = f"/etc/letsencrypt/live/{NAME}"
     node.shell(f"mkdir -p {live} /etc/letsencrypt/renewal; install -o docker-registry own.crt own.key {live}")
     node.write(f"/etc/letsencrypt/renewal/{NAME}.conf", "[renewalparams]\nauthenticator = nginx\n")
@@ -257,7 +275,7 @@ def the_plan_names_what_would_stop_working(node):
     node.refuses(node.line(), "bare carriage return")
 
 
-def probes_cause_no_notifications(node):
+def test_probes_cause_no_notifications(node):
     def count_events():
         variables = json.loads(node.shell("curl -s 127.0.0.1:5009/debug/vars"))
         return variables["registry"]["notifications"]["endpoints"][0]["Metrics"]["Events"]
@@ -283,13 +301,13 @@ def probes_cause_no_notifications(node):
     wait_for("the events of a requested pull", lambda: count_events() > count + 2, 60)
 
 
-def probes_cause_no_notifications_in_version_3(node):
+def test_probes_cause_no_notifications_in_version_3(node):
     node.shell(f"mount --bind {registry.program(3)} {registry.PROGRAMS[2]}")
-    probes_cause_no_notifications(node)
+    test_probes_cause_no_notifications(node)
     node.shell(f"umount --lazy {registry.PROGRAMS[2]}")
 
 
-def only_images_that_are_known_to_be_broken_are_skipped(node):
+def test_only_images_that_are_known_to_be_broken_are_skipped(node):
     node.start_old()
     node.push_other("lost")
     node.shell(f"rm -r {blob_path(max(node.other_image.blobs, key=node.other_image.blobs.get))}")
@@ -303,7 +321,7 @@ def only_images_that_are_known_to_be_broken_are_skipped(node):
         node.shell(f"umount {path}")
 
 
-def links_that_hide_images_are_refused(node):
+def test_links_that_hide_images_are_refused(node):
     node.start_old()
     layer = blob_path(max(node.image.blobs, key=node.image.blobs.get))
     for path in (f"{TREE}/repositories/app", f"{TREE}/blobs", os.path.dirname(layer), layer, f"{layer}/data"):
@@ -313,7 +331,7 @@ def links_that_hide_images_are_refused(node):
     node.refuses(node.line(f"--directory {OLD}/new"), "in the old registry's storage")
 
 
-def the_cutover_has_every_change_and_is_not_repeated(node):
+def test_the_cutover_has_every_change_and_is_not_repeated(node):
     live = f"/etc/letsencrypt/live/{NAME}"
     node.shell(f"mkdir -p {live} /etc/letsencrypt/renewal; install -o docker-registry own.crt own.key {live}")
     node.write(f"/etc/letsencrypt/renewal/{NAME}.conf", f"[renewalparams]\nauthenticator = webroot\nserver = {ACME}\n")
@@ -348,7 +366,7 @@ def the_cutover_has_every_change_and_is_not_repeated(node):
     assert node.digests()["kept"] == other
 
 
-def a_rule_is_lost_only_by_choice(node):
+def test_a_rule_is_lost_only_by_choice(node):
     node.start_old(OPEN_CONFIG)
     line = node.line("--open --dry-run")
     rule = "type filter hook input priority 0; tcp dport 5000 ip saddr != 192.0.2.0/25 drop"
@@ -360,7 +378,8 @@ def a_rule_is_lost_only_by_choice(node):
     node.shell("nft delete table ip old")
 
 
-def a_proxy_that_still_has_the_port_stops_nothing(node):
+@pytest.mark.long
+def test_a_proxy_that_still_has_the_port_stops_nothing(node):
     node.start_old(OPEN_CONFIG)
     node.set_proxy()
     node.shell("touch /run/test/starts-regha")
@@ -370,7 +389,7 @@ def a_proxy_that_still_has_the_port_stops_nothing(node):
     assert "free the cluster's port" in output and "nothing was stopped" in output, output
 
 
-def a_kept_proxy_must_reach_the_cluster_with_its_login(node):
+def test_a_kept_proxy_must_reach_the_cluster_with_its_login(node):
     node.start_old(OPEN_CONFIG)
     node.set_proxy()
     line, backend = node.line(f"--keep-proxy https://{PROXY}"), f"http://{ADDRESS}:5003"
@@ -399,7 +418,8 @@ def a_kept_proxy_must_reach_the_cluster_with_its_login(node):
     assert "allowed_networks = ( )" in node.read(CONF) and node.record()["version"] == 2
 
 
-def a_kept_proxy_leaves_the_registry_its_tls_and_login(node):
+@pytest.mark.long
+def test_a_kept_proxy_leaves_the_registry_its_tls_and_login(node):
     node.start_old()
     node.set_proxy("https://127.0.0.1:5000", "")
     node.shell("touch /run/test/starts-regha")
@@ -411,14 +431,16 @@ def a_kept_proxy_leaves_the_registry_its_tls_and_login(node):
     assert "401" in node.shell(f"curl -ski --noproxy '*' https://{PROXY}/v2/")
 
 
-def a_kept_proxy_can_be_retired(node):
-    a_kept_proxy_must_reach_the_cluster_with_its_login(node)
+@pytest.mark.long
+def test_a_kept_proxy_can_be_retired(node):
+    test_a_kept_proxy_must_reach_the_cluster_with_its_login(node)
     certificate = "--certificate /etc/ssl/own.crt --certificate-key /etc/ssl/own.key"
     node.ctl(f"setup --yes --recommended --public-name {NAME} {certificate}")
     assert "Bearer" in node.shell(f"curl -ski --noproxy '*' https://{ADDRESS}:5003/v2/")
 
 
-def only_the_operator_changes_the_networks(node):
+@pytest.mark.long
+def test_only_the_operator_changes_the_networks(node):
     node.start_old(OPEN_CONFIG)
     assert "Until the cutover, only the nodes" not in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
     node.shell("touch /run/test/starts-regha")
@@ -435,7 +457,8 @@ def only_the_operator_changes_the_networks(node):
     assert "undo your own steps" in node.ctl("reset --dry-run")
 
 
-def a_code_replaces_only_the_checks_that_need_a_client(node):
+@pytest.mark.long
+def test_a_code_replaces_only_the_checks_that_need_a_client(node):
     node.start_old(OPEN_CONFIG)
     node.set_proxy()
     node.shell("touch /run/test/starts-regha")
@@ -451,7 +474,7 @@ def a_code_replaces_only_the_checks_that_need_a_client(node):
     assert "no client has checked" in output and "reaches the cluster." not in output, output
 
 
-def a_project_is_checked_before_its_registry_stops(node):
+def test_a_project_is_checked_before_its_registry_stops(node):
     node.start_project()
     line = node.line("--open --port 8443", "app-registry-1")
     node.refuses(line, "limit_except")
@@ -470,7 +493,8 @@ def a_project_is_checked_before_its_registry_stops(node):
     assert node.read("stack/commands").endswith("\nrestart app-nginx-1\n"), node.read("stack/commands")
 
 
-def a_script_may_edit_its_project_after_the_cutover(node):
+@pytest.mark.long
+def test_a_script_may_edit_its_project_after_the_cutover(node):
     node.start_project()
     line = node.line("--open --port 8443 --drop-rules", "app-registry-1")
     node.ctl(line)
@@ -479,7 +503,8 @@ def a_script_may_edit_its_project_after_the_cutover(node):
     assert "allowed_networks" not in node.read(CONF)
 
 
-def a_relay_needs_a_route_that_works(node):
+@pytest.mark.long
+def test_a_relay_needs_a_route_that_works(node):
     node.start_project()
     node.set_proxy("http://127.0.0.1:5999", "")
     line = node.line(f"--keep-proxy https://{PROXY} --allow-bypass --compose --cutover", "app-registry-1")
@@ -488,7 +513,8 @@ def a_relay_needs_a_route_that_works(node):
     assert "only while its registry runs" in node.ctl(line, fails=True)
 
 
-def the_login_port_admits_the_sources_of_the_registrys_port(node):
+@pytest.mark.long
+def test_the_login_port_admits_the_sources_of_the_registrys_port(node):
     sources = ("198.51.100.0/24", "203.0.113.1")
     node.shell("".join(f"ufw allow from {source} to any port 5000; " for source in sources) + "ufw --force enable")
     before = node.shell("ufw show added")
@@ -511,7 +537,8 @@ def the_login_port_admits_the_sources_of_the_registrys_port(node):
     node.shell("ufw --force reset")
 
 
-def the_plan_agrees_with_a_real_compose(node):
+@pytest.mark.long
+def test_the_plan_agrees_with_a_real_compose(node):
     compose = conda_forge.find("docker-compose", "docker-compose")
     assert compose, "needs docker-compose or micromamba"
     node.start_project()
@@ -530,7 +557,8 @@ def the_plan_agrees_with_a_real_compose(node):
     node.refuses(line, "collector would inherit")
 
 
-def a_kept_nginx_learns_the_address_of_the_relay(node):
+@pytest.mark.long
+def test_a_kept_nginx_learns_the_address_of_the_relay(node):
     node.start_project()
     node.set_services(nginx={})
     node.set_proxy(f"http://{ADDRESS}:5003", "")
@@ -540,7 +568,7 @@ def a_kept_nginx_learns_the_address_of_the_relay(node):
     assert "has replaced" in node.ctl(line)
 
 
-def a_linked_container_is_named(node):
+def test_a_linked_container_is_named(node):
     node.start_project()
     node.add_container("ui", 80, 8080, HostConfig={"Links": ["/app-registry-1:/app-ui-1/registry"]})
     node.add_container("blog", 80, 8081, HostConfig={"Links": [None, "/app-registry-10:/app-blog-1/registry"]})
@@ -548,7 +576,7 @@ def a_linked_container_is_named(node):
     assert "app-ui-1 cannot start" in output and output.count("Remove the link") == 1, output
 
 
-def an_open_registry_gains_no_address_unnoticed(node):
+def test_an_open_registry_gains_no_address_unnoticed(node):
     node.start_old(OPEN_CONFIG.replace(":5000", f"{NODE}:5000"))
     line = node.line("--open --dry-run")
     assert "unless you add --allow-from" in node.ctl(line)
@@ -558,7 +586,8 @@ def an_open_registry_gains_no_address_unnoticed(node):
     assert f"listens only on {NODE}" in node.answer(line.replace(" --yes", ""), *answers, status=1)
 
 
-def a_login_that_the_cluster_rejects_stops_nothing(node):
+@pytest.mark.long
+def test_a_login_that_the_cluster_rejects_stops_nothing(node):
     node.start_project(CLOSED_CONFIG)
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.write("others", USERS.replace("alice", "bob"))
@@ -576,7 +605,8 @@ def a_login_that_the_cluster_rejects_stops_nothing(node):
     node.shell(f"grep -rqF '{password}' /etc/regha /var/lib/regha", fails=True)
 
 
-def a_pull_that_fails_after_the_stop_undoes_the_cutover(node):
+@pytest.mark.long
+def test_a_pull_that_fails_after_the_stop_undoes_the_cutover(node):
     node.start_project()
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.set_proxy(login="")
@@ -589,7 +619,8 @@ def a_pull_that_fails_after_the_stop_undoes_the_cutover(node):
     assert "Accepting pushes" not in output and not (node.folder / "stack/compose.override.yml").exists()
 
 
-def health_notices_a_proxy_that_returns_to_the_old_registry(node):
+@pytest.mark.long
+def test_health_notices_a_proxy_that_returns_to_the_old_registry(node):
     node.start_old()
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.shell("touch /run/test/starts-regha")
@@ -614,7 +645,8 @@ def health_notices_a_proxy_that_returns_to_the_old_registry(node):
     node.wait_for_health("Pulls work")
 
 
-def setup_ends_with_the_client_check(node):
+@pytest.mark.long
+def test_setup_ends_with_the_client_check(node):
     def last_line(line):
         return node.ctl(f"{line} 2>&1").splitlines()[-1]
 
@@ -636,7 +668,8 @@ def setup_ends_with_the_client_check(node):
     node.shell("nft delete table ip fault")
 
 
-def the_client_check_follows_the_join_over_ssh(node):
+@pytest.mark.long
+def test_the_client_check_follows_the_join_over_ssh(node):
     line = f"setup --recommended --public-name {NAME} --vip {ADDRESS} --nodes {NODE},192.0.2.12"
     line += " --directory /var/lib/images"
     node.shell("touch /run/test/starts-regha; mount -t tmpfs none /usr/local/lib; mkdir /usr/local/lib/regha")
@@ -649,7 +682,8 @@ def the_client_check_follows_the_join_over_ssh(node):
     node.shell("umount /usr/local/lib")
 
 
-def a_reset_pulls_from_the_old_registry(node):
+@pytest.mark.long
+def test_a_reset_pulls_from_the_old_registry(node):
     node.start_old()
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.shell("touch /run/test/starts-regha")
@@ -661,7 +695,8 @@ def a_reset_pulls_from_the_old_registry(node):
     node.pull("v1")
 
 
-def a_reset_names_a_backend_that_was_not_changed_back(node):
+@pytest.mark.long
+def test_a_reset_names_a_backend_that_was_not_changed_back(node):
     node.start_old(OPEN_CONFIG)
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.set_proxy(login="")
@@ -673,7 +708,8 @@ def a_reset_names_a_backend_that_was_not_changed_back(node):
     assert "HTTP 502" in output and "Check the proxy's backend" in output, output
 
 
-def health_sees_behind_a_proxy_with_its_own_login(node):
+@pytest.mark.long
+def test_health_sees_behind_a_proxy_with_its_own_login(node):
     node.start_project()
     node.write("/etc/hosts", f"{NODE} {NAME}\n")
     node.shell("cp own.crt /etc/ssl/certs/$(openssl x509 -noout -hash -in own.crt).0")
@@ -698,7 +734,8 @@ def health_sees_behind_a_proxy_with_its_own_login(node):
     node.wait_for_health("[public-url-failing]", "another registry")
 
 
-def a_port_that_is_closed_to_all_clients_degrades_health(node):
+@pytest.mark.long
+def test_a_port_that_is_closed_to_all_clients_degrades_health(node):
     node.shell("touch /run/test/starts-regha; ufw allow from 198.51.100.0/24 to any port 5000; ufw --force enable")
     line = f"setup --yes --recommended --open-firewall --vip {ADDRESS} --nodes {NODE} --directory /var/lib/images"
     assert "Pulls and pushes work" in (output := node.ctl(line)), output
@@ -711,7 +748,8 @@ def a_port_that_is_closed_to_all_clients_degrades_health(node):
     node.shell("ufw --force reset")
 
 
-def a_takeover_on_loopback_degrades_health(node):
+@pytest.mark.long
+def test_a_takeover_on_loopback_degrades_health(node):
     OldNode.start_old(node, OPEN_CONFIG)
     node.write(CONFIG, OPEN_CONFIG.replace(":5000", "127.0.0.1:5000"))
     node.shell("touch /run/test/starts-regha")
@@ -725,7 +763,8 @@ def a_takeover_on_loopback_degrades_health(node):
     wait_for("a healthy node behind the proxy", lambda: "OK" in node.ctl("nagios || true"), 60, every=1)
 
 
-def any_other_registry_moves_by_the_manuals_procedure(node):
+@pytest.mark.long
+def test_any_other_registry_moves_by_the_manuals_procedure(node):
     """One machine has both registries, so they differ in the port instead of the address."""
     assert "Move any other registry" in node.ctl(f"setup --yes --adopt --vip {ADDRESS} --nodes {NODE}", fails=True)
     node.start_old(CLOSED_CONFIG.partition("auth:")[0])
@@ -747,61 +786,3 @@ def any_other_registry_moves_by_the_manuals_procedure(node):
         for tag, image in (("v1", node.image), ("latest", node.other_image)):
             node.shell(f"skopeo copy -q {source} docker://{NAME}:5010/{repository}:{tag} dir:pulled")
             assert node.shell("sha256sum pulled/manifest.json").startswith(image.digest), (repository, tag)
-
-
-CASES = (
-    a_registry_becomes_open_only_by_choice,
-    weak_passwords_need_a_decision,
-    a_token_server_stays_unless_it_has_the_registrys_name,
-    only_images_that_are_known_to_be_broken_are_skipped,
-    links_that_hide_images_are_refused,
-    a_firewall_keeps_its_restrictions,
-    a_source_zone_keeps_its_ports_private,
-    the_plan_names_what_would_stop_working,
-    probes_cause_no_notifications,
-    probes_cause_no_notifications_in_version_3,
-    the_cutover_has_every_change_and_is_not_repeated,
-    a_rule_is_lost_only_by_choice,
-    a_project_is_checked_before_its_registry_stops,
-    a_kept_proxy_must_reach_the_cluster_with_its_login,
-    a_linked_container_is_named,
-    an_open_registry_gains_no_address_unnoticed,
-)
-LONG_CASES = (
-    the_login_port_admits_the_sources_of_the_registrys_port,
-    a_login_that_the_cluster_rejects_stops_nothing,
-    the_old_port_opens_at_the_cutover,
-    a_proxy_that_still_has_the_port_stops_nothing,
-    a_kept_proxy_leaves_the_registry_its_tls_and_login,
-    a_kept_proxy_can_be_retired,
-    a_relay_needs_a_route_that_works,
-    a_script_may_edit_its_project_after_the_cutover,
-    only_the_operator_changes_the_networks,
-    a_code_replaces_only_the_checks_that_need_a_client,
-    the_plan_agrees_with_a_real_compose,
-    a_kept_nginx_learns_the_address_of_the_relay,
-    a_pull_that_fails_after_the_stop_undoes_the_cutover,
-    health_notices_a_proxy_that_returns_to_the_old_registry,
-    setup_ends_with_the_client_check,
-    the_client_check_follows_the_join_over_ssh,
-    a_reset_pulls_from_the_old_registry,
-    a_reset_names_a_backend_that_was_not_changed_back,
-    health_sees_behind_a_proxy_with_its_own_login,
-    a_port_that_is_closed_to_all_clients_degrades_health,
-    a_takeover_on_loopback_degrades_health,
-    any_other_registry_moves_by_the_manuals_procedure,
-)
-
-
-def main():
-    names = [word for word in sys.argv[2:] if word not in ("--all", "-v")]
-    cases = selection.by_names(CASES + LONG_CASES, names, None if "--all" in sys.argv else CASES)
-    if os.geteuid() != 0 or not shutil.which("docker-registry") or not shutil.which("skopeo"):
-        print("skipped: needs root, docker-registry and skopeo")
-        return 77
-    run_cases(SwitchingNode, cases)
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,21 +1,16 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""When setup and the certificate commands tune config.yml, and when not: tuning_test.py PROGRAMS. Needs root."""
+"""When setup and the certificate commands tune config.yml, and when not."""
 
-import os
-import pathlib
 import re
 import shutil
-import sys
-import tempfile
 
-from program_test import ADDRESS, NODE, Stage
+import pytest
 
-# isort: split
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "gc"))
-import garage
-import real
-from machine import wait_for
+from supervisord.gc import real
+from supervisord.setup.stage import ADDRESS, NODE, Stage, open_stage
+from waiting import wait_for
+
+pytestmark = [pytest.mark.root, pytest.mark.sanitized, pytest.mark.steps, pytest.mark.needs("docker-registry")]
 
 CONFIG = "/etc/docker/registry/config.yml"
 THRESHOLD, NO_HTTP2 = "multipartcopythresholdsize: 5368709120", re.compile(r"  http2:\n    disabled: true.*\n")
@@ -63,6 +58,34 @@ class Node(Stage):
         shutil.rmtree(self.folder / "etc/regha")
 
 
+@pytest.fixture(scope="module")
+def node(build):
+    with open_stage(Node) as node, node.machine.inside_network():
+        node.machine.run("rm", "-r", "/run/systemd", "/etc/default/minio")
+        yield node
+
+
+@pytest.fixture(scope="module")
+def store(node, garage_program):
+    with real.Garage(garage_program) as server:
+        yield server
+
+
+@pytest.fixture
+def minio(node):
+    if not real.find_minio():
+        pytest.skip("needs MinIO")
+    with real.Minio(node.folder) as server:
+        yield server
+
+
+@pytest.fixture(scope="module")
+def plain(node, store):
+    """The config.yml of a new cluster without TLS."""
+    node.use(store)
+    return node.config
+
+
 def untuned(config):
     return NO_HTTP2.sub("", config).replace(f"    {THRESHOLD}\n", "")
 
@@ -78,17 +101,14 @@ def negotiated_http_version(node, program):
     return version
 
 
-def new_cluster_is_tuned(node, store):
-    node.use(store)
-    plain = node.config
+def test_new_cluster_is_tuned(node, plain):
     assert THRESHOLD in plain and NO_HTTP2.search(plain) and node.notes() == [], plain
     node.succeed("--tls")
     for program in filter(None, map(real.find_registry, (2, 3))):
         assert negotiated_http_version(node, program) == "1.1", program
-    return plain
 
 
-def existing_cluster_only_gets_notes(node, store):
+def test_existing_cluster_only_gets_notes(node, store):
     node.config = before = untuned(node.config)
     assert negotiated_http_version(node, real.find_registry(2)) == "2"
     node.use(store, "--tls")
@@ -98,7 +118,7 @@ def existing_cluster_only_gets_notes(node, store):
     assert node.notes() == ["http.http2.disabled", "storage.s3.multipartcopythresholdsize"]
 
 
-def first_setup_tunes_an_existing_file(node, store):
+def test_first_setup_tunes_an_existing_file(node, store):
     old = untuned(node.config)
     aliased = old.replace("  s3:\n", "  s3: &store\n") + "copy: *store\n"
     for text, has_threshold in ((aliased, False), (old, True)):
@@ -108,7 +128,7 @@ def first_setup_tunes_an_existing_file(node, store):
         assert (THRESHOLD in node.config) == has_threshold and NO_HTTP2.search(node.config), node.config
 
 
-def turning_on_tls_turns_off_http2(node, plain):
+def test_turning_on_tls_turns_off_http2(node, plain):
     for name in ("tls.crt", "tls.key"):
         node.machine.run("cp", f"/etc/docker/registry/{name}", "/run")
     for command in (("setup", "--yes", "--tls"), ("certificate", "install", "/run/tls.crt", "/run/tls.key")):
@@ -123,7 +143,7 @@ def turning_on_tls_turns_off_http2(node, plain):
         )
 
 
-def threshold_follows_the_store(node, store, minio):
+def test_threshold_follows_the_store(node, store, minio):
     node.use(minio)
     assert "multipartcopy" not in node.config and node.notes() == [], node.config
     node.use(store)
@@ -135,7 +155,7 @@ def threshold_follows_the_store(node, store, minio):
         assert own in node.config and node.notes() == [], node.config
 
 
-def directory_gets_a_note_once(node):
+def test_directory_gets_a_note_once(node):
     assert "status 500" in node.succeed("--folder", "/var/lib/images").stderr
     assert "multipartcopy" not in node.config, node.config
     assert "status 500" not in node.succeed("--folder", "/var/lib/images").stderr
@@ -145,30 +165,3 @@ def directory_gets_a_note_once(node):
             path.read_text().replace("mode =", f'command = ( "{program}", "serve", "{{bundle}}/registry.yml" ); mode =')
         )
         assert "status 500" not in node.succeed("--folder", "/var/lib/other").stderr
-
-
-def main(programs):
-    if os.geteuid() != 0 or not real.find_minio() or not real.find_registry(2):
-        print("skipped: needs root, MinIO and docker-registry")
-        return garage.SKIPPED
-    program = garage.find_or_skip("setup's tuning")
-    with tempfile.TemporaryDirectory() as directory:
-        os.chmod(directory, 0o755)
-        node = Node(pathlib.Path(directory), pathlib.Path(programs).resolve())
-        try:
-            node.begin()
-            node.machine.run("rm", "-r", "/run/systemd", "/etc/default/minio")
-            with node.machine.inside_network(), real.Garage(program) as store, real.Minio(directory) as minio:
-                plain = new_cluster_is_tuned(node, store)
-                existing_cluster_only_gets_notes(node, store)
-                first_setup_tunes_an_existing_file(node, store)
-                turning_on_tls_turns_off_http2(node, plain)
-                threshold_follows_the_store(node, store, minio)
-                directory_gets_a_note_once(node)
-        finally:
-            node.machine.switch_off()
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
