@@ -9,10 +9,6 @@ endforeach()
 add_subdirectory(etc)
 add_subdirectory(fuzz)
 
-add_test(NAME system/checker COMMAND Python3::Interpreter -B -m unittest system.checker_cases
-  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/boot)
-set_tests_properties(system/checker PROPERTIES LABELS "unit;plain")
-
 # For tests/lint/purity.py.
 get_property(pure_objects GLOBAL PROPERTY REGHA_PURE_OBJECTS)
 file(GENERATE OUTPUT pure_objects.txt CONTENT "${pure_objects}")

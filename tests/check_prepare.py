@@ -1,31 +1,30 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fills /var/cache/regha-lab while tests/check builds regha, so that no test waits for a download or a build."""
 import os
-import sys
 
 from check_run import ROOT, Aside, run
 
 TIMEOUT_S = 4 * 3600  # A slow machine may compile Garage for hours, beside the other builds.
 # The statements of a list run one after the other.
-GARAGE = (("tests/kit", "import garage; garage.prepare()"),)
-MAIN_BUILDS = (("tests/kit", "import registry; registry.package()"),)
+GARAGE = ("import garage; garage.prepare()",)
+MAIN_BUILDS = ("import registry; registry.package()",)
 BUILDS = (*MAIN_BUILDS,
-          ("tests/kit", "import minio; minio.find()"),
-          ("tests/boot", "import lab_kit, package; package.released_package(lab_kit.LATEST_RELEASE)"))
-MAIN_DOWNLOADS = (("tests/boot", "import nspawn_machine; nspawn_machine.make_root(print)"),
-                  ("tests/boot", "import client_machine; client_machine.find_basic_programs()"))
+          "import minio; minio.find()",
+          "import lab, boot.package; boot.package.released_package(lab.LATEST_RELEASE)")
+MAIN_DOWNLOADS = ("from boot import nspawn_machine; nspawn_machine.make_root(print)",
+                  "from boot import client_machine; client_machine.find_basic_programs()")
 DOWNLOADS = (*MAIN_DOWNLOADS,
-             ("tests/boot", "import emulator; emulator.find_kernel('bookworm')"),
-             ("tests/kit", "import ceph; ceph.find()"),
-             ("tests/kit:tests/supervisord/gc", "import garage_trio; garage_trio.find_faketime()"))
+             "from boot import emulator; emulator.find_kernel('bookworm')",
+             "import ceph; ceph.find()",
+             "from supervisord.gc import garage_trio; garage_trio.find_faketime()")
 
 
 def run_all(summary, statements):
     """A failure is not counted here: the test that needs the result tries again, and fails or is skipped."""
-    for directory, statement in statements:
+    for statement in statements:
         name = statement.partition("; ")[2]
         with summary.timed(name):
-            status, output = run([sys.executable, "-c", statement], TIMEOUT_S, PYTHONPATH=directory)
+            status, output = run(["tests/python", "-c", statement], TIMEOUT_S)
         summary.say(f"  {name}: status {status}: {output[-400:]}" if status else f"  {name}")
 
 

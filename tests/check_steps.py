@@ -147,7 +147,7 @@ def lint(summary):
                if os.path.isfile(path) and is_shell(path)]
     command(summary, "lint shell scripts", ["shellcheck", *scripts])
     command(summary, "lint python", [PYTHON, "-m", "pyflakes", *files("tests/**/*.py")])
-    command(summary, "lint new python", [PYTHON, "tests/lint/ruff_check.py"])
+    command(summary, "lint new python", ["tests/python", "tests/lint/ruff_check.py"])
 
 
 def deep_lint(summary):
@@ -169,8 +169,8 @@ SANITIZED = ("tests/lab/failover/kill_test.py", "tests/lab/robustness/wrong_inpu
 
 
 def build_package(summary, package):
-    statement = f"import package; package.make_package({str(package.parent)!r}).rename({str(package)!r})"
-    return command(summary, "build the package", [PYTHON, "-c", statement], GIVES_WAY_S, PYTHONPATH="tests/boot")
+    statement = f"from boot import package; package.make_package({str(package.parent)!r}).rename({str(package)!r})"
+    return command(summary, "build the package", ["tests/python", "-c", statement], GIVES_WAY_S)
 
 
 def packaged(**environment):

@@ -25,9 +25,10 @@ def pytest_ignore_collect(collection_path, config):
 
 
 def pytest_itemcollected(item):
-    if any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)) or item.get_closest_marker("isolated"):
+    is_scenario = any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)) and not item.get_closest_marker("unit")
+    if is_scenario or item.get_closest_marker("isolated"):
         item.add_marker("root")
-    if not any(map(item.get_closest_marker, ("root", "slow", "long"))):
+    if not any(map(item.get_closest_marker, ("root", "slow", "long", "unit"))):
         item.add_marker("unit")
 
 

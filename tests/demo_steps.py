@@ -13,8 +13,8 @@ import time
 import garage
 import registry
 from check_run import ACTIVE_STEPS, ROOT, RUNNING, Aside, Summary, end, is_configured, last, run
-from machine import LabError
 from progress import Progress
+from waiting import LabError
 
 TIMEOUT_S = 3600
 Commands = list[list[object]]
@@ -33,14 +33,14 @@ class Job:
     def _run(self, summary: Summary) -> None:
         with summary.timed(self.name):
             for command in self.commands:
-                status, output = run(command, TIMEOUT_S, PYTHONPATH="tests/boot:tests/kit")
+                status, output = run(command, TIMEOUT_S)
                 if status:
                     summary.fail(self.name, last(output, 25))
                     return
 
 
 def python(module: str, call: str) -> Commands:
-    return [[sys.executable, "-B", "-c", f"import {module}; {module}.{call}"]]
+    return [["tests/python", "-B", "-c", f"import {module}; {module}.{call}"]]
 
 
 def select_build() -> Commands:
@@ -58,10 +58,10 @@ def select_build() -> Commands:
 
 def plan_recommended_cluster() -> list[Job]:
     return [
-        Job("installing the machines' Debian", python("nspawn_machine", "make_root(print)"), needs_packages=False),
+        Job("installing the machines' Debian", python("boot.nspawn_machine", "make_root(print)"), needs_packages=False),
         Job("building the registry", python("registry", "program()"), needs_packages=False, niceness=5),
         Job("fetching docker", python("real_clients", "search_path('docker')")),
-        Job("packaging Garage", python("recommended", "garage_package()")),
+        Job("packaging Garage", python("boot.recommended", "garage_package()")),
     ]
 
 

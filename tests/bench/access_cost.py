@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Compares the CPU time of a manifest request with that of another commit, directly and through the node proxy.
 
@@ -20,11 +19,12 @@ import typing
 from collections.abc import Callable
 
 import registry
-from lab import ROOT, VIP
-from machine import wait_for
+from lab import VIP
 from node import Sampler
 from node_proxy import OneNode
+from paths import ROOT
 from token_client import MANIFEST
+from waiting import wait_for
 
 REQUESTS_PER_ROUND = {"directly": 2000, "through nginx": 200}
 START = """process=/proc/$pid

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What 510, 2,550 and 5,100 virtual addresses cost one node: reghad -t, the start, a reload, and rest.
 
@@ -10,15 +9,12 @@ another build to measure.
 from __future__ import annotations
 
 import argparse
-import pathlib
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
-from cluster import Cluster  # noqa: E402
-from lab import ADDRESSES  # noqa: E402
-from machine import wait_for  # noqa: E402
-from node import DAEMONS, Node, Sampler  # noqa: E402
+from cluster import Cluster
+from lab import ADDRESSES
+from node import DAEMONS, Node, Sampler
+from waiting import wait_for
 
 CONFIG = "/etc/regha/regha.conf"
 OF_ONE = 20  # addresses of a virtual router

@@ -8,8 +8,8 @@ that one shows is the machine's own, as where an idle virtual processor is woken
 Prints figures; judges nothing.
 """
 import argparse, os, subprocess, sys, time
-import duel
-from duel import Ear, Keepalived, Regha, Routers, percentile
+from bench import duel
+from bench.duel import Ear, Keepalived, Regha, Routers, percentile
 from vrrp.lan import Lan
 
 KEEPALIVED_REAL_TIME = "vrrp_rt_priority 50"

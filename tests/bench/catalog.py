@@ -8,18 +8,17 @@ lists only the latter, because it needs minutes for the former. REGHA_JOXIT sele
 import argparse
 import contextlib
 import json
-import pathlib
 import shutil
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from growth import REPOSITORY_COUNT, Images
-from growth_stores import OnGarage
-from lab_kit import engines, registry, web_interface
-from recommended import VIP
-from registry_client import Command, RegistryClient
-from registry_variants import start_variants, take_turns
+import engines
+import registry
+import web_interface
+from bench.growth import REPOSITORY_COUNT, Images
+from bench.growth_stores import OnGarage
+from bench.registry_variants import start_variants, take_turns
+from boot.recommended import VIP
+from boot.registry_client import Command, RegistryClient
 
 
 def publish_web_interface(cluster: OnGarage) -> None:

@@ -9,14 +9,12 @@ import argparse
 import pathlib
 import re
 import statistics
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from large_layers import delay_flushes, seconds_of, wait_for_garage
-from nspawn_machine import wait_for
-from recommended import RecommendedCluster
-from single_registry import MB, Side
-from storage_steps import eventually, garage_metric
+from bench.large_layers import delay_flushes, seconds_of, wait_for_garage
+from bench.single_registry import MB, Side
+from boot.recommended import RecommendedCluster
+from boot.storage_steps import eventually, garage_metric
+from waiting import wait_for
 
 LAYER_BYTES = [25 * MB] * 4
 

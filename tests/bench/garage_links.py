@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Throughput of three Garage nodes beside HAProxy: garage_links.py [--mbit RATE] [--repeat N]. Needs root.
 
@@ -12,7 +11,6 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 import garage
 import images
 import store_faults

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-gc beside `registry garbage-collect --dry-run`, on images of ten blobs in a hundred repositories.
 
@@ -27,12 +26,10 @@ import tempfile
 import threading
 import time
 
-TESTS = pathlib.Path(__file__).resolve().parent.parent
-sys.path += [str(TESTS / "kit"), str(TESTS / "supervisord/gc")]
-import real
-from intercept import intercepted
-from pretended import TREE, Folder, Reghad, Rule
-from property_hostile import HOLD_MAX_S, KEYS, Image, Pusher, Refused, Requests, missing
+from supervisord.gc import real
+from supervisord.gc.intercept import intercepted
+from supervisord.gc.pretended import TREE, Folder, Reghad, Rule
+from supervisord.gc.property_hostile import HOLD_MAX_S, KEYS, Image, Pusher, Refused, Requests, missing
 from registry import program, selected_version
 
 DEFAULT_SETTLE_S = 30

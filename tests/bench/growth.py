@@ -11,17 +11,14 @@ import argparse
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import sys
 import threading
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path += [str(TESTS / "boot"), str(TESTS / "supervisord/gc")]
-from growth_stores import OnGarage, OnMinio  # noqa: E402
-from nspawn_machine import MachineError  # noqa: E402
-from pretended import TREE, Store  # noqa: E402
-from registry_client import REQUEST_ERRORS, Command, make_image  # noqa: E402
-from resources import CpuMeter  # noqa: E402
+from bench.growth_stores import OnGarage, OnMinio
+from boot.registry_client import REQUEST_ERRORS, Command, make_image
+from boot.resources import CpuMeter
+from supervisord.gc.pretended import TREE, Store
+from waiting import LabError
 
 CLUSTERS = {"garage": OnGarage, "minio": OnMinio}
 REPOSITORY_COUNT, BLOB_COUNT, PARALLEL_PUSHES = 100, 10, 5
@@ -99,7 +96,7 @@ def measure(cluster, skipped):
             continue
         try:
             elapsed_s, used = meter.measure(lambda: [operation() for _ in range(count)])
-        except (*REQUEST_ERRORS, MachineError) as error:
+        except (*REQUEST_ERRORS, LabError) as error:
             print(f"  {name}: FAILED: {error}", flush=True)
             failure_count += 1
             continue

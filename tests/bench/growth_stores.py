@@ -9,9 +9,10 @@ import tarfile
 import lmdb
 import msgpack
 
-from first_pull import minio
-from nspawn_machine import run, wait_for
-from recommended import ADDRESSES, DIRECTORY, RecommendedCluster
+from boot.first_pull import minio
+from boot.recommended import ADDRESSES, DIRECTORY, RecommendedCluster
+from processes import run
+from waiting import wait_for
 
 BATCH_SIZE = 20_000
 

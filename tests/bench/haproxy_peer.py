@@ -18,22 +18,21 @@ import os
 import pathlib
 import re
 import statistics
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-import distribution
-from faults import process_ids
-from lab_kit import garage
-from nspawn_machine import MachineError, root_with, wait_for
-from operate import CONFIG_YML
-from recommended import VIP, RecommendedCluster
-from registry_client import REQUEST_ERRORS, Command, digest, make_image
-from resources import cpu_seconds
-from run import say
-from single_registry import IMAGES, LAYER_BYTES, LINK_MBIT, Side, limited_links
-from takeover import time_power_off
-from traffic import in_namespace
+import garage
+from bench.single_registry import IMAGES, LAYER_BYTES, LINK_MBIT, Side, limited_links
+from boot import distribution
+from boot.faults import process_ids
+from boot.nspawn_machine import root_with
+from boot.operate import CONFIG_YML
+from boot.recommended import VIP, RecommendedCluster
+from boot.registry_client import REQUEST_ERRORS, Command, digest, make_image
+from boot.resources import cpu_seconds
+from boot.run import say
+from boot.takeover import time_power_off
+from boot.traffic import in_namespace
+from waiting import LabError, wait_for
 
 KEEPALIVED_CONF = """\
 vrrp_instance registry {{
@@ -93,7 +92,7 @@ class Peer:
 
         try:
             wait_for("all registries and Garage servers", lambda: all(cluster.on_all(is_ready)), 300, 1)
-        except MachineError:
+        except LabError:
             for node in cluster.members:
                 say(f"{node.node_name}: {node.try_shell(DIAGNOSIS)[1]}")
             raise

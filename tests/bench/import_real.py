@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
 Compares what reghad --import makes of keepalived.conf files in use with what keepalived makes of them.

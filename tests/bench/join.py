@@ -12,19 +12,16 @@ import concurrent.futures
 import contextlib
 import http.client
 import os
-import pathlib
 import re
 import statistics
-import sys
 import threading
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from lab_kit import garage
-from recommended import ADDRESSES, RecommendedCluster
-from registry_client import make_image
-from resources import cpu_seconds
-from traffic import in_namespace
+import garage
+from boot.recommended import ADDRESSES, RecommendedCluster
+from boot.registry_client import make_image
+from boot.resources import cpu_seconds
+from boot.traffic import in_namespace
 
 INTERVAL_S, BASELINE_S, PAUSE_S = 5, 20, 0.3
 

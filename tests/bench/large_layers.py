@@ -16,23 +16,20 @@ import argparse
 import concurrent.futures
 import contextlib
 import os
-import pathlib
 import re
 import shutil
-import sys
 import tempfile
 import threading
 import time
 import urllib.parse
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from containerd import Containerd
-from lab_kit import engines
-from nspawn_machine import wait_for
-from recommended import VIP, RecommendedCluster
-from registry_client import Command, digest
-from single_registry import CONFIG_DIRECTORY, MB, Side, compare, count_failed_probes, start_single_registry
-from storage_steps import garage_metric
+import engines
+from bench.single_registry import CONFIG_DIRECTORY, MB, Side, compare, count_failed_probes, start_single_registry
+from boot.containerd import Containerd
+from boot.recommended import VIP, RecommendedCluster
+from boot.registry_client import Command, digest
+from boot.storage_steps import garage_metric
+from waiting import wait_for
 
 MIB = 1 << 20
 IMAGE_LAYER_BYTES = [int(megabytes * MB) for megabytes in (120, 70, 50, 30, 18, 8, 3, 0.9, 0.1, 0.001)]

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
 A thousand HTTP probes of as many servers, each second: reghad, and HAProxy checking the same ones.
@@ -16,14 +15,13 @@ import subprocess
 import sys
 import time
 
-FOLDER = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(FOLDER.parent / "kit"))
-import meter  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from lab import ADDRESSES, VIP, say  # noqa: E402
-from machine import LabError, wait_for  # noqa: E402
-from node import Sampler  # noqa: E402
+import meter
+from cluster import Cluster
+from lab import ADDRESSES, VIP, say
+from node import Sampler
+from waiting import LabError, wait_for
 
+FOLDER = pathlib.Path(__file__).resolve().parent
 PORT = 9000
 SETTLE_S = 12  # connections of the first second have been made anew by then, and phases are spread
 
@@ -51,7 +49,7 @@ def haproxy_configuration(probes):
 
 
 def ticks(node, name):
-    return wait_for(f"one {name}", lambda: node.pids(name), 10)[-1]
+    return wait_for(f"one {name}", lambda: node.pids(name))[-1]
 
 
 def spend(node, name, seconds, perf=None):
@@ -86,8 +84,8 @@ def percentile(shares, wanted):
 def regha_round(node, adverts, seconds, perf):
     node.start()
     wait_for("every probe up", lambda: node.metrics() and
-             sum(value for series, value in node.metrics().items() if series.startswith("regha_probe_up{")), 20, every=0.5)
-    wait_for("phases to spread", lambda begun=time.monotonic(): time.monotonic() - begun >= 3, 8, every=0.5)
+             sum(value for series, value in node.metrics().items() if series.startswith("regha_probe_up{")), every=0.5)
+    wait_for("phases to spread", lambda begun=time.monotonic(): time.monotonic() - begun >= 3, every=0.5)
     before, since = node.metrics(), time.time()
     percent, rss = spend(node, "reghad", seconds, perf)
     until, after = time.time(), node.metrics()

@@ -9,13 +9,11 @@ import argparse
 import copy
 import pathlib
 import re
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-from lab_kit import registry
-from large_layers import ask_for_manifests, open_benchmark, seconds_of
-from registry_variants import start_variants, take_turns
-from single_registry import MB, Side, compare_times
+import registry
+from bench.large_layers import ask_for_manifests, open_benchmark, seconds_of
+from bench.registry_variants import start_variants, take_turns
+from bench.single_registry import MB, Side, compare_times
 
 OPTIMIZATIONS = ("omitPartHash", "mergeLookups", "enlargePool")  # Go functions
 

@@ -7,9 +7,9 @@ import ssl
 import statistics
 from collections.abc import Callable
 
-from nspawn_machine import wait_for
-from recommended import RecommendedCluster
-from registry_client import RegistryClient
+from boot.recommended import RecommendedCluster
+from boot.registry_client import RegistryClient
+from waiting import wait_for
 
 FIRST_PORT = 6000
 START = """process=$(dirname "$(grep -lsx registry /proc/[0-9]*/comm | head -n 1)")

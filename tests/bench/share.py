@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Four links instead of one: share.py [pulls] [forwarding] [former]. Needs root; prints, never judges.
 
@@ -15,14 +14,12 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
 import images
-import selection
 import upgrade
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from pullers import Everywhere
 from sharing import Connection, Sharing, wait_states
+from waiting import wait_for
 
 PULLS, LAYERS = 48, [5_000_000, 4_000_000, 3_000_000, 2_000_000]
 HAPROXY = ("listen registry\n bind :5001\n mode tcp\n balance leastconn\n timeout connect 5s\n timeout client 5m\n"
@@ -122,5 +119,8 @@ def forwarding():
 
 
 if __name__ == "__main__":
-    for measure in selection.by_names((pulls, forwarding, former), sys.argv[1:], (pulls, forwarding)):
-        measure()
+    MEASUREMENTS = {measure.__name__: measure for measure in (pulls, forwarding, former)}
+    if unknown := sys.argv[1:] - MEASUREMENTS.keys():
+        sys.exit(f"no case is named {unknown.pop()}; the cases are: {' '.join(MEASUREMENTS)}")
+    for name in sys.argv[1:] or ("pulls", "forwarding"):
+        MEASUREMENTS[name]()

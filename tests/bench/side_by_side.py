@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """
 The same faults for keepalived with notify scripts and for regha: same machines, same timers, one run.
@@ -8,17 +7,15 @@ The same faults for keepalived with notify scripts and for regha: same machines,
 Prints what a client saw, never judges: figures belong to people.
 """
 import argparse
-import pathlib
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "kit"))
-import kernel  # noqa: E402
-from cluster import Cluster  # noqa: E402
-from keepalived import Keepalived  # noqa: E402
-from machine import LabError, wait_for  # noqa: E402
-from node import DAEMONS, Sampler  # noqa: E402
-from scenario import spread  # noqa: E402
+import kernel
+from cluster import Cluster
+from keepalived import Keepalived
+from node import DAEMONS, Sampler
+from scenario import spread
+from waiting import LabError, wait_for
 
 
 class Regha:
@@ -40,16 +37,16 @@ class Regha:
 def one_fault(cluster, rival, kind):
     """Milliseconds from the fault until the address answered and until /v2/ did."""
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     api, address = cluster.meter_api(), cluster.meter_address()
-    api.wait_good(0, 10, count=50)
+    api.wait_good(0, count=50)
     if kind == "power-off":
         fault = primary.power_off()
     elif kind == "stop":
         fault = rival.stop(primary)
     else:
         fault = rival.kill_registry(primary)
-    back = api.wait_good(fault + 5_000_000, 20, count=50)
+    back = api.wait_good(fault + 5_000_000, count=50)
     seen = api.outage(fault), address.outage(fault, back + 1_000_000_000)
     api.stop()
     address.stop()
@@ -58,7 +55,7 @@ def one_fault(cluster, rival, kind):
     if kind in ("power-off", "stop"):
         rival.start([primary])
     else:
-        wait_for("the restart window to pass", lambda: kernel.now_ns() - fault > 2_500_000_000, 5)
+        wait_for("the restart window to pass", lambda: kernel.now_ns() - fault > 2_500_000_000)
     return [outage.back_ms if outage.gap_ms > 50 or outage.failed else outage.gap_ms for outage in seen]
 
 

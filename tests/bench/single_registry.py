@@ -19,18 +19,17 @@ import re
 import shutil
 import ssl
 import statistics
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
-import distribution
-from lab_kit import registry
-from nspawn_machine import run, wait_for
-from recommended import DIRECTORY, RecommendedCluster
-from registry_client import Command, digest, make_image
-from resources import CpuMeter, server_mib
-from traffic import MANIFEST_TYPE, descriptor
+import registry
+from boot import distribution
+from boot.recommended import DIRECTORY, RecommendedCluster
+from boot.registry_client import Command, digest, make_image
+from boot.resources import CpuMeter, server_mib
+from boot.traffic import MANIFEST_TYPE, descriptor
+from processes import run
+from waiting import wait_for
 
 MB = 1000 * 1000
 CONFIG_DIRECTORY = "/etc/docker/registry"

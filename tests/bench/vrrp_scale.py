@@ -7,8 +7,8 @@ PSS is of all processes of one side: regha-net and regha-vrrp, or keepalived and
 other nodes on this machine have in common with it count in part: with more of them it is less.
 """
 import argparse
-import duel
-from duel import Keepalived, Regha, Routers, median
+from bench import duel
+from bench.duel import Keepalived, Regha, Routers, median
 from vrrp.lan import Lan
 
 FIGURES = (("active_cpu", "CPU of the Active, % of a core"), ("backup_cpu", "CPU of the Backup, % of a core"),

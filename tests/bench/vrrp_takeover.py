@@ -6,8 +6,8 @@ Needs root. Counted from the last advert of the dead one, so that theory is thre
 skew. regha and Debian's keepalived take turns. Prints figures; judges nothing.
 """
 import argparse
-import duel
-from duel import Keepalived, Regha, Routers, median
+from bench import duel
+from bench.duel import Keepalived, Regha, Routers, median
 from vrrp.lan import Lan
 
 

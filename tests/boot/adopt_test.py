@@ -6,13 +6,13 @@ import ssl
 
 import pytest
 
-from lab_kit import changing_tree
-from move_load import Load, check_pulls
-from nspawn_machine import wait_for
-from operate import CONFIG_YML, REGHA_CONF, blocks
-from recommended import COMMAND_TIMEOUT_S, FIRST_NODES, NAME, VIP
-from registry_client import REQUEST_ERRORS, RegistryClient, StatusError, make_image
-from run import ROOT, say
+import changing_tree
+from boot.move_load import Load, check_pulls
+from boot.operate import CONFIG_YML, REGHA_CONF, blocks
+from boot.recommended import COMMAND_TIMEOUT_S, FIRST_NODES, NAME, VIP
+from boot.registry_client import REQUEST_ERRORS, RegistryClient, StatusError, make_image
+from boot.run import ROOT, say
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -6,11 +6,14 @@ import shutil
 
 import pytest
 
-from lab_kit import denied_client, engines
-from nspawn_machine import root_with, run, wait_for
-from recommended import CLIENT_ADDRESS, VIP
-from run import say
-from traffic import enter_namespace, in_namespace
+import denied_client
+import engines
+from boot.nspawn_machine import root_with
+from boot.recommended import CLIENT_ADDRESS, VIP
+from boot.run import say
+from boot.traffic import enter_namespace, in_namespace
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -7,8 +7,8 @@ import subprocess
 import sys
 import time
 
-from nspawn_machine import run
-from run import expect
+from boot.run import expect
+from processes import run
 
 ASK = """import http.client, signal, ssl, sys, time
 asked, failed, longest, wanted = 0, [], 0, 401 if sys.argv[2:] else 200

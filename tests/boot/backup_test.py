@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from nspawn_machine import wait_for
-from operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
-from procedure_cluster import ProcedureCluster
-from recommended import DIRECTORY, FIRST_NODES
-from registry_client import digest, make_image
+from boot.operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
+from boot.procedure_cluster import ProcedureCluster
+from boot.recommended import DIRECTORY, FIRST_NODES
+from boot.registry_client import digest, make_image
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 

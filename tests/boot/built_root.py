@@ -7,9 +7,10 @@ The build runs in a chroot, because booted machines reach no mirror.
 import os
 import shutil
 
-from first_pull import USER, add_user, readme
-from nspawn_machine import cached, fresh_root, in_root, run, without_services
-from run import ROOT, say
+from boot.first_pull import USER, add_user, readme
+from boot.nspawn_machine import cached, fresh_root, in_root, without_services
+from boot.run import ROOT, say
+from processes import run
 
 CLONE = f"home/{USER}/regha"
 BUILD_TIMEOUT_S = 7200

@@ -14,12 +14,14 @@ import time
 
 import pytest
 
-from client_machine import PODMAN, ClientMachine, find_all_programs
-from lab_kit import guide, upstream
-from nspawn_machine import run, wait_for
-from operate import REGHA_CONF, blocks, follow, printed_password, printed_recovery_key, under_load
-from recommended import CLIENT_ADDRESS, VIP
-from traffic import in_namespace
+import guide
+import upstream
+from boot.client_machine import PODMAN, ClientMachine, find_all_programs
+from boot.operate import REGHA_CONF, blocks, follow, printed_password, printed_recovery_key, under_load
+from boot.recommended import CLIENT_ADDRESS, VIP
+from boot.traffic import in_namespace
+from processes import run
+from waiting import wait_for
 
 HUB = "registry-1.docker.io"  # /etc/hosts of each machine keeps this name within the test's network.
 IMAGE = "docker.io/library/app"

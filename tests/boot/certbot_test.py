@@ -11,13 +11,14 @@ import ssl
 
 import pytest
 
-from nspawn_machine import root_with, wait_for
-from operate import blocks
-from pebble import SERVER, Pebble
-from recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
-from registry_client import REQUEST_ERRORS
-from run import say
-from traffic import in_namespace
+from boot.nspawn_machine import root_with
+from boot.operate import blocks
+from boot.pebble import SERVER, Pebble
+from boot.recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
+from boot.registry_client import REQUEST_ERRORS
+from boot.run import say
+from boot.traffic import in_namespace
+from waiting import wait_for
 
 TURN_ON, RENEW_NOW, REHEARSE = (block.strip() for block in blocks("Renew with certbot", "sh"))
 TAKE_OVER = f"reghactl certificate certbot --from /etc/letsencrypt/renewal/{NAME}.conf"

@@ -14,9 +14,16 @@ import subprocess
 import sys
 import tempfile
 
-from lab_kit import client_programs, engines, kubelet, real_clients
-from nspawn_machine import NUMBERS, MachineError, run, wait_for
-from run import ROOT, expect
+import client_programs
+import engines
+import kernel
+import kubelet
+import real_clients
+from base_machine import BaseMachine
+from boot.nspawn_machine import NUMBERS
+from boot.run import ROOT, expect
+from processes import run
+from waiting import LabError, wait_for
 
 PRIVATE_DIRECTORIES = ("/run", "/opt", "/var/lib", "/var/log", "/var/tmp", "/usr/local/share/ca-certificates")
 DOCKERD = "dockerd --storage-driver=vfs --bridge=none --iptables=false --ip6tables=false --ip-forward=false"
@@ -73,7 +80,7 @@ def printed_commands(node):
     return re.search(r"On each client, paste:\n\n(.*?docker login [^\n]*)", node.shell("reghactl setup --yes"), re.S)[1]
 
 
-class FreshMachine(contextlib.ExitStack):
+class FreshMachine(BaseMachine, contextlib.ExitStack):
     def __init__(self, path):
         super().__init__()
         self.environment = {"PATH": path, "HOME": "/opt/home", "TMPDIR": "/var/tmp"}
@@ -100,12 +107,13 @@ class FreshMachine(contextlib.ExitStack):
     def enter(self, *argv):
         return ["nsenter", "-t", str(self.pid), "-m", "-u", "-i", "-n", "-p", *argv]
 
+    def inside_network(self):
+        return kernel.inside_network(self.pid)
+
     def try_shell(self, script, text_in=""):
         """Returns the exit status and the output."""
-        words = self.enter("bash", "-eo", "pipefail", "-c", script)
-        options = {"input": text_in, "text": True, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
-        done = subprocess.run(words, env=self.environment, timeout=self.timeout_s, check=False, **options)
-        return done.returncode, done.stdout
+        words = ("bash", "-eo", "pipefail", "-c", script)
+        return self.output(*words, text_in=text_in, environment=self.environment, seconds=self.timeout_s)
 
     def shell(self, script, text_in=""):
         status, output = self.try_shell(script, text_in)
@@ -118,8 +126,8 @@ class FreshMachine(contextlib.ExitStack):
     def wait_for(self, what, condition):
         try:
             wait_for(what, condition, 120, 0.3)
-        except MachineError as error:
-            raise MachineError(f"{error}: {self.shell('tail -c 3000 /run/daemons.log')}") from None
+        except LabError as error:
+            raise LabError(f"{error}: {self.shell('tail -c 3000 /run/daemons.log')}") from None
 
     def start_daemon(self, command, check):
         self.shell(f"{command} </dev/null >>/run/daemons.log 2>&1 &")

@@ -13,14 +13,16 @@ from collections.abc import Callable
 
 import pytest
 
-from client_machine import DockerMachine, printed_commands
-from faults import repeated
-from mistakes.kinds import ONE_NODE, SKOPEO_ADDRESS, Mistake, config, local_rules, rules
-from nspawn_machine import NUMBERS, run, wait_for
-from operate import CONFIG_YML, printed_password, use_node_proxy
-from recommended import CLIENT_ADDRESS, VIP
-from registry_client import LAYER_BYTES, REQUEST_ERRORS, Command, HungUp, StatusError, digest, make_image
-from traffic import Traffic, authorization, descriptor
+from boot.client_machine import DockerMachine, printed_commands
+from boot.faults import repeated
+from boot.mistakes.kinds import ONE_NODE, SKOPEO_ADDRESS, Mistake, config, local_rules, rules
+from boot.nspawn_machine import NUMBERS
+from boot.operate import CONFIG_YML, printed_password, use_node_proxy
+from boot.recommended import CLIENT_ADDRESS, VIP
+from boot.registry_client import LAYER_BYTES, REQUEST_ERRORS, Command, HungUp, StatusError, digest, make_image
+from boot.traffic import Traffic, authorization, descriptor
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -9,11 +9,12 @@ import re
 
 import pytest
 
-from client_machine import JOBS, ClientMachine, FreshMachine, find_all_programs, printed_commands
-from lab_kit import guide
-from nspawn_machine import run, wait_for
-from operate import REGHA_CONF, under_load
-from recommended import NAME, VIP
+import guide
+from boot.client_machine import JOBS, ClientMachine, FreshMachine, find_all_programs, printed_commands
+from boot.operate import REGHA_CONF, under_load
+from boot.recommended import NAME, VIP
+from processes import run
+from waiting import wait_for
 
 SERVER_ADDRESS = "10.0.0.50"
 UPSTREAM_CONFIG = "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}}"

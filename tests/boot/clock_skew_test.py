@@ -6,11 +6,12 @@ import time
 
 import pytest
 
-from jumping_clock import Clock
-from nspawn_machine import root_with, wait_for
-from recommended import NAME, VIP, Node
-from registry_client import REQUEST_ERRORS
-from run import say
+from boot.jumping_clock import Clock
+from boot.nspawn_machine import root_with
+from boot.recommended import NAME, VIP, Node
+from boot.registry_client import REQUEST_ERRORS
+from boot.run import say
+from waiting import wait_for
 
 pytestmark = [
     pytest.mark.long,

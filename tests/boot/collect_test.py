@@ -2,9 +2,10 @@
 """reghactl gc under the units, in a folder, as regha-gc(8) says."""
 import pytest
 
-import run
-from nspawn_machine import Machine, wait_for
-from run import expect
+from boot import run
+from boot.nspawn_machine import Machine
+from boot.run import expect
+from waiting import wait_for
 
 TREE, DIGEST = "/var/lib/docker-registry/docker/registry/v2", "a" * 64
 FILES = f"{TREE}/blobs/sha256/aa/{DIGEST}/data", f"{TREE}/repositories/r/_layers/sha256/{DIGEST}/link"

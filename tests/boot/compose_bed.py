@@ -3,11 +3,12 @@
 
 import contextlib
 
-from nspawn_machine import run, wait_for
-from registry_client import REQUEST_ERRORS, make_image
-from rights import ALLOWED, DENIED, DENIED_IPV6, LOGINS, Right, Survey, describe
-from switch_bed import ContainerHost, SwitchBed
-from traffic import authorization
+from boot.registry_client import REQUEST_ERRORS, make_image
+from boot.rights import ALLOWED, DENIED, DENIED_IPV6, LOGINS, Right, Survey, describe
+from boot.switch_bed import ContainerHost, SwitchBed
+from boot.traffic import authorization
+from processes import run
+from waiting import wait_for
 
 RECOVERY_TIMEOUT_S = 90
 LOAD_PAUSE_S = 3  # Each pushed image lengthens the three imports.

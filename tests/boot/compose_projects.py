@@ -3,12 +3,12 @@
 
 import shutil
 
-from lab_kit import client_programs
-from nspawn_machine import wait_for
-from old_registries import BCRYPT, CERTIFICATE, KEY, USERS, OldRegistry, import_image, start_docker, write_users
-from recommended import ADDRESSES, NAME
-from rights import ACTIONS, ALLOWED, LOGINS, SOURCES, grant
-from switch_bed import SEPARATE_NODE
+import client_programs
+from boot.old_registries import BCRYPT, CERTIFICATE, KEY, USERS, OldRegistry, import_image, start_docker, write_users
+from boot.recommended import ADDRESSES, NAME
+from boot.rights import ACTIONS, ALLOWED, LOGINS, SOURCES, grant
+from boot.switch_bed import SEPARATE_NODE
+from waiting import wait_for
 
 PROJECT = "/srv/app"
 COMPOSE_FILE = f"{PROJECT}/docker-compose.yml"

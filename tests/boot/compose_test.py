@@ -5,15 +5,16 @@ import re
 
 import pytest
 
-from compose_bed import RECOVERY_TIMEOUT_S, ComposeBed
-from compose_projects import ALL_USERS, PROJECTS, Alone, BehindApache, BehindNginx, Proxied, StartedByUnit
-from dialogue import WithTranscript, converse
-from nspawn_machine import run, wait_for
-from old_registries import CERTIFICATE, KEY, USERS
-from operate import blocks
-from recommended import DIRECTORY, NAME, VIP
-from rights import ALLOWED, DENIED
-from run import ROOT
+from boot.compose_bed import RECOVERY_TIMEOUT_S, ComposeBed
+from boot.compose_projects import ALL_USERS, PROJECTS, Alone, BehindApache, BehindNginx, Proxied, StartedByUnit
+from boot.dialogue import WithTranscript, converse
+from boot.old_registries import CERTIFICATE, KEY, USERS
+from boot.operate import blocks
+from boot.recommended import DIRECTORY, NAME, VIP
+from boot.rights import ALLOWED, DENIED
+from boot.run import ROOT
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 400

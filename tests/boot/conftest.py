@@ -4,15 +4,14 @@
 import contextlib
 import os
 import pathlib
-import sys
 import tempfile
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
-from lab_kit import LATEST_RELEASE, garage
-from package import SelfContained, make_package, make_self_contained, released_package
-from recommended import RecommendedCluster
+import garage
+from boot.package import SelfContained, make_package, make_self_contained, released_package
+from boot.recommended import RecommendedCluster
+from lab import LATEST_RELEASE
 
 
 @pytest.fixture(scope="session")

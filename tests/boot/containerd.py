@@ -4,9 +4,9 @@
 import json
 import os
 
-from lab_kit import client_programs
-from nspawn_machine import run
-from recommended import VIP
+import client_programs
+from boot.recommended import VIP
+from processes import run
 
 TIMEOUT_S = 3600
 

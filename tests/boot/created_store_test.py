@@ -17,15 +17,17 @@ import time
 
 import pytest
 
-from lab_kit import garage, guide
-from nspawn_machine import run, wait_for
-from operate import blocks, follow, inline, under_load
-from procedure_cluster import ProcedureCluster
-from production import METADATA_DIRECTORY
-from recommended import DIRECTORY, garage_package
-from registry_client import REQUEST_ERRORS, make_image
-from run import host_pid
-from storage_steps import LAYER_BYTES, garage_metric, health, layer_blocks
+import garage
+import guide
+from boot.operate import blocks, follow, inline, under_load
+from boot.procedure_cluster import ProcedureCluster
+from boot.production import METADATA_DIRECTORY
+from boot.recommended import DIRECTORY, garage_package
+from boot.registry_client import REQUEST_ERRORS, make_image
+from boot.run import host_pid
+from boot.storage_steps import LAYER_BYTES, garage_metric, health, layer_blocks
+from processes import run
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 MIB = 1 << 20

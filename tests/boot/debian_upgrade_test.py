@@ -9,11 +9,13 @@ import shutil
 
 import pytest
 
-from nspawn_machine import PACKAGES_DIGEST, cached, codename, in_root, make_root, run, wait_for, without_services
-from operate import blocks, under_load
-from procedure_cluster import ProcedureCluster
-from production_root import make_production_root
-from run import say
+from boot.nspawn_machine import PACKAGES_DIGEST, cached, codename, in_root, make_root, without_services
+from boot.operate import blocks, under_load
+from boot.procedure_cluster import ProcedureCluster
+from boot.production_root import make_production_root
+from boot.run import say
+from processes import run
+from waiting import wait_for
 
 TAKE_OUT, SOURCES, UPGRADE, RETURN = blocks("Upgrade Debian 12 to 13", "sh")
 NODE_COUNT = int(os.environ.get("REGHA_UPGRADED_NODES", "3"))

@@ -12,13 +12,14 @@ import textwrap
 import time
 
 import playground
-from client_machine import DOCKERD, ClientMachine, printed_commands
-from lab_kit import LabError, real_clients
-from nspawn_machine import MachineError, run, wait_for
+import real_clients
+from boot.client_machine import DOCKERD, ClientMachine, printed_commands
+from boot.recommended import VIP, RecommendedCluster
+from boot.takeover import time_power_off
+from boot.traffic import Traffic
+from processes import run
 from progress import Progress
-from recommended import VIP, RecommendedCluster
-from takeover import time_power_off
-from traffic import Traffic
+from waiting import LabError, wait_for
 
 MB = 1000 * 1000
 LAYER_MB, LINK_LIMIT = 50, "tbf rate 40mbit burst 128kb latency 50ms"
@@ -149,7 +150,7 @@ def main():
 if __name__ == "__main__":
     try:
         main()
-    except (MachineError, LabError) as error:
+    except LabError as error:
         sys.exit(f"demo: {error}")
     except KeyboardInterrupt:
         sys.exit("demo: interrupted; all machines have been removed")

@@ -9,9 +9,10 @@ import threading
 
 import pytest
 
-from lab_kit import garage
-from nspawn_machine import run, wait_for
-from run import ROOT, say
+import garage
+from boot.run import ROOT, say
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

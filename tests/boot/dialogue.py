@@ -10,8 +10,8 @@ import select
 import subprocess
 import time
 
-from nspawn_machine import MachineError, wait_for
-from recommended import COMMAND_TIMEOUT_S
+from boot.recommended import COMMAND_TIMEOUT_S
+from waiting import LabError, wait_for
 
 CTRL_C = "\x03"
 # An unfinished line with this ending, and no more output for that long, is a prompt.
@@ -42,12 +42,12 @@ class Dialogue:
         elif pattern is not None:
             self._answer(line, self._answers[pattern])
         elif re.search(PROMPT_ENDING, line) and time.monotonic() > self._output_time + PROMPT_SILENCE_S:
-            raise MachineError(f"no answer for the prompt {line!r}")
+            raise LabError(f"no answer for the prompt {line!r}")
 
     def _answer(self, prompt, answer):
         self._prompt_counts[prompt] += 1
         if self._prompt_counts[prompt] > REPEATS_MAX:
-            raise MachineError(f"the prompt {prompt!r} keeps returning")
+            raise LabError(f"the prompt {prompt!r} keeps returning")
         if isinstance(answer, WithTranscript):
             answer = answer.function(self.transcript)
         text = (answer() or "") if callable(answer) else answer
@@ -82,8 +82,8 @@ def converse(node, command, answers=(), interrupt=None, seconds=COMMAND_TIMEOUT_
     process = subprocess.Popen(words, stdin=slave, stdout=slave, stderr=slave)
     try:
         wait_for("its end", has_ended, seconds, 0.01)
-    except MachineError as error:
-        raise MachineError(f"{node.node_name}: {command}: {error}\n{dialogue.transcript}") from None
+    except LabError as error:
+        raise LabError(f"{node.node_name}: {command}: {error}\n{dialogue.transcript}") from None
     finally:
         os.close(slave)
         os.close(master)  # A command that still runs gets SIGHUP.

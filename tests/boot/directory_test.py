@@ -9,9 +9,11 @@ import tempfile
 
 import pytest
 
-import distribution
-from nspawn_machine import Lan, Machine, run, wait_for
-from run import BUILD, expect, run_case, say
+from boot import distribution
+from boot.nspawn_machine import Lan, Machine
+from boot.run import BUILD, expect, run_case, say
+from processes import run
+from waiting import wait_for
 
 ADDRESSES, VIP = ("10.77.0.11", "10.77.0.12"), "10.77.0.100"
 MOUNT_POINT = "/home/file server"  # the units' sandboxes make /home read-only

@@ -8,8 +8,8 @@ import os
 import pathlib
 import struct
 
-from nspawn_machine import run
-from slow_flush import SlowImage
+from boot.slow_flush import SlowImage
+from processes import run
 
 FIFREEZE, FITHAW, FS_IOC_SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D
 WITHOUT_LOG_FLUSH = struct.pack("I", 2)

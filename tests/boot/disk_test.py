@@ -7,8 +7,9 @@ import subprocess
 
 import pytest
 
-from disk import Disk
-from nspawn_machine import run, wait_for
+from boot.disk import Disk
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long  # A machine that boots meanwhile would hold the mount too.
 

@@ -3,8 +3,8 @@
 
 import shutil
 
-from lab_kit import registry
-from nspawn_machine import Machine
+import registry
+from boot.nspawn_machine import Machine
 
 SELECTED = registry.Registry()
 DROP_IN = f"""[Service]

@@ -16,8 +16,8 @@ import time
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from registry_client import REQUEST_ERRORS, Command
-from traffic import MANIFEST_TYPE, descriptor
+from boot.registry_client import REQUEST_ERRORS, Command
+from boot.traffic import MANIFEST_TYPE, descriptor
 
 ATTEMPTS, PAUSE_STEP_S = 5, 5
 TIMEOUT_S = 1800  # docker has none for a request.

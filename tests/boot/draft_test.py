@@ -14,9 +14,9 @@ import tempfile
 
 import pytest
 
-from nspawn_machine import wait_for
-from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, NAME, VIP, find_join_line, find_password, garage_package
-from run import ROOT
+from boot.recommended import ADDRESSES, DIRECTORY, FIRST_NODES, NAME, VIP, find_join_line, find_password, garage_package
+from boot.run import ROOT
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

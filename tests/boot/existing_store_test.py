@@ -3,9 +3,9 @@
 
 import pytest
 
-from minio_cluster import MinioCluster
-from nspawn_machine import run
-from operate import blocks, follow, printed_password, printed_recovery_key, under_load
+from boot.minio_cluster import MinioCluster
+from boot.operate import blocks, follow, printed_password, printed_recovery_key, under_load
+from processes import run
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

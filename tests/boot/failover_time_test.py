@@ -12,11 +12,11 @@ import statistics
 
 import pytest
 
-from package import make_build
-from recommended import RecommendedCluster
-from registry_client import make_image
-from run import BUILD, say
-from takeover import time_power_off
+from boot.package import make_build
+from boot.recommended import RecommendedCluster
+from boot.registry_client import make_image
+from boot.run import BUILD, say
+from boot.takeover import time_power_off
 
 FORMER_COMMIT = "5e29ecbc"
 TOLERANCE_S = 0.1  # About three standard errors of 20 rounds. With fewer rounds, the test can fail by chance.

@@ -8,7 +8,9 @@ import pathlib
 import tempfile
 import threading
 
-from nspawn_machine import own_cgroups, run, wait_for
+from boot.nspawn_machine import own_cgroups
+from processes import run
+from waiting import wait_for
 
 CPU_PERIOD_US = 100_000
 CPU_CONTROLLER_V1 = pathlib.Path("/sys/fs/cgroup/cpu")

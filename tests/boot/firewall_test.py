@@ -7,10 +7,10 @@ import time
 
 import pytest
 
-import faults
-from nspawn_machine import wait_for
-from recommended import VIP
-from registry_client import REQUEST_ERRORS, make_image
+from boot import faults
+from boot.recommended import VIP
+from boot.registry_client import REQUEST_ERRORS, make_image
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -18,9 +18,11 @@ import sys
 import tempfile
 import time
 
-from asker import Asker, newer
-from nspawn_machine import Lan, Machine, MachineError, fresh_root, in_root, run, wait_for
-from run import ROOT, expect, say
+from boot.asker import Asker, newer
+from boot.nspawn_machine import Lan, Machine, fresh_root, in_root
+from boot.run import ROOT, expect, say
+from processes import run
+from waiting import LabError, wait_for
 
 ADDRESSES, VIP, CLIENT = [f"10.0.0.{number}" for number in (11, 12, 13)], "10.0.0.100", "10.0.0.200"
 REGISTRY = f"{VIP}:5000"
@@ -94,7 +96,7 @@ class Terminal:
         deadline = time.monotonic() + PATIENCE_S
         while not (ended := re.search(r"<(\d+)>$", seen)):
             if not select.select([self.master], [], [], max(0, deadline - time.monotonic()))[0]:
-                raise MachineError(f"{self.where}: {line}: no end within {PATIENCE_S} s: {seen[-600:]}")
+                raise LabError(f"{self.where}: {line}: no end within {PATIENCE_S} s: {seen[-600:]}")
             part = os.read(self.master, 65536).decode(errors="replace")
             seen, asked = seen + part, asked + part
             for question, answer in ANSWERS.items():
@@ -124,7 +126,7 @@ def fetch_dependencies(root, package):
     words = ("apt-get", "install", "-q", "-y", "--download-only", "/root/regha.deb")
     try:
         in_root(root, *words)
-    except MachineError:
+    except LabError:
         in_root(root, "apt-get", "update", "-q")
         in_root(root, *words)
     (root / "root/regha.deb").unlink()

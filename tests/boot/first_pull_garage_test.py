@@ -15,13 +15,15 @@ import unittest.mock
 
 import pytest
 
-import first_pull
-from first_pull import ADDRESSES, REGISTRY, USER
-from lab_kit import guide
-from nspawn_machine import Lan, Machine, in_root, run, wait_for
-from offline_root import offline_root
-from recommended import DIRECTORY
-from run import say
+import guide
+from boot import first_pull
+from boot.first_pull import ADDRESSES, REGISTRY, USER
+from boot.nspawn_machine import Lan, Machine, in_root
+from boot.offline_root import offline_root
+from boot.recommended import DIRECTORY
+from boot.run import say
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.steps
 

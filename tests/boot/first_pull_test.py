@@ -2,9 +2,9 @@
 """README's first pull on three fresh machines. Only the long runs have a time limit, which needs an idle machine."""
 import pytest
 
-from built_root import built_root, find_package
-from first_pull import CASES, an_upgrade_loses_no_request, it_took_less_than_the_limit, run_case, unopened
-from nspawn_machine import codename
+from boot.built_root import built_root, find_package
+from boot.first_pull import CASES, an_upgrade_loses_no_request, it_took_less_than_the_limit, run_case, unopened
+from boot.nspawn_machine import codename
 
 pytestmark = pytest.mark.steps
 

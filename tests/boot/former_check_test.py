@@ -6,12 +6,12 @@ Each test first runs with the package of 0.5.0 itself, to show what that release
 
 import pytest
 
-from lab_kit import upstream
-from mistakes import one_node
-from mistakes.kinds import SKOPEO_ADDRESS
-from nspawn_machine import wait_for
-from package import released_package
-from recommended import CLIENT_ADDRESS, NAME
+import upstream
+from boot.mistakes import one_node
+from boot.mistakes.kinds import SKOPEO_ADDRESS
+from boot.package import released_package
+from boot.recommended import CLIENT_ADDRESS, NAME
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

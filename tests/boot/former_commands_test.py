@@ -12,12 +12,14 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from nspawn_machine import root_with, run, wait_for
-from package import released_package
-from recommended import NAME, VIP, Node, RecommendedCluster, find_join_line, find_password
-from registry_client import make_image
-from run import say
-from switch_bed import NamedClient
+from boot.nspawn_machine import root_with
+from boot.package import released_package
+from boot.recommended import NAME, VIP, Node, RecommendedCluster, find_join_line, find_password
+from boot.registry_client import make_image
+from boot.run import say
+from boot.switch_bed import NamedClient
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 SETUP = f"reghactl setup --yes --recommended --vip {VIP} --directory /mnt/images"

@@ -20,9 +20,10 @@ import uuid
 
 import pytest
 
-from built_root import HOST_CA_BUNDLE, add_security_updates
-from nspawn_machine import codename, fresh_root, run
-from run import ROOT, say
+from boot.built_root import HOST_CA_BUNDLE, add_security_updates
+from boot.nspawn_machine import codename, fresh_root
+from boot.run import ROOT, say
+from processes import run
 
 pytestmark = pytest.mark.long
 

@@ -5,9 +5,11 @@ import re
 
 import pytest
 
-from lab_kit import garage, recipe
-from nspawn_machine import Machine, MachineError, wait_for
-from run import BUILD, say
+import garage
+import recipe
+from boot.nspawn_machine import Machine
+from boot.run import BUILD, say
+from waiting import LabError, wait_for
 
 UNITS = "/usr/lib/systemd/system"
 
@@ -17,7 +19,7 @@ def wait_for_codes(machine, codes):
         return machine.output("reghactl", "show", "health")[1]
     try:
         wait_for(f"the codes {codes}", lambda: set(re.findall(r"\[(garage-[a-z-]+)\]", health())) == codes, 90, 0.5)
-    except MachineError as error:
+    except LabError as error:
         journal = machine.output("sh", "-c", "systemctl status regha-store.path; journalctl -n 60 _PID=1")[1]
         pytest.fail(f"{error}: {health()}\n{journal}")
 

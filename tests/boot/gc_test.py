@@ -9,8 +9,8 @@ import time
 
 import pytest
 
-from nspawn_machine import wait_for
-from registry_client import make_image, make_index
+from boot.registry_client import make_image, make_index
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 SECONDS = 300

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
-from nspawn_machine import wait_for
-from recommended import DIRECTORY
-from run import say
+from boot.recommended import DIRECTORY
+from boot.run import say
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

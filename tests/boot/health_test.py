@@ -5,10 +5,9 @@ import re
 
 import pytest
 
-import distribution
-import faults
-from nspawn_machine import wait_for
-from recommended import FIRST_NODES, RecommendedCluster, find_join_line
+from boot import distribution, faults
+from boot.recommended import FIRST_NODES, RecommendedCluster, find_join_line
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

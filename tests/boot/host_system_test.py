@@ -3,9 +3,10 @@
 
 import pytest
 
-from nspawn_machine import root_with, wait_for
-from recommended import FIRST_NODES, VIP, find_join_line, find_password
-from run import say
+from boot.nspawn_machine import root_with
+from boot.recommended import FIRST_NODES, VIP, find_join_line, find_password
+from boot.run import say
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

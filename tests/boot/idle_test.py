@@ -11,8 +11,8 @@ import time
 
 import pytest
 
-from nspawn_machine import wait_for
-from registry_client import Command, StatusError, make_image
+from boot.registry_client import Command, StatusError, make_image
+from waiting import wait_for
 
 MEASURED_S = int(os.environ.get("REGHA_LAB_SECONDS", "240"))
 WRITE_INTERVAL_S = 5

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-import run
-from nspawn_machine import wait_for
+from boot import run
+from waiting import wait_for
 
 CONFIG = run.SELECTED_CONFIG.replace(',\n          { name = "n2"; address = "10.77.0.12"; }', "")
 

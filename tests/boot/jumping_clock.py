@@ -11,9 +11,9 @@ import re
 import struct
 import time
 
-from distribution import SELECTED
-from nspawn_machine import run
-from run import expect
+from boot.distribution import SELECTED
+from boot.run import expect
+from processes import run
 
 LIBRARY = "/usr/lib/jumping_clock.so"
 TABLE_BYTES = 16384

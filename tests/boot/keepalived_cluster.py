@@ -8,14 +8,15 @@ import itertools
 import threading
 import time
 
-from client_machine import DockerMachine
-from lab_kit import guide
-from minio_cluster import ACCESS_KEY, SECRET_KEY, MinioCluster, MinioNode
-from nspawn_machine import MachineError, in_root, root_with, wait_for
-from old_registries import start_docker
-from operate import CONFIG_YML
-from recommended import VIP
-from run import BUILD, say
+import guide
+from boot.client_machine import DockerMachine
+from boot.minio_cluster import ACCESS_KEY, SECRET_KEY, MinioCluster, MinioNode
+from boot.nspawn_machine import in_root, root_with
+from boot.old_registries import start_docker
+from boot.operate import CONFIG_YML
+from boot.recommended import VIP
+from boot.run import BUILD, say
+from waiting import LabError, wait_for
 
 PAGE = guide.PAGE.with_name("regha-migrate.7.md")
 PACKAGES = ("keepalived", "skopeo", "curl", "psmisc")
@@ -107,7 +108,7 @@ class Load:
             started = time.monotonic()
             try:
                 transfer()
-            except MachineError as error:
+            except LabError as error:
                 self.failures.append((started, time.monotonic(), f"{time.strftime('%T')} {error}"))
 
     @contextlib.contextmanager

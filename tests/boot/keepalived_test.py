@@ -6,10 +6,10 @@ import time
 
 import pytest
 
-from first_pull import readme
-from keepalived_cluster import Design, KeepalivedCluster, Load
-from nspawn_machine import MachineError, wait_for
-from operate import CONFIG_YML, REGHA_CONF
+from boot.first_pull import readme
+from boot.keepalived_cluster import Design, KeepalivedCluster, Load
+from boot.operate import CONFIG_YML, REGHA_CONF
+from waiting import LabError, wait_for
 
 pytestmark = pytest.mark.steps
 SHORT_DESIGN = "killall"
@@ -39,7 +39,7 @@ def time_until_success(what, transfer):
     def succeeds():
         try:
             transfer()
-        except MachineError as error:
+        except LabError as error:
             print(error)
             return False
         return True

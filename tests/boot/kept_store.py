@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Records the disks of a release's recommended cluster, once: kept_store.py BUILD tests/kept/COMMIT PART..., as root.
 
@@ -16,9 +16,8 @@ import socket
 import ssl
 import sys
 
-from lab_kit import upstream
-from nspawn_machine import wait_for
-from recommended import (
+import upstream
+from boot.recommended import (
     ADDRESSES,
     CLIENT_ADDRESS,
     COMMAND_TIMEOUT_S,
@@ -28,8 +27,9 @@ from recommended import (
     Node,
     RecommendedCluster,
 )
-from registry_client import RegistryClient, make_image
-from traffic import in_namespace
+from boot.registry_client import RegistryClient, make_image
+from boot.traffic import in_namespace
+from waiting import wait_for
 
 OLD_DIRECTORY, BACKUP, SITE_CERTIFICATE = "/var/lib/docker-registry", "/srv/backup", "/etc/ssl/site.crt"
 PATHS = (

@@ -5,10 +5,10 @@ import json
 
 import pytest
 
-from kept_store import REPOSITORY, TAG, boot_from, make_upstream, pull_from_cache, renew_certificate
-from recommended import FIRST_NODES, find_join_line
-from registry_client import make_image
-from run import ROOT
+from boot.kept_store import REPOSITORY, TAG, boot_from, make_upstream, pull_from_cache, renew_certificate
+from boot.recommended import FIRST_NODES, find_join_line
+from boot.registry_client import make_image
+from boot.run import ROOT
 
 # The full check has time for one release, and the oldest differs most from this build.
 STORES = [

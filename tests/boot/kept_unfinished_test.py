@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from kept_store import (
+from boot.kept_store import (
     ADOPT,
     MOVE,
     OLD_DIRECTORY,
@@ -15,9 +15,9 @@ from kept_store import (
     log_in_as_before_adoption,
     renew_certificate,
 )
-from nspawn_machine import wait_for
-from recommended import FIRST_NODES, VIP
-from run import ROOT
+from boot.recommended import FIRST_NODES, VIP
+from boot.run import ROOT
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

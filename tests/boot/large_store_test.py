@@ -5,10 +5,10 @@ import hashlib
 
 import pytest
 
-import faults
-from nspawn_machine import wait_for
-from registry_client import make_image
-from storage_steps import eventually, wait_for_issue
+from boot import faults
+from boot.registry_client import make_image
+from boot.storage_steps import eventually, wait_for_issue
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 BLOCK_BYTES, BLOCKS_PER_IMAGE = 4096, 100

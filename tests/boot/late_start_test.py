@@ -8,12 +8,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import distribution
-from faults import starved_cpu
-from lab_kit import engines
-from nspawn_machine import Lan, make_root, wait_for
-from recommended import CLIENT_ADDRESS, VIP, BootedNode
-from run import BUILD, say
+import engines
+from boot import distribution
+from boot.faults import starved_cpu
+from boot.nspawn_machine import Lan, make_root
+from boot.recommended import CLIENT_ADDRESS, VIP, BootedNode
+from boot.run import BUILD, say
+from waiting import wait_for
 
 PROXY, UPDATE, REGISTRY = "regha-proxy.service", "regha-proxy-update.service", "regha-registry@.service"
 RENEW = "reghactl certificate renew --force"

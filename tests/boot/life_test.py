@@ -11,15 +11,15 @@ import time
 
 import pytest
 
-from nspawn_machine import wait_for
-from operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inline
-from procedure_cluster import ProcedureCluster
-from production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, INSTALL, NEW_NAME, WEB_FILES
-from push_ledger import Ledger
-from recommended import ADDRESSES, FIRST_NODES, find_join_line
-from registry_client import StatusError, make_image
-from storage_steps import health
-from system.monitors import DAEMONS
+from boot.operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inline
+from boot.procedure_cluster import ProcedureCluster
+from boot.production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, INSTALL, NEW_NAME, WEB_FILES
+from boot.push_ledger import Ledger
+from boot.recommended import ADDRESSES, FIRST_NODES, find_join_line
+from boot.registry_client import StatusError, make_image
+from boot.storage_steps import health
+from boot.system.monitors import DAEMONS
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
 

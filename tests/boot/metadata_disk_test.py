@@ -6,10 +6,10 @@ import re
 
 import pytest
 
-from nspawn_machine import wait_for
-from operate import follow
-from recommended import DIRECTORY, FIRST_NODES, find_join_line, find_password
-from storage_steps import refuses
+from boot.operate import follow
+from boot.recommended import DIRECTORY, FIRST_NODES, find_join_line, find_password
+from boot.storage_steps import refuses
+from waiting import wait_for
 
 SSD, DROP_IN = "/srv/ssd", "/etc/systemd/system/garage.service.d/regha-metadata.conf"
 SLOW_FLUSH_MS = 8

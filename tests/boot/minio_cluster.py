@@ -8,12 +8,14 @@ import json
 import subprocess
 import zipfile
 
-import distribution
-from first_pull import minio
-from nspawn_machine import Lan, in_root, make_root, run, wait_for
-from recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
-from run import BUILD, expect, say
-from traffic import Client, in_namespace
+from boot import distribution
+from boot.first_pull import minio
+from boot.nspawn_machine import Lan, in_root, make_root
+from boot.recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
+from boot.run import BUILD, expect, say
+from boot.traffic import Client, in_namespace
+from processes import run
+from waiting import wait_for
 
 ACCESS_KEY, SECRET_KEY = "registry", "a-long-secret-key"
 MINIO_UNIT = """[Unit]

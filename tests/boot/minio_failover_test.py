@@ -6,12 +6,13 @@ import time
 
 import pytest
 
-from client_machine import DockerMachine, printed_commands
-from minio_cluster import ACCESS_KEY, SECRET_KEY, MinioCluster
-from nspawn_machine import codename, wait_for
-from offline_root import offline_root
-from operate import REGHA_CONF
-from recommended import ADDRESSES, COMMAND_TIMEOUT_S, VIP
+from boot.client_machine import DockerMachine, printed_commands
+from boot.minio_cluster import ACCESS_KEY, SECRET_KEY, MinioCluster
+from boot.nspawn_machine import codename
+from boot.offline_root import offline_root
+from boot.operate import REGHA_CONF
+from boot.recommended import ADDRESSES, COMMAND_TIMEOUT_S, VIP
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 RUNNING_REGISTRIES = {"active-active": 4, "active-standby": 1}

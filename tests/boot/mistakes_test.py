@@ -10,14 +10,14 @@ import time
 
 import pytest
 
-from client_machine import FreshMachine
-from mistakes import independent, independent_harmless, known, one_node
-from mistakes.kinds import ALL_MACHINES, ONE_NODE, SKOPEO_ADDRESS, UPSTREAM
-from nspawn_machine import wait_for
-from production import ProductionCluster
-from recommended import NAME, VIP
-from registry_client import make_image
-from system import cache
+from boot.client_machine import FreshMachine
+from boot.mistakes import independent, independent_harmless, known, one_node
+from boot.mistakes.kinds import ALL_MACHINES, ONE_NODE, SKOPEO_ADDRESS, UPSTREAM
+from boot.production import ProductionCluster
+from boot.recommended import NAME, VIP
+from boot.registry_client import make_image
+from boot.system import cache
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -7,8 +7,8 @@ import itertools
 import threading
 import time
 
-from nspawn_machine import wait_for
-from registry_client import REQUEST_ERRORS, ContentError, make_image
+from boot.registry_client import REQUEST_ERRORS, ContentError, make_image
+from waiting import wait_for
 
 
 def check_pulls(client, digests):

@@ -11,12 +11,12 @@ import threading
 
 import pytest
 
-from move_load import Load
-from nspawn_machine import wait_for
-from operate import REGHA_CONF, blocks
-from recommended import ADDRESSES, FIRST_NODES, VIP
-from registry_client import REQUEST_ERRORS, Command, RegistryClient, StatusError, make_image
-from run import ROOT, say
+from boot.move_load import Load
+from boot.operate import REGHA_CONF, blocks
+from boot.recommended import ADDRESSES, FIRST_NODES, VIP
+from boot.registry_client import REQUEST_ERRORS, Command, RegistryClient, StatusError, make_image
+from boot.run import ROOT, say
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

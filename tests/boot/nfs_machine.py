@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs a Python module of tests/lab under Debian's kernel in an emulator, with an NFS server and client.
 
@@ -21,9 +21,9 @@ import sys
 import sysconfig
 import tempfile
 
-import emulator
-from lab_kit import registry
-from nspawn_machine import run
+import registry
+from boot import emulator
+from processes import run
 
 RELEASE = "bookworm"
 MODULES = re.compile(emulator.MODULES.pattern +

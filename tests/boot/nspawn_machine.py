@@ -18,7 +18,12 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
+
+import kernel
+from base_machine import BaseMachine
+from paths import TESTS
+from processes import run
+from waiting import LabError, wait_for
 
 CACHE = pathlib.Path("/var/cache/regha-lab")
 BASE = "systemd,systemd-sysv,libpam-systemd,dbus,iproute2,procps,sudo,openssh-server,ca-certificates"
@@ -39,40 +44,6 @@ BOOT_TIMEOUT_S = 120  # four machines may boot at once, beside another lab
 NUMBERS = itertools.count(1)  # of what this process makes
 
 
-class MachineError(Exception):
-    """The machine could not be made, or did not come to what was waited for."""
-
-
-def run(*argv, seconds=60, **options):
-    """Output of a command that must succeed."""
-    done = subprocess.run([str(word) for word in argv], stdin=subprocess.DEVNULL, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=seconds, **options)
-    if done.returncode != 0:
-        raise MachineError(f"{' '.join(map(str, argv))}: status {done.returncode}: "
-                           f"{(done.stderr or done.stdout).strip()[-500:]}")
-    return done.stdout
-
-
-PATIENCE_S = 30  # a limit is never less: a busy machine may need it, a part that goes well does not
-
-
-def wait_for(what, condition, seconds=PATIENCE_S, every=0.02):
-    """The first true answer of `condition`; an error naming `what` when it did not come in time."""
-    seconds = max(seconds, PATIENCE_S)
-    started = time.monotonic()
-    deadline = started + seconds
-    while True:
-        cpu_before_s = time.thread_time()
-        answer = condition()
-        if answer:
-            return answer
-        if time.monotonic() >= deadline:
-            raise MachineError(f"waited {seconds:g} s for {what}")
-        # Most conditions start processes, which take the CPU from the nodes.
-        backoff_s = min((time.monotonic() - started) / 20, 10 * every) if every >= 0.02 else 0
-        time.sleep(max(every, min(max(backoff_s, 3 * (time.thread_time() - cpu_before_s)), 0.25)))
-
-
 def codename():
     """The Debian release of the machines. It is the host's if possible, because they run what the host compiles."""
     release = platform.freedesktop_os_release()
@@ -80,7 +51,7 @@ def codename():
 
 
 def debian_mirror():
-    return run(pathlib.Path(__file__).resolve().parents[1] / "debian-mirror").strip()
+    return run(TESTS / "debian-mirror").strip()
 
 
 def in_root(root, *argv, seconds=1800):
@@ -199,7 +170,7 @@ def make_namespace(undo, name):
     run("ip", "-n", name, "link", "set", "lo", "up")
 
 
-class Machine:
+class Machine(BaseMachine):
     ADDRESS, CLIENT_ADDRESS = "10.77.0.11", "10.77.0.1"
 
     def __init__(self, say, root=None, lan=None, address=ADDRESS):
@@ -278,7 +249,7 @@ class Machine:
 
     def _find_leader(self):
         if self.nspawn.poll() is not None:
-            raise MachineError("systemd-nspawn ended: " + self.console()[-500:])
+            raise LabError("systemd-nspawn ended: " + self.console()[-500:])
         path = pathlib.Path(f"/proc/{self.nspawn.pid}/task/{self.nspawn.pid}/children")
         for pid in path.read_text().split():
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # another child lives for a moment
@@ -316,8 +287,8 @@ class Machine:
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
             return not folder.exists()
-        with contextlib.suppress(MachineError):
-            wait_for("the end of its cgroups", is_gone, 5, 0.05)
+        with contextlib.suppress(LabError):
+            wait_for("the end of its cgroups", is_gone, every=0.05)
 
     def close(self):
         self.undo.close()
@@ -332,18 +303,12 @@ class Machine:
                 "env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "SYSTEMD_PAGER=", "LANG=C.UTF-8",
                 *map(str, argv)]
 
-    def run(self, *argv, seconds=60):
-        return run(*self.enter(*argv), seconds=seconds)
+    def run(self, *argv, environment=None, **options):
+        """enter() clears the environment, so the variables become arguments of its env(1)."""
+        return super().run(*(f"{key}={value}" for key, value in (environment or {}).items()), *argv, **options)
 
-    def status(self, *argv, seconds=60):
-        return subprocess.run(self.enter(*argv), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                              stderr=subprocess.DEVNULL, timeout=seconds).returncode
-
-    def output(self, *argv, seconds=60):
-        """(status, all it said)"""
-        done = subprocess.run(self.enter(*argv), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=seconds)
-        return done.returncode, done.stdout
+    def inside_network(self):
+        return kernel.inside_network(self.name)
 
     def show(self, unit, *names):
         """Properties of a unit, as texts."""

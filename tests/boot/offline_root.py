@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A minimal Debian system with a few more packages, which knows no mirror and no name server."""
 
-from nspawn_machine import BASE, cached, fresh_root, in_root, run, without_services
-from run import say
+from boot.nspawn_machine import BASE, cached, fresh_root, in_root, without_services
+from boot.run import say
+from processes import run
 
 
 def offline_root(release, packages, debootstrap_options):

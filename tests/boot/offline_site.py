@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Boots an offline site on which a reader tries the manual with only a release's files. Needs root; Ctrl-C ends it.
 
@@ -17,15 +17,16 @@ import signal
 import socket
 import tempfile
 
-from client_machine import ClientMachine, find_basic_programs
-from disk import Disk
-from lab_kit import upstream
-from nspawn_machine import Lan, Machine, codename, run
-from offline_root import offline_root
-from production import BACKUP_DIRECTORY, METADATA_DIRECTORY
-from recommended import ADDRESSES, CLIENT_ADDRESS, DIRECTORY, VIP
-from run import say
-from traffic import in_namespace
+import upstream
+from boot.client_machine import ClientMachine, find_basic_programs
+from boot.disk import Disk
+from boot.nspawn_machine import Lan, Machine, codename
+from boot.offline_root import offline_root
+from boot.production import BACKUP_DIRECTORY, METADATA_DIRECTORY
+from boot.recommended import ADDRESSES, CLIENT_ADDRESS, DIRECTORY, VIP
+from boot.run import say
+from boot.traffic import in_namespace
+from processes import run
 
 PACKAGES = ("nginx", "openssl", "polkitd", "man-db", "less", "curl")
 DOCKER_ADDRESS, UPSTREAM_PORT = "10.0.0.201", 5000

@@ -11,9 +11,10 @@ import shutil
 import subprocess
 import urllib.parse
 
-from lab_kit import garage, registry
-from nspawn_machine import run
-from recommended import CLIENT_ADDRESS, NAME
+import garage
+import registry
+from boot.recommended import CLIENT_ADDRESS, NAME
+from processes import run
 
 USERS = {"alice": "old$ecret", "bob": "another secret"}
 CERTIFICATE, KEY = "/srv/certs/site.crt", "/srv/certs/site.key"

@@ -6,13 +6,13 @@ import time
 
 import pytest
 
-from lab_kit import garage
-from nspawn_machine import wait_for
-from operate import CLUSTER_KEY, blocks, inline
-from procedure_cluster import ProcedureCluster
-from production import METADATA_DIRECTORY
-from recommended import DIRECTORY
-from traffic import LAYER_BYTES
+import garage
+from boot.operate import CLUSTER_KEY, blocks, inline
+from boot.procedure_cluster import ProcedureCluster
+from boot.production import METADATA_DIRECTORY
+from boot.recommended import DIRECTORY
+from boot.traffic import LAYER_BYTES
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 

@@ -8,9 +8,9 @@ import shutil
 
 import pytest
 
-from faults import process_ids
-from lab_kit import engines
-from nspawn_machine import wait_for
+import engines
+from boot.faults import process_ids
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

@@ -7,11 +7,14 @@ import shutil
 import ssl
 import textwrap
 
-from lab_kit import changing_tree, engines, registry
-from nspawn_machine import run, wait_for
-from recommended import NAME, VIP
-from run import ROOT, expect
-from traffic import Traffic
+import changing_tree
+import engines
+import registry
+from boot.recommended import NAME, VIP
+from boot.run import ROOT, expect
+from boot.traffic import Traffic
+from processes import run
+from waiting import wait_for
 
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
 OPERATE = ROOT / "man/regha-operate.7.md"

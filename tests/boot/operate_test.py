@@ -13,10 +13,9 @@ import subprocess
 
 import pytest
 
-import distribution
-from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
-from nspawn_machine import run, wait_for
-from operate import (
+from boot import distribution
+from boot.client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
+from boot.operate import (
     CLUSTER_KEY,
     CONFIG_YML,
     REGHA_CONF,
@@ -29,11 +28,13 @@ from operate import (
     under_load,
     wait_for_registry_version,
 )
-from procedure_cluster import ProcedureCluster
-from recommended import CLIENT_ADDRESS, NAME
-from registry_client import StatusError, make_image
-from run import ROOT
-from traffic import authorization, in_namespace
+from boot.procedure_cluster import ProcedureCluster
+from boot.recommended import CLIENT_ADDRESS, NAME
+from boot.registry_client import StatusError, make_image
+from boot.run import ROOT
+from boot.traffic import authorization, in_namespace
+from processes import run
+from waiting import wait_for
 
 CI_LOGIN = ("ci", "a password of one's own")
 

@@ -15,9 +15,9 @@ import tempfile
 
 import pytest
 
-import nspawn_machine
-from build_dependencies import PACKAGES
-from run import CONFIG, REGISTRY, expect, wait_serving
+from boot import nspawn_machine
+from boot.build_dependencies import PACKAGES
+from boot.run import CONFIG, REGISTRY, expect, wait_serving
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CACHE = pathlib.Path("/var/cache/regha-lab")

@@ -8,12 +8,12 @@ import subprocess
 
 import pytest
 
-from lab_kit import garage
-from nspawn_machine import wait_for
-from operate import printed_password, under_load
-from recommended import ADDRESSES, DIRECTORY, FIRST_NODES, find_join_line
-from run import expect
-from traffic import LAYER_BYTES
+import garage
+from boot.operate import printed_password, under_load
+from boot.recommended import ADDRESSES, DIRECTORY, FIRST_NODES, find_join_line
+from boot.run import expect
+from boot.traffic import LAYER_BYTES
+from waiting import wait_for
 
 REPOSITORY, IMAGE_COUNT = "kept/image", 20
 

@@ -11,12 +11,14 @@ import tempfile
 import time
 import typing
 
-from asker import Asker, newer
-from lab_kit import registry
-from nspawn_machine import Machine, MachineError, cached, codename, in_root, run, wait_for, without_services
-from recommended import garage_package
-from run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
+from boot.asker import Asker, newer
+import registry
+from boot.nspawn_machine import Machine, cached, codename, in_root, without_services
+from boot.recommended import garage_package
+from boot.run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
+from processes import run
+from waiting import LabError, wait_for
 
 STATE = ("/etc/regha/regha.conf", "/etc/regha/cluster.key", "/etc/regha/credentials/puller",
          "/var/lib/regha/kept")
@@ -28,7 +30,7 @@ def readme(beginning):
         command = line.partition("#")[0].strip().removeprefix("sudo ")
         if line.startswith("    ") and command.startswith(beginning):
             return command
-    raise MachineError(f"README has no command {beginning}")
+    raise LabError(f"README has no command {beginning}")
 
 
 def clone(folder, commit):

@@ -5,9 +5,10 @@ import shutil
 
 import pytest
 
-from lab_kit import guide, registry
-from package import make_self_contained
-from recommended import garage_package
+import guide
+import registry
+from boot.package import make_self_contained
+from boot.recommended import garage_package
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

@@ -4,9 +4,9 @@ import contextlib
 
 import pytest
 
-from nspawn_machine import Machine
-from package import CASES, an_upgrade_from_a_former_package, make_build, released_package
-from run import BUILD, REGISTRY, run_case, say
+from boot.nspawn_machine import Machine
+from boot.package import CASES, an_upgrade_from_a_former_package, make_build, released_package
+from boot.run import BUILD, REGISTRY, run_case, say
 
 
 @contextlib.contextmanager

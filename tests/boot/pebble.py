@@ -8,10 +8,11 @@ import pathlib
 import ssl
 import subprocess
 
-from nspawn_machine import run, wait_for
-from recommended import CLIENT_ADDRESS
-from registry_client import REQUEST_ERRORS
-from traffic import in_namespace
+from boot.recommended import CLIENT_ADDRESS
+from boot.registry_client import REQUEST_ERRORS
+from boot.traffic import in_namespace
+from processes import run
+from waiting import wait_for
 
 ACME_PORT, PEBBLE_MANAGEMENT_PORT, DNS_MANAGEMENT_PORT = 14000, 15000, 8055
 SERVER = f"https://{CLIENT_ADDRESS}:{ACME_PORT}/dir"

@@ -3,9 +3,9 @@
 
 import pytest
 
-from built_root import make_clone_root, run_in_clone
-from first_pull import readme
-from nspawn_machine import in_root
+from boot.built_root import make_clone_root, run_in_clone
+from boot.first_pull import readme
+from boot.nspawn_machine import in_root
 
 pytestmark = pytest.mark.long
 

@@ -10,12 +10,13 @@ import subprocess
 
 import pytest
 
-from lab_kit import registry
-from nspawn_machine import root_with, run
-from operate import REGHA_CONF, running_version, under_load
-from package import make_self_contained
-from recommended import FIRST_NODES, Node, garage_package
-from run import ROOT, say
+import registry
+from boot.nspawn_machine import root_with
+from boot.operate import REGHA_CONF, running_version, under_load
+from boot.package import make_self_contained
+from boot.recommended import FIRST_NODES, Node, garage_package
+from boot.run import ROOT, say
+from processes import run
 
 PASSWORD = "a long password"
 

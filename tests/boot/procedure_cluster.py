@@ -4,11 +4,11 @@
 import re
 import ssl
 
-from client_machine import DockerMachine
-from nspawn_machine import NUMBERS
-from production import INSTALL, NEW_NAME, ProductionCluster, ProductionNode
-from recommended import NAME, VIP, find_join_line
-from system import cache
+from boot.client_machine import DockerMachine
+from boot.nspawn_machine import NUMBERS
+from boot.production import INSTALL, NEW_NAME, ProductionCluster, ProductionNode
+from boot.recommended import NAME, VIP, find_join_line
+from boot.system import cache
 
 DOCKER_ADDRESS = "10.0.0.202"
 CACHE = f"{NAME}:{cache.PORT}"

@@ -11,17 +11,17 @@ import socket
 import ssl
 import tempfile
 
-from dialogue import converse
-from disk import Disk
-from lab_kit import guide
-from nspawn_machine import run
-from operate import REGHA_CONF, blocks, printed_password
-from pebble import SERVER, Pebble
-from production_root import make_production_root
-from recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
-from registry_client import RegistryClient
-from run import expect
-from traffic import in_namespace
+import guide
+from boot.dialogue import converse
+from boot.disk import Disk
+from boot.operate import REGHA_CONF, blocks, printed_password
+from boot.pebble import SERVER, Pebble
+from boot.production_root import make_production_root
+from boot.recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
+from boot.registry_client import RegistryClient
+from boot.run import expect
+from boot.traffic import in_namespace
+from processes import run
 
 PAGE, HEADING = guide.PAGE.with_name("regha-start.7.md"), "A PRODUCTION CLUSTER"
 COMMANDS = "".join(blocks(HEADING, "sh", PAGE)).replace("\\\n", "").splitlines()

@@ -3,8 +3,9 @@
 
 import shutil
 
-from nspawn_machine import PACKAGES_DIGEST, cached, codename, in_root, make_root, run, without_services
-from run import say
+from boot.nspawn_machine import PACKAGES_DIGEST, cached, codename, in_root, make_root, without_services
+from boot.run import say
+from processes import run
 
 INSTALLED = ("ufw", "needrestart", "python3-certbot")  # The last one saves each machine the compilation of its modules.
 MIRRORED = ("nginx", "certbot", "libc6")

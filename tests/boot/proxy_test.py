@@ -17,14 +17,17 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
-from lab_kit import engines, guide, web_interface
-from nspawn_machine import run, wait_for
-from operate import REGHA_CONF, follow, under_load
-from recommended import CLIENT_ADDRESS, NAME, VIP, find_join_line
-from registry_client import REQUEST_ERRORS, Command, digest, make_image
-from run import say
-from traffic import authorization
+import engines
+import guide
+import web_interface
+from boot.client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
+from boot.operate import REGHA_CONF, follow, under_load
+from boot.recommended import CLIENT_ADDRESS, NAME, VIP, find_join_line
+from boot.registry_client import REQUEST_ERRORS, Command, digest, make_image
+from boot.run import say
+from boot.traffic import authorization
+from processes import run
+from waiting import wait_for
 
 ON_ONE_NODE = "reghactl user enable-roles --node-proxy"
 ORIGIN = f"https://{NAME}"

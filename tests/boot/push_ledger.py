@@ -8,7 +8,7 @@ import random
 import threading
 import time
 
-from registry_client import REQUEST_ERRORS, make_image
+from boot.registry_client import REQUEST_ERRORS, make_image
 
 REPOSITORY = "team/life"
 PAUSE_S, PULLS_PER_PUSH = 0.5, 8

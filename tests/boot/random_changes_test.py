@@ -18,10 +18,10 @@ import time
 
 import pytest
 
-from nspawn_machine import MachineError, wait_for
-from minio_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, MinioCluster
-from operate import CONFIG_YML, REGHA_CONF, differing_files, issue_certificate
-from run import expect, say
+from boot.minio_cluster import ACCESS_KEY, ADDRESSES, SECRET_KEY, MinioCluster
+from boot.operate import CONFIG_YML, REGHA_CONF, differing_files, issue_certificate
+from boot.run import expect, say
+from waiting import LabError, wait_for
 
 CHANGES_PER_ROUND = 10
 USERS = ("u1", "u2", "u3")
@@ -247,6 +247,6 @@ def test_random_changes(repeat):
     with MinioCluster() as cluster:
         try:
             return run_sequence(cluster, int(os.environ.get("REGHA_SEED", "1")), repeat)
-        except MachineError:
+        except LabError:
             cluster.print_journals()
             raise

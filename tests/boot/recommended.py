@@ -15,13 +15,15 @@ import shutil
 import ssl
 import zlib
 
-import distribution
-from disk import Disk
-from lab_kit import garage
-from nspawn_machine import Lan, Machine, MachineError, cached, make_root, run, wait_for
-from registry_client import REQUEST_ERRORS, RegistryClient, make_image
-from run import BUILD, ROOT, expect, say
-from traffic import LAYER_BYTES, in_namespace
+import garage
+from boot import distribution
+from boot.disk import Disk
+from boot.nspawn_machine import Lan, Machine, cached, make_root
+from boot.registry_client import REQUEST_ERRORS, RegistryClient, make_image
+from boot.run import BUILD, ROOT, expect, say
+from boot.traffic import LAYER_BYTES, in_namespace
+from processes import run
+from waiting import LabError, wait_for
 
 VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"
 NAME = "registry.example.org"  # for --public-name; no DNS server knows it
@@ -223,8 +225,8 @@ class BootedCluster(contextlib.ExitStack):
         for node in self.members:
             try:
                 wait_for(f"a healthy {node.node_name}", lambda: is_healthy(node), seconds, 0.5)
-            except MachineError as error:
-                raise MachineError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
+            except LabError as error:
+                raise LabError(f"{error}: {node.output('reghactl', 'show', 'health')[1]}") from None
 
     def active(self):
         def only_holder():

@@ -12,7 +12,7 @@ import ssl
 import types
 import urllib.parse
 
-from traffic import MANIFEST_TYPE, authorization, descriptor, in_namespace
+from boot.traffic import MANIFEST_TYPE, authorization, descriptor, in_namespace
 
 INDEX_TYPE = "application/vnd.oci.image.index.v1+json"
 BASE_LAYER_COUNT = 8

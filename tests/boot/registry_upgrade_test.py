@@ -3,12 +3,12 @@
 
 import pytest
 
-import distribution
-from lab_kit import registry
-from nspawn_machine import wait_for
-from operate import follow, install_in_turn, under_load, wait_for_registry_version
-from package import released_package
-from recommended import ADDRESSES, find_join_line
+import registry
+from boot import distribution
+from boot.operate import follow, install_in_turn, under_load, wait_for_registry_version
+from boot.package import released_package
+from boot.recommended import ADDRESSES, find_join_line
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 NOTE = "[registry-unmaintained]"

@@ -7,10 +7,11 @@ import subprocess
 
 import pytest
 
-import run
-from nspawn_machine import Machine, wait_for
-from run import expect
-from traffic import authorization, in_namespace
+from boot import run
+from boot.nspawn_machine import Machine
+from boot.run import expect
+from boot.traffic import authorization, in_namespace
+from waiting import wait_for
 
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.SELECTED_CONFIG[run.SELECTED_CONFIG.index("virtual_routers"):]
 

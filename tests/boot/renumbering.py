@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Gives the machines of a cluster addresses in another subnet."""
 
-from nspawn_machine import run
-from recommended import CLIENT_ADDRESS
+from boot.recommended import CLIENT_ADDRESS
+from processes import run
 
 OLD_SUBNET, NEW_SUBNET = "10.0.0.", "10.1.0."
 

@@ -8,8 +8,8 @@ import pathlib
 import re
 import time
 
-from faults import process_ids
-from nspawn_machine import run
+from boot.faults import process_ids
+from processes import run
 
 IDLE_SAMPLE_S = 5
 

@@ -5,10 +5,11 @@ import contextlib
 
 import pytest
 
-from nspawn_machine import Lan, root_with, wait_for
-from operate import follow, under_load
-from recommended import CLIENT_ADDRESS, VIP, BootedNode
-from run import BUILD, say
+from boot.nspawn_machine import Lan, root_with
+from boot.operate import follow, under_load
+from boot.recommended import CLIENT_ADDRESS, VIP, BootedNode
+from boot.run import BUILD, say
+from waiting import wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher", "regha-issuer", "regha-registry@*")
 IDLE_UNIT = "[Service]\nExecStart=/bin/sleep infinity\n"

@@ -10,12 +10,12 @@ import ssl
 import threading
 import time
 
-from nspawn_machine import run
-from old_registries import USERS
-from recommended import CLIENT_ADDRESS, NAME, VIP
-from registry_client import REQUEST_ERRORS, Command, digest
-from switch_bed import NamedClient
-from traffic import MANIFEST_TYPE, enter_namespace
+from boot.old_registries import USERS
+from boot.recommended import CLIENT_ADDRESS, NAME, VIP
+from boot.registry_client import REQUEST_ERRORS, Command, digest
+from boot.switch_bed import NamedClient
+from boot.traffic import MANIFEST_TYPE, enter_namespace
+from processes import run
 
 ALLOWED, DENIED, DENIED_IPV6 = SOURCES = (CLIENT_ADDRESS, "10.0.0.201", "fd00::201")
 LOGINS = {"anonymous": (), "impostor": ("alice", "wrong")} | {login[0]: login for login in USERS.items()}

@@ -6,10 +6,17 @@ upgrade_test.py and registry_upgrade_test.py have the long cases: refusals, roll
 
 import pytest
 
-import distribution
-from lab_kit import registry
-from nspawn_machine import wait_for
-from operate import follow, install_in_turn, printed_password, running_version, under_load, wait_for_registry_version
+import registry
+from boot import distribution
+from boot.operate import (
+    follow,
+    install_in_turn,
+    printed_password,
+    running_version,
+    under_load,
+    wait_for_registry_version,
+)
+from waiting import wait_for
 
 pytestmark = pytest.mark.steps
 REPOSITORY, TAG = "team/app", "before"

@@ -17,18 +17,19 @@ import time
 
 import pytest
 
-import distribution
-from client_machine import ClientMachine, find_basic_programs
-from containerd import Containerd
-from docker_burst import DockerBurst
-from faults import repeated
-from lab_kit import upstream
-from nspawn_machine import run, wait_for
-from operate import use_node_proxy
-from recommended import CLIENT_ADDRESS, VIP, Node
-from registry_client import Command
-from resources import count_memory_kills, count_tcp_refusals, server_mib, socket_mib
-from traffic import in_namespace
+import upstream
+from boot import distribution
+from boot.client_machine import ClientMachine, find_basic_programs
+from boot.containerd import Containerd
+from boot.docker_burst import DockerBurst
+from boot.faults import repeated
+from boot.operate import use_node_proxy
+from boot.recommended import CLIENT_ADDRESS, VIP, Node
+from boot.registry_client import Command
+from boot.resources import count_memory_kills, count_tcp_refusals, server_mib, socket_mib
+from boot.traffic import in_namespace
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3

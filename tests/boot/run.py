@@ -14,8 +14,10 @@ import subprocess
 import sys
 import time
 
-import distribution
-from nspawn_machine import Machine, MachineError, run, wait_for
+from boot import distribution
+from boot.nspawn_machine import Machine
+from processes import run
+from waiting import PATIENCE_S, LabError, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
@@ -48,7 +50,7 @@ def say(text):
 
 def expect(condition, text):
     if not condition:
-        raise MachineError(text)
+        raise LabError(text)
 
 
 # -- what is looked at ---------------------------------------------------------------------------
@@ -82,7 +84,7 @@ def pids(machine):
     return {unit: machine.pid(unit) for unit in UNITS}
 
 
-def wait_serving(machine, seconds=20):
+def wait_serving(machine, seconds=PATIENCE_S):
     wait_for("the virtual address", lambda: has_address(machine), seconds, 0.05)
     wait_for("an answer of the registry through it", lambda: answers(machine), seconds, 0.1)
 
@@ -97,7 +99,7 @@ class AddressWatch:
         self.process = subprocess.Popen(["ip", "-n", machine.name, "monitor", "address"],
                                         stdin=subprocess.DEVNULL, stdout=self.out)
         machine.undo.callback(self.removals)  # a case that fails may not come to it
-        wait_for("the kernel's events to be heard", self.hears, 20, 0.05)
+        wait_for("the kernel's events to be heard", self.hears, every=0.05)
 
     def hears(self):
         """Whether it tells of an address that comes and goes; before that a removal would go unseen."""
@@ -260,7 +262,7 @@ def kill_one(machine, unit):
     begun = time.monotonic()
     machine.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", unit)
     wait_for(f"another {unit}", lambda: machine.pid(unit) not in (0, before[unit]) and
-             machine.show(unit, "SubState") == "running", 20)
+             machine.show(unit, "SubState") == "running")
     back = time.monotonic() - begun
     time.sleep(1.5)  # what it breaks may take a moment to show
     removals = watch.removals()
@@ -294,8 +296,8 @@ def kill_9_of_the_registry(machine):
     expect(before, "no registry runs")
     watch = AddressWatch(machine)
     machine.run("kill", "-KILL", before)
-    wait_for("another registry", lambda: registry_pid(machine) not in (None, before), 10)
-    wait_for("its answer", lambda: answers(machine), 10)
+    wait_for("another registry", lambda: registry_pid(machine) not in (None, before))
+    wait_for("its answer", lambda: answers(machine))
     expect(not watch.removals(), "the address moved")
 
 
@@ -306,8 +308,8 @@ def kill_9_of_launcher_and_registry(machine):
     watch = AddressWatch(machine)
     machine.run("kill", "-KILL", before["regha-launcher"], registry)
     begun = time.monotonic()
-    wait_for("another registry", lambda: registry_pid(machine) not in (None, registry), 15)
-    wait_for("its answer", lambda: answers(machine), 10)
+    wait_for("another registry", lambda: registry_pid(machine) not in (None, registry))
+    wait_for("its answer", lambda: answers(machine))
     machine.notes.append(f"the registry answers again after {time.monotonic() - begun:.2f} s")
     expect(not watch.removals(), "the address moved")
 
@@ -318,7 +320,7 @@ def kill_9_of_all_four_at_once(machine):
     machine.run("kill", "-KILL", *before.values())
     wait_for("all of them", lambda: all(
         machine.pid(unit) not in (0, before[unit]) and machine.show(unit, "SubState") == "running"
-        for unit in UNITS), 20)
+        for unit in UNITS))
     wait_serving(machine)
     time.sleep(1.5)
     removals = watch.removals()
@@ -355,7 +357,7 @@ def host_pid(machine, pid):
             continue
         if int(line.split()[-1]) == pid:
             return int(path.name)
-    raise MachineError(f"no process {pid} on the machine")
+    raise LabError(f"no process {pid} on the machine")
 
 
 def a_reload_keeps_all_pids(machine):
@@ -409,12 +411,12 @@ def a_wrong_configuration_is_refused_once(machine):
         time.sleep(0.5)
         expect(pids(machine) == before, "a refused reload restarted something")
         machine.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "reghad")
-        wait_for("its failure", lambda: machine.show("reghad", "ActiveState") == "failed", 10)
+        wait_for("its failure", lambda: machine.show("reghad", "ActiveState") == "failed")
         state = machine.show("reghad", "ExecMainStatus", "NRestarts")
         expect(state["ExecMainStatus"] == "78", f"it ended with {state['ExecMainStatus']}")
         machine.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "regha-launcher")
         wait_for("another launcher", lambda: machine.pid("regha-launcher") not in
-                 (0, before["regha-launcher"]), 10)
+                 (0, before["regha-launcher"]))
         time.sleep(2)
         expect(machine.show("reghad", "NRestarts") == state["NRestarts"], "it is tried in a loop")
         expect(registry_pid(machine) == registry and answers(machine), "the registry was harmed")
@@ -433,7 +435,7 @@ def a_stop_without_reghad_stops_the_rest(machine):
     machine.write("/etc/regha/regha.conf", "nodes = (")
     try:
         machine.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "reghad")
-        wait_for("its failure", lambda: machine.show("reghad", "ActiveState") == "failed", 10)
+        wait_for("its failure", lambda: machine.show("reghad", "ActiveState") == "failed")
         wait_for("its stand-in", lambda: machine.show("regha-orphan", "ActiveState") == "active")
         time.sleep(0.5)
         expect(answers(machine), "the registry does not answer")
@@ -464,7 +466,7 @@ def stop_leaves_nothing(machine):
     machine.notes.append(f"systemctl stop took {time.monotonic() - begun:.2f} s")
     wait_for("the end of all units", lambda: all(
         machine.show(unit, "ActiveState") == "inactive" for unit in UNITS), 60, 0.1)
-    wait_for("the end of all processes", lambda: not left_processes(machine), 5)
+    wait_for("the end of all processes", lambda: not left_processes(machine))
     expect(not has_address(machine), "the address is still there")
     wait_for("systemd to remove regha's cgroups", lambda: not left_cgroups(machine), every=0.1)
     rules = machine.run("nft", "list", "ruleset").strip()
@@ -530,7 +532,7 @@ def power_off_gives_the_address_away(machine):
     cursor = machine.journal("--lines=1")[0]["__CURSOR"]
     begun = time.monotonic()
     os.kill(machine.leader, signal.SIGRTMIN + 4)
-    wait_for("the loss of the address", lambda: not has_address(machine), 5)
+    wait_for("the loss of the address", lambda: not has_address(machine))
     gone = time.monotonic() - begun
     machine.nspawn.wait(60)
     machine.notes.append(f"the address was gone after {gone:.2f} s, the machine after {time.monotonic() - begun:.2f} s")

@@ -6,10 +6,12 @@ import json
 import os
 import signal
 
-from asker import Asker
-import distribution
-from nspawn_machine import Lan, Machine, run, wait_for
-from run import BUILD, REGISTRY, SELECTED_CONFIG, VIP, expect, has_address, say
+from boot.asker import Asker
+from boot import distribution
+from boot.nspawn_machine import Lan, Machine
+from boot.run import BUILD, REGISTRY, SELECTED_CONFIG, VIP, expect, has_address, say
+from processes import run
+from waiting import wait_for
 
 ADDRESSES, CLIENT = (Machine.ADDRESS, "10.77.0.12"), "10.77.0.200"
 # Only the unit's name matters for the order.

@@ -4,7 +4,7 @@ import contextlib
 
 import pytest
 
-from shutdown import drains_first
+from boot.shutdown import drains_first
 
 
 @pytest.mark.long

@@ -7,11 +7,11 @@ import time
 
 import pytest
 
-from client_machine import FreshMachine
-from nspawn_machine import wait_for
-from operate import REGHA_CONF, blocks, follow, printed_recovery_key
-from procedure_cluster import ProcedureCluster
-from recommended import ADDRESSES, NAME, VIP
+from boot.client_machine import FreshMachine
+from boot.operate import REGHA_CONF, blocks, follow, printed_recovery_key
+from boot.procedure_cluster import ProcedureCluster
+from boot.recommended import ADDRESSES, NAME, VIP
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
 OTHER_VIP, REGISTRY = "10.0.0.101", f"{NAME}:5000"

@@ -21,12 +21,13 @@ import time
 
 import pytest
 
-from client_machine import ClientMachine, find_basic_programs
-from containerd import Containerd
-from docker_burst import DockerCommand
-from nspawn_machine import run, wait_for
-from operate import use_node_proxy
-from resources import count_memory_kills
+from boot.client_machine import ClientMachine, find_basic_programs
+from boot.containerd import Containerd
+from boot.docker_burst import DockerCommand
+from boot.operate import use_node_proxy
+from boot.resources import count_memory_kills
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 MIB = 1 << 20

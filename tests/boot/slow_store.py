@@ -8,8 +8,8 @@ import socketserver
 import threading
 import time
 
-from nspawn_machine import run
-from traffic import in_namespace
+from boot.traffic import in_namespace
+from processes import run
 
 S3_PORT, PROXY_PORT = 3900, 3990
 PROXY_SOURCE = "127.0.0.2"

@@ -11,11 +11,11 @@ import time
 
 import pytest
 
-from faults import starved_cpu
-from nspawn_machine import wait_for
-from registry_client import REQUEST_ERRORS, make_image
-from run import say
-from slow_store import store_proxy
+from boot.faults import starved_cpu
+from boot.registry_client import REQUEST_ERRORS, make_image
+from boot.run import say
+from boot.slow_store import store_proxy
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -14,14 +14,12 @@ import time
 
 import pytest
 
-import faults
-from garage_damage import damage_objects
-from nspawn_machine import run, wait_for
-from operate import follow, inline
-from recommended import DIRECTORY
-from registry_client import make_image
-from run import say
-from storage_steps import (
+from boot import faults
+from boot.operate import follow, inline
+from boot.recommended import DIRECTORY
+from boot.registry_client import make_image
+from boot.run import say
+from boot.storage_steps import (
     COLLECT,
     DELETE_REPOSITORY,
     eventually,
@@ -32,6 +30,9 @@ from storage_steps import (
     succeeds,
     wait_for_issue,
 )
+from garage_damage import damage_objects
+from processes import run
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 RECOVERY = "Recover from a full disk"

@@ -5,9 +5,9 @@ import shutil
 
 import pytest
 
-import distribution
-from lab_kit import registry
-from operate import CONFIG_YML, under_load
+import registry
+from boot import distribution
+from boot.operate import CONFIG_YML, under_load
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(distribution.SELECTED.version != 3, reason="needs Distribution 3")]
 

@@ -13,9 +13,8 @@ import time
 
 import pytest
 
-import faults
-from nspawn_machine import wait_for
-from storage_steps import (
+from boot import faults
+from boot.storage_steps import (
     COLLECT,
     DELETE_REPOSITORY,
     eventually,
@@ -27,6 +26,7 @@ from storage_steps import (
     succeeds,
     wait_for_issue,
 )
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

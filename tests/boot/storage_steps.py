@@ -6,9 +6,9 @@ import itertools
 import re
 import time
 
-from lab_kit import garage
-from nspawn_machine import wait_for
-from registry_client import REQUEST_ERRORS, make_image
+import garage
+from boot.registry_client import REQUEST_ERRORS, make_image
+from waiting import wait_for
 
 LAYER_BYTES = 150_000  # More than the blocks of the base layers and the write probe.
 COLLECT = "reghactl gc --grace 1s --keep-deleted 0 --confirm"

@@ -3,11 +3,11 @@
 
 import pytest
 
-from nspawn_machine import wait_for
-from operate import REGHA_CONF, blocks, guide, use_node_proxy
-from recommended import CLIENT_ADDRESS, VIP
-from renumbering import OLD_SUBNET, move_machines, moved
-from storage_steps import wait_for_issue
+from boot.operate import REGHA_CONF, blocks, guide, use_node_proxy
+from boot.recommended import CLIENT_ADDRESS, VIP
+from boot.renumbering import OLD_SUBNET, move_machines, moved
+from boot.storage_steps import wait_for_issue
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 SET_RULES = f"echo 'allow {OLD_SUBNET}0/24; deny all;' >rules.conf; reghactl proxy rules rules.conf"

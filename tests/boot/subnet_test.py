@@ -3,12 +3,12 @@
 
 import pytest
 
-from nspawn_machine import run
-from operate import REGHA_CONF, blocks, guide
-from procedure_cluster import DOCKER_ADDRESS, ProcedureCluster
-from production import NETWORKS
-from recommended import CLIENT_ADDRESS, VIP
-from renumbering import OLD_SUBNET, move_machines, moved
+from boot.operate import REGHA_CONF, blocks, guide
+from boot.procedure_cluster import DOCKER_ADDRESS, ProcedureCluster
+from boot.production import NETWORKS
+from boot.recommended import CLIENT_ADDRESS, VIP
+from boot.renumbering import OLD_SUBNET, move_machines, moved
+from processes import run
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]
 

@@ -11,14 +11,16 @@ import ssl
 import tempfile
 from collections.abc import Callable
 
-from lab_kit import certificates
-from move_load import LatestLoad, check_pulls
-from nspawn_machine import MachineError, root_with, run, wait_for
-from old_registries import CERTIFICATE, KEY
-from recommended import FIRST_NODES, NAME, VIP, Node, RecommendedCluster
-from registry_client import REQUEST_ERRORS, RegistryClient, make_image, make_index
-from run import BUILD, say
-from traffic import authorization, in_namespace
+import certificates
+from boot.move_load import LatestLoad, check_pulls
+from boot.nspawn_machine import root_with
+from boot.old_registries import CERTIFICATE, KEY
+from boot.recommended import FIRST_NODES, NAME, VIP, Node, RecommendedCluster
+from boot.registry_client import REQUEST_ERRORS, RegistryClient, make_image, make_index
+from boot.run import BUILD, say
+from boot.traffic import authorization, in_namespace
+from processes import run
+from waiting import LabError, wait_for
 
 PACKAGES = ("apache2-utils", "nginx", "iptables", "busybox-static", "curl")
 SEPARATE_NODE = "n4"
@@ -151,8 +153,8 @@ class SwitchBed(RecommendedCluster):
 
         try:
             wait_for("the registry to answer", answers, 90, 0.3)
-        except MachineError as error:
-            raise MachineError(f"{error}: {errors[-1:]}") from None
+        except LabError as error:
+            raise LabError(f"{error}: {errors[-1:]}") from None
 
     def fill(self, count=6):
         """Pushes that many more images into three repositories, and an index."""

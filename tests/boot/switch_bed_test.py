@@ -3,12 +3,12 @@
 
 import pytest
 
-from dialogue import CTRL_C, converse
-from nspawn_machine import MachineError, wait_for
-from old_registries import SOURCES, OpenContainer
-from recommended import NAME, VIP
-from registry_client import StatusError, make_image
-from switch_bed import SwitchBed
+from boot.dialogue import CTRL_C, converse
+from boot.old_registries import SOURCES, OpenContainer
+from boot.recommended import NAME, VIP
+from boot.registry_client import StatusError, make_image
+from boot.switch_bed import SwitchBed
+from waiting import LabError, wait_for
 
 pytestmark = pytest.mark.long
 
@@ -53,7 +53,7 @@ class TestChecks:
         bed.point_name_at(VIP)
         assert bed.old.node.shell(f"getent hosts {NAME}").startswith(VIP)
         wait_for("a refused push", lambda: load.refusal_times)
-        with pytest.raises(MachineError, match=VIP):
+        with pytest.raises(LabError, match=VIP):
             bed.skopeo_pull()
         bed.point_name_at(bed.old.node.address)
         load.wait_for_pushes()
@@ -65,7 +65,7 @@ class TestChecks:
         assert status == 3 and "got xy" in transcript
         assert converse(node, script, {"Name": CTRL_C})[0] == -2
         assert converse(node, "trap 'exit 130' INT; echo copying; read", interrupt="copying")[0] == 130
-        with pytest.raises(MachineError, match="no answer for the prompt 'Ready"):
+        with pytest.raises(LabError, match="no answer for the prompt 'Ready"):
             converse(node, script, {"Name": "x"})
-        with pytest.raises(MachineError, match="keeps returning"):
+        with pytest.raises(LabError, match="keeps returning"):
             converse(node, "while read -p 'Name: '; do :; done", {"Name": "x"})

@@ -6,14 +6,14 @@ import time
 
 import pytest
 
-from dialogue import CTRL_C, converse
-from nspawn_machine import run
-from old_registries import CERTIFICATE, KEY, SOURCES, USERS, ProxiedPackage, S3Container
-from operate import blocks
-from recommended import NAME, VIP
-from registry_client import StatusError
-from run import ROOT
-from switch_bed import SwitchBed
+from boot.dialogue import CTRL_C, converse
+from boot.old_registries import CERTIFICATE, KEY, SOURCES, USERS, ProxiedPackage, S3Container
+from boot.operate import blocks
+from boot.recommended import NAME, VIP
+from boot.registry_client import StatusError
+from boot.run import ROOT
+from boot.switch_bed import SwitchBed
+from processes import run
 
 pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 900

@@ -7,11 +7,11 @@ import shutil
 import pytest
 
 import garage
-from run import BUILD, ROOT, say
-from system import backups, checker, counts, report
-from system.model import RETAINED_PREFIX
-from system.rounds import Round
-from system.runner import SERVICE_TIMEOUT_S, Runner
+from boot.run import BUILD, ROOT, say
+from boot.system import backups, checker, counts, report
+from boot.system.model import RETAINED_PREFIX
+from boot.system.rounds import Round
+from boot.system.runner import SERVICE_TIMEOUT_S, Runner
 
 IMAGE_RULES = ("lost", "returned", "wrong-value", "damaged", "not-restored")
 

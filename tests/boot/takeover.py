@@ -5,8 +5,8 @@ import concurrent.futures
 import contextlib
 import time
 
-from nspawn_machine import wait_for
-from registry_client import REQUEST_ERRORS
+from boot.registry_client import REQUEST_ERRORS
+from waiting import wait_for
 
 ATTEMPT_INTERVAL_S = 0.05
 

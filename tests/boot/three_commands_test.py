@@ -12,13 +12,14 @@ import unittest.mock
 
 import pytest
 
-import first_pull
-from built_root import CLONE, built_root, find_package
-from first_pull import ADDRESSES, PASSWORD, USER, add_user
-from lab_kit import guide
-from nspawn_machine import Lan, Machine, fresh_root, in_root, wait_for
-from recommended import garage_package
-from run import say
+import guide
+from boot import first_pull
+from boot.built_root import CLONE, built_root, find_package
+from boot.first_pull import ADDRESSES, PASSWORD, USER, add_user
+from boot.nspawn_machine import Lan, Machine, fresh_root, in_root
+from boot.recommended import garage_package
+from boot.run import say
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

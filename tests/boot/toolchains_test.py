@@ -11,9 +11,10 @@ import subprocess
 
 import pytest
 
-from build_dependencies import PACKAGES
-from nspawn_machine import CACHE, debian_mirror, in_root, run
-from run import ROOT
+from boot.build_dependencies import PACKAGES
+from boot.nspawn_machine import CACHE, debian_mirror, in_root
+from boot.run import ROOT
+from processes import run
 
 TOOLS = ("cmake", "ninja-build", "pkgconf", "python3", "openssl", "ca-certificates", "netbase")
 LIBRARIES = (*(name for name in PACKAGES if name.endswith("-dev")), "libcmocka-dev")

@@ -12,7 +12,7 @@ import threading
 import time
 import urllib.parse
 
-from nspawn_machine import wait_for
+from waiting import wait_for
 
 CLONE_NEWNET = 0x40000000
 MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"

@@ -8,10 +8,10 @@ import socket
 
 import pytest
 
-from minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
-from nspawn_machine import wait_for
+from boot.minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
+from boot.traffic import authorization, in_namespace
 from slow_clients import LongTransfers, push_layer, short_requests
-from traffic import authorization, in_namespace
+from waiting import wait_for
 
 LONG_S = 300
 

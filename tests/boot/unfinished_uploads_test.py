@@ -15,11 +15,13 @@ import subprocess
 
 import pytest
 
-from lab_kit import engines, garage, upstream
-from nspawn_machine import wait_for
-from operate import CONFIG_YML
-from recommended import CLIENT_ADDRESS
-from traffic import in_namespace
+import engines
+import garage
+import upstream
+from boot.operate import CONFIG_YML
+from boot.recommended import CLIENT_ADDRESS
+from boot.traffic import in_namespace
+from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 BUCKETS = REGISTRY, CACHE, FOREIGN = "registry", "regha-cache-hub", "foreign"

@@ -2,7 +2,7 @@
 """The units on a machine with a real systemd. Every case needs it_is_installed, and most need all_start."""
 import pytest
 
-import run
+from boot import run
 
 
 @pytest.fixture(scope="module")

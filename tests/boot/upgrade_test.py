@@ -11,10 +11,10 @@ import shutil
 
 import pytest
 
-from operate import CLUSTER_KEY, blocks, follow, prepare_for_package, printed_password, running_version, under_load
-from procedure_cluster import ProcedureCluster
-from recommended import RecommendedCluster
-from run import BUILD
+from boot.operate import CLUSTER_KEY, blocks, follow, prepare_for_package, printed_password, running_version, under_load
+from boot.procedure_cluster import ProcedureCluster
+from boot.recommended import RecommendedCluster
+from boot.run import BUILD
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 

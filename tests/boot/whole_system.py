@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs clients, faults, commands and scheduled gc at once on the recommended cluster, and checks the history.
 
@@ -16,13 +16,13 @@ import sys
 import tempfile
 import time
 
-from package import make_package
-from production import ProductionCluster
-from recommended import RecommendedCluster
-from system import backups, checker, report, rounds
-from system.cache import Cache
-from system.history import History
-from system.runner import WRITER_PAUSE_S, Runner
+from boot.package import make_package
+from boot.production import ProductionCluster
+from boot.recommended import RecommendedCluster
+from boot.system import backups, checker, report, rounds
+from boot.system.cache import Cache
+from boot.system.history import History
+from boot.system.runner import WRITER_PAUSE_S, Runner
 
 
 def parse_options():

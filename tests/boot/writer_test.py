@@ -7,10 +7,11 @@ import shutil
 
 import pytest
 
-from asker import Asker
-from nspawn_machine import Lan, Machine, wait_for
-from run import VIP, expect, has_address, say
-from shutdown import ADDRESSES, CLIENT, start
+from boot.asker import Asker
+from boot.nspawn_machine import Lan, Machine
+from boot.run import VIP, expect, has_address, say
+from boot.shutdown import ADDRESSES, CLIENT, start
+from waiting import wait_for
 
 
 def append(machine, path, text):

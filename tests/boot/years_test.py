@@ -13,13 +13,14 @@ import shutil
 
 import pytest
 
-from jumping_clock import Clock
-from nspawn_machine import MachineError, run, wait_for
-from production import BACKUP_DIRECTORY, ProductionCluster
-from recommended import NAME, VIP
-from registry_client import Image, make_index
-from run import say
-from traffic import MANIFEST_TYPE, descriptor
+from boot.jumping_clock import Clock
+from boot.production import BACKUP_DIRECTORY, ProductionCluster
+from boot.recommended import NAME, VIP
+from boot.registry_client import Image, make_index
+from boot.run import say
+from boot.traffic import MANIFEST_TYPE, descriptor
+from processes import run
+from waiting import LabError, wait_for
 
 pytestmark = [
     pytest.mark.long,
@@ -117,9 +118,9 @@ class UnattendedCluster(ProductionCluster):
     def wait(self, what, condition):
         try:
             return wait_for(what, condition, JOB_TIMEOUT_S, 0.5)
-        except MachineError as error:
+        except LabError as error:
             state = self.active().try_shell("reghactl show gc; reghactl backup list")[1]
-            raise MachineError(f"day {self.age_days()}: {error}\n{self.alarms()}\n{state}") from None
+            raise LabError(f"day {self.age_days()}: {error}\n{self.alarms()}\n{state}") from None
 
     def jump_to(self, time_s):
         """systemd has the real time, so this starts the units whose timers would have elapsed."""

@@ -10,7 +10,8 @@ import node_proxy
 from kept import recovery_stage, script
 from kept.recovery_record import OLD_CONFIG, Pusher, fill_old_registry
 from kept.recovery_stage import BACKUP, NEW_STORE, PATHS, SETUP, STORE, Client
-from lab import CLIENT, ROOT, VIP
+from lab import CLIENT, VIP
+from paths import ROOT
 from upstream import Upstream
 from waiting import wait_for
 

@@ -15,8 +15,9 @@ import kernel
 import meter
 from breaker_harmless import wait_armed
 from lab import VIP
-from machine import send_signal, wait_for
+from machine import send_signal
 from scenario import is_benchmark, median, require, spread
+from waiting import wait_for
 
 # Shows on a busy machine that the breaker works: without it, reads stall for 18 s.
 WIDE_MS = 6000
@@ -71,7 +72,7 @@ class Reads:
         image = image_of(cluster)
         self.meters = [cluster.meter_manifest(image, every_ms=every_ms, deadline_ms=PATIENCE_MS), of_pulls(cluster, image)]
         for each in self.meters:
-            each.wait_good(kernel.now_ns(), 20, count=8)
+            each.wait_good(kernel.now_ns(), count=8)
 
     def back(self, fault):
         """ms from the fault: first manifest read, first pull that is answered, first pull that is done."""
@@ -133,7 +134,7 @@ def forget_faults(cluster):
     for node in cluster.nodes:
         node.kill("reghad")
     for node in cluster.nodes:
-        node.wait_pid("reghad", 20)
+        node.wait_pid("reghad")
     wait_armed(cluster)
 
 
@@ -147,7 +148,7 @@ def fault_once(cluster, strike, heal, pick, every_ms=READ_EVERY_MS):
     try:
         back = reads.back(fault)
         slowest = reads.slowest(fault + int(max(back) * 1e6) + 1_000_000_000)
-        holder = cluster.wait_primary_but(victim, 10)
+        holder = cluster.wait_primary_but(victim)
         line = "; ".join(timeline(holder, fault)[:6]) + "; opened elsewhere after " + ", ".join(
             f"{openings(node, fault):.0f}" for node in cluster.nodes if node not in (holder, victim)) + " ms"
         require(opened(cluster, but=victim) > before, "no breaker was opened")
@@ -187,7 +188,7 @@ def crowded(cluster, repeat):
 def frozen_host(cluster, repeat):
     def heal(node):
         thaw(node)
-        cluster.wait_primary(20)
+        cluster.wait_primary()
         cluster.wait_whole()
     runs = [fault_once(cluster, freeze, heal, itself) for _ in range(repeat)]
     return told("the primary's host stands still", runs, 600)
@@ -214,7 +215,7 @@ def frozen_minio(cluster, repeat):
         fault = kernel.now_ns()
         cluster.minio.server(victim).send(signal.SIGSTOP)
         try:
-            wait_for("its breaker to open", lambda: opened(cluster) > before, 20, every=0.02)
+            wait_for("its breaker to open", lambda: opened(cluster) > before, every=0.02)
             reads.back(fault + 100_000_000)
             gap = [each.outage(fault).gap_ms for each in reads.meters]
             slowest = reads.slowest(kernel.now_ns() + 1_000_000_000)

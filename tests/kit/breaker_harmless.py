@@ -11,9 +11,10 @@ import time
 
 import kernel
 from lab import VIP
-from machine import FOLDER, PYTHON, wait_for
+from machine import FOLDER, PYTHON
 from node import DAEMONS
 from scenario import require
+from waiting import wait_for
 
 LINK_AWAY_MS = 500
 
@@ -106,14 +107,14 @@ table bridge blink {{
 
 
 def others(cluster):
-    primary = cluster.wait_primary(20)
+    primary = cluster.wait_primary()
     return [node for node in reversed(cluster.nodes) if node is not primary]
 
 
 def blinks(cluster, repeat, span_ms=LINK_AWAY_MS):
     """So many cuts of the primary's link, and as many of another node's; nothing is tried again."""
     for at in range(repeat):
-        count(cluster, lambda: blink(cluster, cluster.wait_primary(20), span_ms))
+        count(cluster, lambda: blink(cluster, cluster.wait_primary(), span_ms))
         count(cluster, lambda: blink(cluster, others(cluster)[0], span_ms))
         if at + 1 < repeat:
             time.sleep(0.037 * (at % 8))  # in other places of the interval
@@ -121,15 +122,15 @@ def blinks(cluster, repeat, span_ms=LINK_AWAY_MS):
 
 
 def settle(cluster, node, daemon, former):
-    node.wait_pid(daemon, 20, other_than=former)
-    wait_for("one holder of the address", lambda: len(cluster.holders()) == 1, 20)
+    node.wait_pid(daemon, other_than=former)
+    wait_for("one holder of the address", lambda: len(cluster.holders()) == 1)
 
 
 def each_killed(cluster):
     """Each process, alone, on the primary."""
     for daemon in DAEMONS:
         def strike():
-            node = cluster.wait_primary(20)
+            node = cluster.wait_primary()
             settle(cluster, node, daemon, node.kill(daemon, signal.SIGKILL)[1])
         count(cluster, strike)
     return f"{', '.join(DAEMONS)} each killed alone on the primary: 0 opened"
@@ -138,7 +139,7 @@ def each_killed(cluster):
 def each_frozen(cluster, seconds=2):
     """Each process, alone: on the primary, for longer than any deadline of the breaker's."""
     for daemon in DAEMONS:
-        node = cluster.wait_primary(20)
+        node = cluster.wait_primary()
         count(cluster, lambda: node.kill(daemon, signal.SIGSTOP), seconds, lambda: node.kill(daemon, signal.SIGCONT))
     return f"{', '.join(DAEMONS)} each frozen alone on the primary for {seconds} s: 0 opened"
 
@@ -150,16 +151,16 @@ def signal_all(node, number):
 
 
 def all_killed(cluster):
-    node = cluster.wait_primary(20)
+    node = cluster.wait_primary()
     count(cluster, lambda: signal_all(node, signal.SIGKILL))
-    node = cluster.wait_primary(20)
+    node = cluster.wait_primary()
     count(cluster, lambda: signal_all(node, signal.SIGSTOP), 2, lambda: signal_all(node, signal.SIGCONT))
     return "all of regha killed, and frozen for 2 s, on the primary: 0 opened"
 
 
 def stopped(cluster):
     """Orderly, and for a while: its MinIO goes on without it."""
-    node = cluster.wait_primary(20)
+    node = cluster.wait_primary()
     wait_armed(cluster)
     openings = Openings(cluster)
     node.stop()

@@ -13,7 +13,7 @@ import uuid
 
 import garage
 import unpacked
-from machine import LabError, wait_for
+from waiting import LabError, wait_for
 
 ACCESS_KEY, SECRET_KEY, REGION, USER = "ceph-access-key", "ceph-secret-key", "us-east-1", "registry"
 RELEASE = os.environ.get("REGHA_LAB_CEPH", "bookworm")

@@ -6,9 +6,9 @@ import images
 import meter
 import registry
 from lab import ADDRESSES, NODES, STORAGE_VIP, VIP, Lab, say
-from machine import LabError, wait_for
 from minio import Minio
 from node import DAEMONS, Node
+from waiting import PATIENCE_S, LabError, wait_for
 
 REGISTRY = f"{VIP}:5000"
 CLUSTER_KEY = "6b" * 32
@@ -90,7 +90,7 @@ class Cluster(Lab):
             node.start()
         for node in nodes or self.nodes:
             for daemon in DAEMONS:
-                node.wait_pid(daemon, 10)
+                node.wait_pid(daemon)
 
     def start_and_wait(self):
         """regha everywhere, one Active, the registry answering at the virtual address."""
@@ -107,13 +107,13 @@ class Cluster(Lab):
             raise LabError(f"{address} is held by {[node.name for node in holders] or 'nobody'}")
         return holders[0]
 
-    def wait_primary(self, seconds=10, other_than=None, address=VIP):
+    def wait_primary(self, seconds=PATIENCE_S, other_than=None, address=VIP):
         def one():
             holders = [node for node in self.holders(address) if node is not other_than]
             return holders[0] if len(holders) == 1 else None
         return wait_for(f"one holder of {address}", one, seconds, every=0.005)
 
-    def wait_primary_but(self, node, seconds):
+    def wait_primary_but(self, node, seconds=PATIENCE_S):
         """Another holder, whether or not `node` still has the address, too."""
         return wait_for(f"a holder other than {node.name}",
                         lambda: next((each for each in self.holders() if each is not node), None), seconds, every=0.005)
@@ -128,7 +128,7 @@ class Cluster(Lab):
                                f"http://{REGISTRY}{path}", check=False)
         return done.stdout in ("200", "401")
 
-    def wait_serving(self, seconds):
+    def wait_serving(self, seconds=PATIENCE_S):
         wait_for("the registry at the virtual address", self.serves, seconds, every=0.05)
 
     def revive(self, node, regha=True):
@@ -181,5 +181,5 @@ class Cluster(Lab):
     def meter_address(self, **options):
         """Once it has had an answer."""
         pings = meter.of_address(self, VIP, **options)
-        pings.wait_good(0, 20)
+        pings.wait_good(0)
         return pings

@@ -10,9 +10,9 @@ import garage
 import images
 from cluster import REGISTRY, Cluster
 from lab import CLIENT, VIP
-from machine import wait_for
 from shared_config import COMMAND_S
 from sharing import states
+from waiting import wait_for
 
 PORT = 5000
 ROUTER = "vr51"

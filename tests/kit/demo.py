@@ -17,12 +17,13 @@ import minio
 import playground
 from cluster import REGISTRY
 from lab import VIP
-from machine import ENVIRONMENT, LabError, wait_for
 from progress import Progress
 from pullers import Everywhere
 from scenario import require
 from shared_directory import DirectoryCluster
 from sharing import states
+from base_machine import ENVIRONMENT
+from waiting import LabError, wait_for
 
 MB = 1_000_000
 LAYER_BYTES = 50 * MB  # takes 4 s at the rate of the nodes' links
@@ -149,7 +150,7 @@ class Demo:
 
     def keep(self):
         def enter(machine):
-            return machine.enter_words(["env", "-i", *map("=".join, ENVIRONMENT.items())])
+            return machine.enter("env", "-i", *map("=".join, ENVIRONMENT.items()))
 
         nodes = {node.name: playground.Controls(functools.partial(enter, node), node.power_off,
                                                 functools.partial(self.power_on, node)) for node in self.cluster.nodes}

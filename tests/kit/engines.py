@@ -14,7 +14,9 @@ import tempfile
 import golang
 from cluster import REGISTRY
 from lab import VIP, say
-from machine import FOLDER, PATH, Machine, wait_for
+from machine import FOLDER, Machine
+from base_machine import PATH
+from waiting import wait_for
 
 UNPACKED = golang.FOLDER / "engines"
 LIBRARY = "go.podman.io/image/v5@v5.42.1"

@@ -19,7 +19,7 @@ import golang
 import minio
 import registry
 from lab import VIP, say
-from machine import LabError, wait_for
+from waiting import LabError, wait_for
 
 # Garage accepts only keys of this form.
 ACCESS_KEY, SECRET_KEY = "GK" + "1b" * 12, "4d" * 32

@@ -7,11 +7,12 @@ import json
 import os
 import random
 import socket
+import subprocess
 import threading
 import time
 
 from lab import VIP
-from machine import LabError
+from waiting import LabError
 
 IMAGE = "application/vnd.oci.image.manifest.v1+json"
 REPEATED = "refused on garbage and repeated"
@@ -130,7 +131,7 @@ class Client:
                 if len(self.images) > 10 and random.random() < 0.95:
                     self.pull(image := random.choice(self.images))
                     self.delete(image)
-            except LabError as error:
+            except (LabError, subprocess.TimeoutExpired) as error:
                 self.failed.append(str(error))
                 stop.wait(0.1)
 

@@ -9,8 +9,8 @@ import garage
 import registry
 from cluster import Cluster
 from gc_clients import Client, digest_of
-from machine import LabError, wait_for
 from scenario import require
+from waiting import LabError, wait_for
 
 SECONDS = 150
 CACHE = "  cache:\n    blobdescriptor: inmemory\n"

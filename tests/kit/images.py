@@ -9,7 +9,7 @@ import shutil
 import tarfile
 import zlib
 
-from machine import LabError
+from waiting import LabError
 
 MEDIA = "application/vnd.oci.image"
 

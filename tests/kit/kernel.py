@@ -51,10 +51,10 @@ def make_private():
 
 
 @contextlib.contextmanager
-def inside_network(pid):
-    """Sockets opened in this block belong to the network namespace of `pid`, and stay there."""
+def inside_network(owner):
+    """Sockets opened in this block belong to a network namespace, and stay there. `owner` is a PID or a name."""
     home = os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
-    there = os.open(f"/proc/{pid}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
+    there = os.open(f"/proc/{owner}/ns/net" if isinstance(owner, int) else f"/run/netns/{owner}", os.O_RDONLY | os.O_CLOEXEC)
     try:
         _checked(_libc.setns(there, NEW_NETWORK), "setns")
         try:

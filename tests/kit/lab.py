@@ -16,8 +16,10 @@ import sys
 import tempfile
 
 import kernel
-from machine import ENVIRONMENT, LabError, Machine, start_ticks
+from machine import Machine, start_ticks
+from base_machine import ENVIRONMENT
 from paths import ROOT
+from waiting import LabError
 
 LATEST_RELEASE = "00b6d25a"  # The upgrade tests begin with it.
 VIP, STORAGE_VIP, CLIENT = "192.0.2.100", "192.0.2.101", "192.0.2.200"

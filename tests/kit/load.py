@@ -8,7 +8,8 @@ import threading
 import images
 import kernel
 from cluster import REGISTRY, VIP
-from machine import FOLDER, PYTHON, LabError, wait_for
+from machine import FOLDER, PYTHON
+from waiting import LabError, wait_for
 
 
 class Load:
@@ -75,5 +76,5 @@ class Load:
         for thread in self._threads:
             thread.join()
         self._readers.send(signal.SIGKILL)
-        self._readers.wait(5)
+        self._readers.wait()
         self._readers = None

@@ -10,37 +10,14 @@ import os
 import pathlib
 import signal
 import subprocess
-import time
 
 import kernel
-from waiting import LabError
+from base_machine import ENVIRONMENT, BaseMachine
+from waiting import PATIENCE_S, LabError, wait_for
 
 FOLDER = pathlib.Path(__file__).resolve().parent
 PYTHON = "/usr/bin/python3"
 PF_FORKNOEXEC = 0x40  # in the flags of /proc/PID/stat
-PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
-ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8",
-               **{key: os.environ[key] for key in ("REGHA_CHECK",) if key in os.environ}}
-
-
-PATIENCE_S = 30  # a limit is never less: a busy machine may need it, a scenario that goes well does not
-
-
-def wait_for(what, condition, seconds, every=0.02):
-    """The first true answer of `condition`; an error naming `what` when it did not come in time."""
-    seconds = max(seconds, PATIENCE_S)
-    started = time.monotonic()
-    deadline = started + seconds
-    while True:
-        cpu_before_s = time.thread_time()
-        answer = condition()
-        if answer:
-            return answer
-        if time.monotonic() >= deadline:
-            raise LabError(f"waited {seconds:g} s for {what}")
-        # Most conditions start processes, which take the CPU from the nodes.
-        backoff_s = min((time.monotonic() - started) / 20, 10 * every) if every >= 0.02 else 0
-        time.sleep(max(every, min(max(backoff_s, 3 * (time.thread_time() - cpu_before_s)), 0.25)))
 
 
 def send_signal(pids, number):
@@ -90,8 +67,7 @@ class Process:
         if self._enter.poll() is None:
             self._enter.send_signal(signal.SIGCONT)
 
-    def wait(self, seconds):
-        seconds = max(seconds, PATIENCE_S)
+    def wait(self, seconds=PATIENCE_S):
         self.wake()
         try:
             return self._enter.wait(seconds)
@@ -109,7 +85,7 @@ class Process:
             return self._enter.wait(seconds)
 
 
-class Machine:
+class Machine(BaseMachine):
     def __init__(self, name, mounts=()):
         self.name, self._mounts = name, list(mounts)
         self.pid = None
@@ -158,34 +134,20 @@ class Machine:
         elif self.is_running:
             with contextlib.suppress(ProcessLookupError):
                 self.kill_all()
-        wait_for(f"the processes of {self.name} to end", self._is_gone, PATIENCE_S, every=0.005)
+        wait_for(f"the processes of {self.name} to end", self._is_gone, every=0.005)
         self._spawned.clear()
         self._anchor.stdout.close()
         self._anchor = self.pid = None
 
-    def enter_words(self, argv):
+    def enter(self, *argv):
         return ["/usr/bin/nsenter", "--target", str(self.pid), "--mount", "--uts", "--ipc", "--net", "--pid",
-                "--", *argv]
-
-    def run(self, *argv, check=True, seconds=60, text_in=None, environment=None):
-        """Run to the end; returns the CompletedProcess with text output."""
-        words = [str(word) for word in argv]
-        try:
-            done = subprocess.run(self.enter_words(words), capture_output=True, text=True, timeout=seconds,
-                                  input=text_in, env={**ENVIRONMENT, **(environment or {})},
-                                  start_new_session=True, errors="replace")
-        except subprocess.TimeoutExpired:
-            raise LabError(f"{self.name}: {' '.join(words)[:200]}: no end within {seconds} s") from None
-        if check and done.returncode != 0:
-            raise LabError(f"{self.name}: {' '.join(words)[:200]}: status {done.returncode}: "
-                           f"{(done.stderr or done.stdout).strip()[-600:]}")
-        return done
+                "--", *map(str, argv)]
 
     def spawn(self, *argv, log=None, environment=None, stdin=subprocess.DEVNULL):
         """Start a program; its output is appended to the file `log`."""
         words = [str(word) for word in argv]
         output = open(log, "ab") if log else subprocess.DEVNULL
-        enter = subprocess.Popen(self.enter_words(words), stdin=stdin, stdout=output, stderr=subprocess.STDOUT,
+        enter = subprocess.Popen(self.enter(*words), stdin=stdin, stdout=output, stderr=subprocess.STDOUT,
                                  env={**ENVIRONMENT, **(environment or {})}, start_new_session=True)
         if log:
             output.close()
@@ -198,7 +160,7 @@ class Machine:
                 return int((children.read_text().split() or [0])[0])
             except OSError:
                 return 0
-        pid = wait_for(f"{words[0]} to start on {self.name}", child, 5, every=0.001)
+        pid = wait_for(f"{words[0]} to start on {self.name}", child, every=0.001)
         self._spawned.append(Process(enter, pid if pid > 0 else enter.pid, words))
         return self._spawned[-1]
 

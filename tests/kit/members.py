@@ -6,8 +6,8 @@ import signal
 
 from cluster import Cluster
 from lab import VIP
-from machine import wait_for
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of
+from waiting import wait_for
 
 CLUSTER_KEY = "/etc/regha/cluster.key"
 PROBE_LOGIN = "/etc/regha/credentials/registry-probe"

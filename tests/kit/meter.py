@@ -6,7 +6,8 @@ import signal
 
 import kernel
 from lab import CLIENT
-from machine import FOLDER, PATIENCE_S, PYTHON, LabError, wait_for
+from machine import FOLDER, PYTHON
+from waiting import PATIENCE_S, LabError, wait_for
 
 GOOD = {"200", "401"}
 
@@ -35,7 +36,7 @@ class Meter:
     def stop(self):
         if self._process:
             self._process.send(signal.SIGKILL)
-            self._process.wait(5)
+            self._process.wait()
             self._process = None
 
     def records(self, since_ns=0):
@@ -66,7 +67,7 @@ class Meter:
     def slowest_ms(self, since_ns):
         return max((end - start for start, end, _ in self.records(since_ns)), default=0) / 1e6
 
-    def wait_good(self, since_ns, seconds, count=1):
+    def wait_good(self, since_ns, seconds=PATIENCE_S, count=1):
         """Until `count` requests that started after `since_ns` were answered well; the first one's end."""
         def enough():
             ends = [end for start, end, result in self.records(since_ns) if start >= since_ns and result in GOOD]
@@ -119,7 +120,7 @@ class Adverts:
         self._process = machine.spawn("tcpdump", "-i", port or "eth0", "-n", "-tt", "-l", "--immediate-mode", "ip proto 112",
                                       log=self.file)
         lab.callback(self.stop)
-        wait_for("tcpdump", lambda: "listening on" in self.file.read_text(), 10)
+        wait_for("tcpdump", lambda: "listening on" in self.file.read_text())
 
     def stop(self):
         if self._process:
@@ -152,12 +153,12 @@ class Asker:
         self._process = lab.client.spawn(PYTHON, FOLDER.parent / "vrrp" / "prober.py", "eth0", CLIENT, address, mac,
                                          log=self.file)
         lab.callback(self.stop)
-        wait_for(f"{node.name} to answer and advertise", lambda: self._seen(("icmp",)) and self._seen(("advert",)), 10)
+        wait_for(f"{node.name} to answer and advertise", lambda: self._seen(("icmp",)) and self._seen(("advert",)))
 
     def stop(self):
         if self._process:
             self._process.send(signal.SIGKILL)
-            self._process.wait(5)
+            self._process.wait()
             self._process = None
 
     def _seen(self, kinds):

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 import golang
-from machine import LabError, wait_for
+from waiting import LabError, wait_for
 
 SOURCE = "github.com/minio/minio@v0.0.0-20260212201848-7aac2a2c5b7c"
 USER, PASSWORD = "lab-user", "lab-password"

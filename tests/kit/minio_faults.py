@@ -4,7 +4,7 @@ import signal
 
 import kernel
 from cluster import REGISTRY, Cluster
-from machine import wait_for
+from waiting import wait_for
 
 HOLD_S = 3  # readonly_hold, shorter than its default
 SLACK_S = 15  # beyond what is promised, for a machine that does much else
@@ -35,7 +35,7 @@ def kill_minio(cluster, nodes):
     for node in nodes:
         cluster.minio.server(node).send(signal.SIGKILL)
     for node in nodes:
-        cluster.minio.server(node).wait(10)
+        cluster.minio.server(node).wait()
     return kernel.now_ns()
 
 

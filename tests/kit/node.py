@@ -10,8 +10,9 @@ import socket
 
 import kernel
 from lab import ADDRESSES, VIP
-from machine import PATIENCE_S, LabError, Machine, is_fork, wait_for
+from machine import Machine, is_fork
 from registry import Registry
+from waiting import PATIENCE_S, LabError, wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher")
 NOT_RUNNING = 3  # the exit status of reghactl
@@ -79,7 +80,7 @@ class Node(Machine):
                                environment=SANITIZER)
         self._is_starting = True
 
-    def stop(self, seconds=20):
+    def stop(self, seconds=PATIENCE_S):
         """Orderly: what systemctl stop does, so without a drain. Returns the instant it was asked for."""
         instant = kernel.now_ns()
         self.init.send(signal.SIGINT)
@@ -97,7 +98,7 @@ class Node(Machine):
         """regha-init and the daemons, without their short-lived forks, which have the same names."""
         return [pid for name in ("regha-init", *DAEMONS) if (pid := self.pid_of(name))]
 
-    def wait_pid(self, process, seconds=5, other_than=None):
+    def wait_pid(self, process, seconds=PATIENCE_S, other_than=None):
         def there():
             pid = self.pid_of(process)
             return pid if pid and pid != other_than else None
@@ -125,7 +126,7 @@ class Node(Machine):
             return self.run("/usr/local/sbin/reghactl", "show", "info", check=False).returncode != NOT_RUNNING
 
         if check and self._is_starting and self.init is not None:
-            wait_for(f"reghad on {self.name} to answer", answers, 10)
+            wait_for(f"reghad on {self.name} to answer", answers)
             self._is_starting = False
         return self.run("/usr/local/sbin/reghactl", *words, check=check, seconds=seconds)
 

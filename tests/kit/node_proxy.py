@@ -5,10 +5,11 @@ import shutil
 import socket
 
 import engines
-from lab import ROOT, VIP
-from machine import wait_for
+from lab import VIP
+from paths import ROOT
 from shared_config import ADMIN, COMMAND_S, SharedCluster, run
 from token_client import TokenClient
+from waiting import wait_for
 
 LIB = "/usr/local/lib/regha"
 SYSTEMCTL = f"{LIB}/systemctl"

@@ -4,7 +4,7 @@ import json
 
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
-from machine import wait_for
+from waiting import wait_for
 
 NAMES = ("n1", "n2")
 SECONDS = 30

@@ -10,8 +10,8 @@ import time
 
 from cluster import Cluster
 from lab import CLIENT, VIP
-from machine import wait_for
 from sharing import wait_states
+from waiting import wait_for
 
 
 class Everywhere(Cluster):

@@ -7,9 +7,10 @@ import re
 import client_programs
 import engines
 import images
+from base_machine import PATH
 from cluster import REGISTRY
 from default_cluster import USER
-from machine import PATH, LabError, wait_for
+from waiting import LabError, wait_for
 
 CA_FILE = f"/etc/containers/certs.d/{REGISTRY}/ca.crt"
 AUTH_FILE = "/run/auth/config.json"

@@ -9,9 +9,10 @@ import subprocess
 import garage
 import guide
 import minio
+from base_machine import PATH
 from lab import VIP, Lab
-from machine import PATH, LabError, wait_for
 from node import Node
+from waiting import LabError, wait_for
 
 OPERATE = guide.PAGE.with_name("regha-operate.7.md")
 RPC_SECRET = "5e" * 32

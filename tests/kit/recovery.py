@@ -9,9 +9,9 @@ import subprocess
 import time
 
 from lab import VIP
-from machine import wait_for
 from members import admin, ctl, listed
 from shared_config import SharedCluster, status_of
+from waiting import wait_for
 
 KNOWN_USERS = ("alice", "former", "first", "second", "visitor", "newcomer")
 

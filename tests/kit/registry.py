@@ -11,8 +11,9 @@ import tempfile
 
 import golang
 import minio
-from lab import ROOT, say
-from machine import LabError
+from lab import say
+from paths import ROOT
+from waiting import LabError
 
 PATH = "/etc/docker/registry/config.yml"
 PROGRAMS = {2: "/usr/bin/docker-registry", 3: "/usr/lib/regha/registry"}  # on a node, by major version

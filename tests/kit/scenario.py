@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Checks and figures for scenarios."""
-from machine import LabError
+from waiting import LabError
 
 BENCHMARK_RUNS_MIN = 3
 

@@ -3,7 +3,7 @@
 
 import importlib.util
 
-from lab import ROOT
+from paths import ROOT
 
 
 def load(path):

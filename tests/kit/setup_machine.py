@@ -15,7 +15,9 @@ from collections.abc import Iterator
 import garage
 import images
 import lab
-from machine import ENVIRONMENT, PATH, Machine, wait_for
+from base_machine import ENVIRONMENT, PATH
+from machine import Machine
+from waiting import wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 NODE, SECOND, THIRD, VIP = "192.0.2.11", "192.0.2.12", "192.0.2.13", "192.0.2.100"
@@ -114,10 +116,6 @@ def normalize(text: str) -> str:
     return text
 
 
-def is_available() -> bool:
-    return os.geteuid() == 0 and all(map(shutil.which, ("docker-registry", "skopeo"))) and bool(garage.find())
-
-
 class SetupMachine:
     """Commands run in /mnt, which outlasts erase()."""
 
@@ -161,7 +159,7 @@ class SetupMachine:
     def converse(self, command: str, answers: dict[str, str]) -> subprocess.CompletedProcess:
         """Runs `command` on a terminal. `answers` has parts of prompts; other prompts get their default."""
         master, terminal = pty.openpty()
-        words = self.machine.enter_words(["sh", "-c", f"cd /mnt; {command}"])
+        words = self.machine.enter("sh", "-c", f"cd /mnt; {command}")
         process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=self.environment)
         os.close(terminal)
         output = ""

@@ -12,8 +12,9 @@ import time
 
 from cluster import CLUSTER_KEY
 from lab import ADDRESSES, CLIENT, VIP
-from machine import FOLDER, PATIENCE_S, PYTHON, wait_for
+from machine import FOLDER, PYTHON
 from sharing import PORT, VIP6, Sharing, ipv6_of, wait_states
+from waiting import PATIENCE_S, wait_for
 
 REMOTE = "198.51.100.6"
 

@@ -7,8 +7,8 @@ import changing_tree
 import registry
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 REGHA_CONF = "/etc/regha/regha.conf"
 ADMIN = "/usr/local/sbin/regha-admin"

@@ -10,8 +10,9 @@ import threading
 
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, CLIENT, VIP
-from machine import FOLDER, PATIENCE_S, PYTHON, LabError, Machine, wait_for
+from machine import FOLDER, PYTHON, Machine
 from scenario import require
+from waiting import PATIENCE_S, LabError, wait_for
 
 VIP6 = "2001:db8::100"
 PORT, OTHER_PORT = 7000, 7001

@@ -13,7 +13,7 @@ import minio
 import shared_directory
 from cluster import Cluster
 from lab import VIP
-from machine import wait_for
+from waiting import wait_for
 
 MIB = 1 << 20
 DISK_MIB = 256

@@ -10,8 +10,8 @@ import time
 
 from breaker_harmless import wait_armed
 from lab import VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 SETTLE_S, DEADLINE_S = 2, 3
 Request = collections.namedtuple("Request", "kind start_s is_ok")
@@ -113,7 +113,7 @@ def require_maint_refused(node, reason):
 
 def health_and_maint(cluster):
     """One node may leave, a second may not, and no output mentions MinIO."""
-    first, second = [node for node in cluster.nodes if node is not cluster.wait_primary(20)]
+    first, second = [node for node in cluster.nodes if node is not cluster.wait_primary()]
     wait_healthy(cluster)
     for words in (("show", "health"), ("show", "probes"), ("show", "breakers")):
         output = first.ctl(*words).stdout

@@ -2,7 +2,7 @@
 """A real OpenStack Swift with its S3 API and one replica, on a machine of the lab that has its own /etc."""
 
 import unpacked
-from machine import wait_for
+from waiting import wait_for
 
 URL, ACCESS_KEY, SECRET_KEY = "http://127.0.0.1:8080", "registry:user", "swift-secret-key"
 PORTS = {"object": 6200, "container": 6201, "account": 6202}

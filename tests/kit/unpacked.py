@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 
 from lab import say
-from machine import LabError
+from waiting import LabError
 
 CACHE = pathlib.Path("/var/cache/regha-lab")
 

@@ -8,8 +8,8 @@ import subprocess
 from breaker_harmless import settle
 from bundles import SECONDS, bundle, is_current, runs
 from cluster import DAEMONS, Cluster
-from lab import ROOT
-from machine import LabError, wait_for
+from paths import ROOT
+from waiting import LabError, wait_for
 
 COMING, FORMER = "/media/coming", "/media/former"  # a folder of the lab's, seen by every node
 CACHE = pathlib.Path("/var/cache/regha-lab")
@@ -35,7 +35,7 @@ def replace(cluster, node, programs):
     """Other files in the place of those that run, then one process after the other."""
     node.run("mount", "--bind", programs, "/usr/local/sbin")
     for daemon in ("regha-net", "regha-vrrp", "regha-launcher", "reghad"):
-        settle(cluster, node, daemon, node.wait_pid(daemon, 20) and node.kill(daemon)[1])
+        settle(cluster, node, daemon, node.wait_pid(daemon) and node.kill(daemon)[1])
     wait_for(f"{node.name} to answer", lambda: node.ctl("show", "nodes", check=False).returncode == 0, SECONDS)
 
 

@@ -6,8 +6,8 @@ import os
 import pytest
 
 from cluster import Cluster
-from machine import LabError
 from pair import Pair
+from waiting import LabError
 
 FAILED = pytest.StashKey[bool]()
 SANITIZER_REPORTS = ("AddressSanitizer", "LeakSanitizer", "runtime error:")

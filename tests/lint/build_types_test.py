@@ -10,7 +10,7 @@ import tempfile
 
 import pytest
 
-from lab import ROOT
+from paths import ROOT
 
 # None is what Debian's packages say; RPM's macros define NDEBUG for Release.
 TYPES = {"": (), "Release": ("-DCMAKE_C_FLAGS_RELEASE=-DNDEBUG",), "RelWithDebInfo": (), "Debug": (), "None": ()}

@@ -4,7 +4,7 @@ import pathlib, subprocess, sys, tempfile
 
 import pytest
 
-from lab import ROOT
+from paths import ROOT
 
 pytestmark = pytest.mark.plain
 SCRIPT = pathlib.Path(__file__).with_name("manual_keys.py")

@@ -1,20 +1,18 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs ruff on the files that ruff.toml covers. Debian 12 has no ruff, so it comes from pip or from PATH.
 
 Further arguments, such as --fix, are passed to ruff. Without ruff the exit status is 77, or 1 with CI=true.
 """
 import os
-import pathlib
 import shutil
 import subprocess
 import sys
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/kit"))
-from garage import SKIPPED  # noqa: E402
-from unpacked import CACHE  # noqa: E402
+from paths import ROOT
+from unpacked import CACHE
 
+SKIPPED = 77
 VERSION = "0.16.9"
 
 

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from lab import ROOT
+from paths import ROOT
 
 pytestmark = pytest.mark.plain
 

@@ -4,7 +4,7 @@
 import pathlib
 import tempfile
 
-from mistakes.kinds import (
+from boot.mistakes.kinds import (
     ALL_MACHINES,
     ALL_NODES,
     SKOPEO_ADDRESS,
@@ -16,7 +16,7 @@ from mistakes.kinds import (
     local_rules,
     rules,
 )
-from recommended import CLIENT_ADDRESS, NAME, VIP
+from boot.recommended import CLIENT_ADDRESS, NAME, VIP
 
 TLS_CERTIFICATE, TLS_KEY = "/etc/docker/registry/tls.crt", "/etc/docker/registry/tls.key"
 PROXY_PEM = "/run/regha/proxy/tls.pem"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Changes after which skopeo still works, chosen by a model that had not read the client check."""
 
-from mistakes.kinds import SKOPEO_ADDRESS, Mistake, config, iptables, local_rules, rules
-from recommended import VIP
+from boot.mistakes.kinds import SKOPEO_ADDRESS, Mistake, config, iptables, local_rules, rules
+from boot.recommended import VIP
 
 HARMLESS = {
     # nginx rules

@@ -5,8 +5,8 @@ import dataclasses
 import shlex
 from collections.abc import Callable
 
-from operate import CONFIG_YML
-from recommended import VIP
+from boot.operate import CONFIG_YML
+from boot.recommended import VIP
 
 SKOPEO_ADDRESS, UNUSED_ADDRESS = "10.0.0.201", "10.0.0.77"
 ONE_NODE, ALL_NODES, ALL_MACHINES = "one node", "all nodes", "all nodes and the client"

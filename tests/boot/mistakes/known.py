@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The mistakes for which the client check was designed, and changes that only resemble one."""
 
-from mistakes.kinds import (
+from boot.mistakes.kinds import (
     SKOPEO_ADDRESS,
     UNUSED_ADDRESS,
     Mistake,
@@ -15,7 +15,7 @@ from mistakes.kinds import (
     rules,
     stopped,
 )
-from recommended import NAME, VIP
+from boot.recommended import NAME, VIP
 
 MISTAKES = {
     "old name in http.host": config(r"/^http:/a\  host: https://old.example.org"),

@@ -18,16 +18,20 @@ import tempfile
 import time
 import urllib.parse
 
-import distribution
-from client_machine import FreshMachine
-from lab_kit import engines, guide, token_signer, upstream
-from mistakes.kinds import SKOPEO_ADDRESS
-from nspawn_machine import root_with, wait_for
-from operate import CONFIG_YML, REGHA_CONF
-from recommended import CLIENT_ADDRESS, NAME, VIP, Node, RecommendedCluster, find_password
-from registry_client import make_image
-from run import say
-from traffic import in_namespace
+import engines
+import guide
+import token_signer
+import upstream
+from boot import distribution
+from boot.client_machine import FreshMachine
+from boot.mistakes.kinds import SKOPEO_ADDRESS
+from boot.nspawn_machine import root_with
+from boot.operate import CONFIG_YML, REGHA_CONF
+from boot.recommended import CLIENT_ADDRESS, NAME, VIP, Node, RecommendedCluster, find_password
+from boot.registry_client import make_image
+from boot.run import say
+from boot.traffic import in_namespace
+from waiting import wait_for
 
 OBSERVATION_S = 35  # Two intervals of the check, which include the confirmation of a failure.
 TOKEN_PORT = 5001

@@ -6,10 +6,11 @@ import pathlib
 import shutil
 import tempfile
 
-from nspawn_machine import MachineError, run, wait_for
-from recommended import COMMAND_TIMEOUT_S
-from registry_client import digest
-from system.history import Event
+from boot.recommended import COMMAND_TIMEOUT_S
+from boot.registry_client import digest
+from boot.system.history import Event
+from processes import run
+from waiting import LabError, wait_for
 
 LOCATION = "/srv/backup"
 READER, STORAGE = "n4", "/var/lib/docker-registry"
@@ -74,7 +75,7 @@ def read_snapshots(cluster, history, keys):
         with history.record("restore", "restore", backup.value) as restore:
             try:
                 digests = restore_and_pull(reader, backup.value)
-            except MachineError as error:
+            except LabError as error:
                 restore.error = str(error)
                 continue
         for key in keys:

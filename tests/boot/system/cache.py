@@ -7,11 +7,11 @@ import pathlib
 import socket
 import tempfile
 
-from lab_kit import upstream
-from recommended import CLIENT_ADDRESS, COMMAND_TIMEOUT_S
-from registry_client import REQUEST_ERRORS, StatusError
-from system.history import CORRUPT
-from traffic import in_namespace
+import upstream
+from boot.recommended import CLIENT_ADDRESS, COMMAND_TIMEOUT_S
+from boot.registry_client import REQUEST_ERRORS, StatusError
+from boot.system.history import CORRUPT
+from boot.traffic import in_namespace
 
 PORT, UPSTREAM_PORT = 5003, 8443
 LIMIT_MIB = 12

@@ -26,9 +26,9 @@ import itertools
 import re
 import typing
 
-from system import counts
-from system.history import CORRUPT, Event
-from system.model import Model
+from boot.system import counts
+from boot.system.history import CORRUPT, Event
+from boot.system.model import Model
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30

@@ -6,10 +6,10 @@ import functools
 import json
 import re
 
-from nspawn_machine import MachineError, wait_for
-from system.clients import PASSWORD
-from system.history import USER_EXISTS
-from system.model import RETAINED_PREFIX
+from boot.system.clients import PASSWORD
+from boot.system.history import USER_EXISTS
+from boot.system.model import RETAINED_PREFIX
+from waiting import LabError, wait_for
 
 CANNOT_START = 6
 SCRIPTS = {
@@ -34,7 +34,7 @@ def execute_between_collections(event, node, script):
         execute(event, node, script)
         return event.status != CANNOT_START and "already running" not in event.error
 
-    with contextlib.suppress(MachineError):
+    with contextlib.suppress(LabError):
         wait_for(f"the start of {script}", has_started, 180, 2)
 
 
@@ -114,7 +114,7 @@ def try_backup(clients, node):
 
 def back_up(clients, node):
     """Health reports a failed backup until the next one succeeds, so the operator cannot wait for the recovery."""
-    with contextlib.suppress(MachineError):
+    with contextlib.suppress(LabError):
         wait_for("a backup", lambda: try_backup(clients, node), 300, 10)
         return run_script(clients, node, "backup-check", "reghactl backup check; reghactl backup prune")
     return False

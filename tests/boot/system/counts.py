@@ -4,7 +4,7 @@
 import itertools
 import typing
 
-from system.history import Event
+from boot.system.history import Event
 
 STATUSES = {"success": range(200, 400), "challenge": (401,), "not-found": (404,), "failed": range(500, 600)}
 SERIES = [(operation, result) for operation in ("pull-manifest", "push-manifest") for result in STATUSES]

@@ -8,10 +8,10 @@ import random
 import re
 import subprocess
 
-from faults import process_ids
-from nspawn_machine import wait_for
-from operate import CONFIG_YML
-from recommended import CLIENT_ERROR
+from boot.faults import process_ids
+from boot.operate import CONFIG_YML
+from boot.recommended import CLIENT_ERROR
+from waiting import wait_for
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
 COUNT_SERIES = (

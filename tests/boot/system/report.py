@@ -4,9 +4,9 @@
 import collections
 import time
 
-from system import counts
-from system.checker import longest_gap
-from system.model import Model
+from boot.system import counts
+from boot.system.checker import longest_gap
+from boot.system.model import Model
 
 
 def fault_table(history):

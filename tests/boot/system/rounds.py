@@ -8,12 +8,12 @@ import random
 import signal
 import typing
 
-import faults
-from nspawn_machine import wait_for
-from recommended import find_join_line
-from system.checker import ALL_NODES_OFF, NO_FAULT
-from system.commands import COMMANDS
-from system.monitors import DAEMONS, find_processes, is_removing
+from boot import faults
+from boot.recommended import find_join_line
+from boot.system.checker import ALL_NODES_OFF, NO_FAULT
+from boot.system.commands import COMMANDS
+from boot.system.monitors import DAEMONS, find_processes, is_removing
+from waiting import wait_for
 
 ROLES = ("Active", "Backup")
 DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors", "full_disk")

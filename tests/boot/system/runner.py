@@ -9,14 +9,15 @@ import threading
 import time
 
 import garage
-from nspawn_machine import MachineError, run, wait_for
-from registry_client import make_image
-from run import say
-from system import backups, commands, counts, monitors
-from system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
-from system.history import History
-from system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
-from system.rounds import DISK_FAILURES, FAULTS
+from boot.registry_client import make_image
+from boot.run import say
+from boot.system import backups, commands, counts, monitors
+from boot.system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
+from boot.system.history import History
+from boot.system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
+from boot.system.rounds import DISK_FAILURES, FAULTS
+from processes import run
+from waiting import LabError, wait_for
 
 SCHEDULE = 'every = "60s";'
 GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "40s"; keep_deleted = "50s";
@@ -76,7 +77,7 @@ class Runner:
         def is_served():
             return any(probe.value and probe.start > since for probe in self.history.select("read", "probe"))
 
-        with contextlib.suppress(MachineError):
+        with contextlib.suppress(LabError):
             wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
 
     def _wait_for_disk_notice(self, fault, victim, console):
@@ -88,7 +89,7 @@ class Runner:
         def is_named():
             return re.search(pattern, console.output("reghactl", "show", "health")[1])
 
-        with self.history.record("notice", fault, victim.node_name), contextlib.suppress(MachineError):
+        with self.history.record("notice", fault, victim.node_name), contextlib.suppress(LabError):
             wait_for("health to name the disk", is_named, SERVICE_TIMEOUT_S, 1)
 
     def _push_new_image(self):
@@ -100,7 +101,7 @@ class Runner:
             try:
                 self.cluster.wait_healthy(RECOVERY_TIMEOUT_S, GC_CODES)
                 wait_for("a push to the healthy cluster", self._push_new_image, SERVICE_TIMEOUT_S, 1)
-            except MachineError as error:
+            except LabError as error:
                 event.error = str(error)
         return not event.error
 
@@ -141,7 +142,7 @@ class Runner:
             sample = monitors.sample_counts(self.cluster, trial := History(self.history.events), "settled")
             return all(sample.value.values()) and not list(counts.find_differences(trial))
 
-        with contextlib.suppress(MachineError):
+        with contextlib.suppress(LabError):
             wait_for("the counts of all requests", have_settled, SERVICE_TIMEOUT_S, 1)
         monitors.sample_counts(self.cluster, self.history, "settled")
 

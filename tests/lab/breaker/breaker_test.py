@@ -9,8 +9,8 @@ import breaker_harmless as harmless
 import kernel
 from breaker_faults import WIDE_MS
 from breaker_harmless import wait_armed
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 
 def test_power_off(cluster, repeat):
@@ -36,7 +36,7 @@ def end_of_rules(cluster, primary, victim, strike):
         begun = kernel.now_ns()
         strike(primary)
         # The kernel forgets an element by its own clock, and it is looked at without pause.
-        wait_for("what was cut off to be let go", lambda: not rules_of(primary), 10, every=0.002)
+        wait_for("what was cut off to be let go", lambda: not rules_of(primary), every=0.002)
         return (kernel.now_ns() - begun) / 1e6
     finally:
         harmless.signal_all(primary, signal.SIGCONT)
@@ -53,7 +53,7 @@ def test_dies_open(cluster):
             ("all of it frozen", lambda node: harmless.signal_all(node, signal.SIGSTOP)))):
         victims = [node for node in cluster.nodes if node is not primary]
         spans[name] = end_of_rules(cluster, primary, victims[at % len(victims)], strike)
-        primary = cluster.wait_primary(20)
+        primary = cluster.wait_primary()
     require(max(spans.values()) < WIDE_MS, f"a rule lived on: {spans}")
     return "the last rule went: " + ", ".join(f"{name} {span:.0f} ms" for name, span in spans.items()) + " later"
 

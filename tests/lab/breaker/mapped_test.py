@@ -11,8 +11,8 @@ import minio
 from breaker_harmless import blinks, minio_restarted
 from cluster import Cluster
 from lab import ADDRESSES
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 INNER, GATEWAY = "10.88.0.2", "10.88.0.1"
 

@@ -7,9 +7,9 @@ import pytest
 import kernel
 from breaker_faults import Reads, crowded, image_of, power_off, frozen_host, other_node, frozen_minio, timeline
 from breaker_harmless import wait_armed
-from machine import wait_for
 from minio_faults import registry_row
 from scenario import require, spread
+from waiting import wait_for
 
 OFF = 'breaker = { max_open = 0; };\npolicy = { on_store_readonly = "keep"; };\n'  # as if there were no regha
 DRIVES = "breaker = { max_open = 2; drives_per_node = 1; drives_per_set = 4; };\n"
@@ -26,7 +26,7 @@ def reload_with(cluster, extra):
     for node in cluster.nodes:
         # A host that was revived a moment ago may not have its reghad yet.
         wait_for(f"reghad of {node.name} to read it again",
-                 lambda node=node: node.ctl("reload", check=False, seconds=20).returncode == 0, 20, every=0.2)
+                 lambda node=node: node.ctl("reload", check=False, seconds=20).returncode == 0, every=0.2)
 
 
 def silence(cluster, count):
@@ -106,7 +106,7 @@ def test_three_silent(cluster):
     before = opened_at(primary)
     victims, fault = silence(cluster, 3)
     try:
-        wait_for("the time that would tell", lambda: kernel.now_ns() > fault + 6_000_000_000, 10)
+        wait_for("the time that would tell", lambda: kernel.now_ns() > fault + 6_000_000_000)
         cut = opened_at(primary) - before
     finally:
         revive(cluster, victims)

@@ -6,8 +6,8 @@ import pytest
 from default_cluster import RolesCluster
 from denied_client import stays_denied
 from lab import CLIENT
-from machine import wait_for
 from shared_config import REGHA_CONF, edit, path_of, run
+from waiting import wait_for
 
 pytestmark = [pytest.mark.cluster(make=RolesCluster), pytest.mark.steps, pytest.mark.long]
 

@@ -13,10 +13,10 @@ import pytest
 
 import registry
 from lab import CLIENT, VIP
-from machine import wait_for
 from node_proxy import OneNode
 from shared_config import REGHA_CONF, SharedCluster, edit, run
 from token_client import TokenClient, digest_of
+from waiting import wait_for
 
 REQUESTS, SOCKET = "regha_client_requests_total", "/run/regha/reghad/access.sock"
 LARGE = os.urandom(3 << 20)

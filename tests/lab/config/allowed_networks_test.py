@@ -14,9 +14,9 @@ import registry
 import upgrade
 from denied_client import can_connect, stays_denied
 from lab import CLIENT, VIP
-from machine import wait_for
 from shared_config import REGHA_CONF, SharedCluster, edit, path_of, run
 from sharing import VIP6, ipv6_of, states
+from waiting import wait_for
 
 DENIED = "192.0.2.201"
 LIST = f'"{CLIENT}", "{ipv6_of(CLIENT)}", "10.0.0.0/8", "10.1.0.0/16"'

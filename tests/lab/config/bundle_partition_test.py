@@ -3,8 +3,8 @@
 import pytest
 
 from bundles import CONFIGURATION, SECONDS, STORE, bundle, is_current, runs, stored
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

@@ -7,8 +7,8 @@ import pathlib
 import registry
 from bundles import CONFIGURATION, SECONDS, STORE, bundle, is_current, runs, stored
 from cluster import REGISTRY
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 
 def test_changed_on_one(cluster):
@@ -89,7 +89,7 @@ def test_damaged(cluster):
     pid, path = primary.registry_pid(), f"{STORE}/{bundle(primary)['registry']}/{digest}.bundle"
     primary.run("truncate", "-s", "-7", path)
     _, reghad = primary.kill("reghad")
-    primary.wait_pid("reghad", 10, other_than=reghad)
+    primary.wait_pid("reghad", other_than=reghad)
     wait_for("the store to be whole again", lambda: stored(primary, path) == digest, SECONDS)
     wait_for("it to be current again", lambda: is_current(cluster, primary, digest), SECONDS)
     require(primary.registry_pid() == pid, "the registry was restarted")

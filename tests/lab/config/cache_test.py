@@ -11,10 +11,10 @@ import pytest
 
 import registry
 from lab import CLIENT, VIP
-from machine import wait_for
 from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, files_of, path_of, run
 from token_client import TokenClient
 from upstream import Upstream
+from waiting import wait_for
 
 SECRET = 'hunter2 "$x\\'
 URL = f"https://{CLIENT}:6443"

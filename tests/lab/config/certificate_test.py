@@ -11,8 +11,9 @@ import registry
 from bundles import bundle
 from cluster import REGISTRY, Cluster
 from lab import VIP
-from machine import FOLDER, wait_for
+from machine import FOLDER
 from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
+from waiting import wait_for
 
 CERTIFICATE = "/etc/docker/registry/tls.crt"
 

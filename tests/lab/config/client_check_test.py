@@ -12,10 +12,10 @@ import pytest
 import guide
 import registry
 from lab import CLIENT, VIP
-from machine import wait_for
 from node_proxy import HOSTS, NAME, OneNode, wait_for_verdict
 from shared_config import edit, path_of, run
 from upstream import Upstream
+from waiting import wait_for
 
 ROOT_DIRECTORY = "rootdirectory: /media/registry"
 

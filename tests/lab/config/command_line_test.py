@@ -8,8 +8,8 @@ import pytest
 
 import registry
 from garage import GarageCluster
-from machine import wait_for
 from shared_config import COMMAND_S, path_of
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=GarageCluster)
 

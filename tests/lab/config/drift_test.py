@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the nodes know of each other: who is there, and whether each would run the same registry."""
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 CONFIGURATION = "/etc/docker/registry/config.yml"
 SECONDS = 30  # the files are read again every 10 s

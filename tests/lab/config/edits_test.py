@@ -10,9 +10,9 @@ import pytest
 import changing_tree
 from default_cluster import DefaultCluster
 from lab import CLIENT, VIP
-from machine import wait_for
 from registry import PATH as CONFIG
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run, status_of
+from waiting import wait_for
 
 HTPASSWD = "/etc/docker/registry/htpasswd"
 LOCK = "/run/regha-admin.lock"

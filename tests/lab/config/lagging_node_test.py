@@ -9,11 +9,12 @@ import pytest
 
 import kernel
 import registry
-from machine import send_signal, wait_for
+from machine import send_signal
 from members import CLUSTER_KEY, ctl, read
 from recovery import LoginCluster, accepted_users, add_user, login_status, wait_issue, wait_sees, warnings_of
 from shared_config import COMMAND_S, REGHA_CONF, edit, files_of, run
 from small_disks import filled
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=LoginCluster, fresh=True)
 

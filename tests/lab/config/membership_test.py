@@ -17,8 +17,8 @@ import registry
 from cluster import CLUSTER_KEY, Cluster
 from lab import VIP
 from load import Load
-from machine import LabError, wait_for
 from scenario import require
+from waiting import LabError, wait_for
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 COMMAND_TIMEOUT_S = 240

@@ -16,8 +16,8 @@ import pytest
 import registry
 import upgrade
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from shared_config import REGISTRY_CONFIG, SharedCluster, path_of, run, status_of
+from waiting import wait_for
 
 USERS = "/etc/docker/registry/htpasswd"
 HASH = "$2b$04$hdK.BA1ZLbXPjtOrfX0EJ.TC8uTiXwDOboXH2N5mW1vNx8c6G2PWG"  # Of "secret".

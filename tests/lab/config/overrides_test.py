@@ -5,8 +5,8 @@ import pytest
 
 import registry
 from cluster import Cluster
-from machine import wait_for
 from shared_config import SharedCluster, edit, path_of, run
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=SharedCluster)
 

@@ -13,10 +13,10 @@ import pytest
 import node_proxy
 import upgrade
 from lab import CLIENT, VIP
-from machine import wait_for
 from node_proxy import LIB, SYSTEMCTL
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
 from token_client import TokenClient, digest_of
+from waiting import wait_for
 
 RULES, DIGEST, LOCAL_RULES = "/etc/regha/proxy/rules.conf", "/etc/regha/proxy/web.sha256", "/etc/nginx/regha.d/a.conf"
 DENY = f"deny {CLIENT};\n"

@@ -7,9 +7,9 @@ import pytest
 import registry
 from bundles import bundle
 from cluster import Cluster
-from machine import wait_for
 from scenario import require
 from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
+from waiting import wait_for
 
 CONFIG = registry.PATH
 USERS = "/etc/docker/registry/htpasswd"

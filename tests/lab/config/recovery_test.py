@@ -3,7 +3,6 @@
 
 import pytest
 
-from machine import wait_for
 from members import CLUSTER_KEY, ctl, kill_at, listed, read
 from recovery import (
     LoginCluster,
@@ -16,6 +15,7 @@ from recovery import (
     wait_sees,
 )
 from shared_config import COMMAND_S, REGHA_CONF, edit, run, status_of
+from waiting import wait_for
 
 HTPASSWD = "/etc/docker/registry/htpasswd"
 

@@ -7,10 +7,10 @@ import time
 import pytest
 
 from cluster import Cluster, regha_configuration
-from machine import wait_for
 from meter import Adverts
 from node import DAEMONS
 from scenario import require
+from waiting import wait_for
 
 PROBE = ('{ name = "minio-here"; type = "minio"; url = "http://127.0.0.1:9000"; check = "live"; scope = "local"; '
          'interval = "%s"; timeout = "500ms"; }')
@@ -68,7 +68,7 @@ def test_one_probe(cluster):
         cluster.write("/etc/regha/regha.conf", text)
         for node in cluster.nodes:
             node.ctl("reload")
-    wait_for("adverts after the reload", lambda: len([1 for at, _, _ in adverts.seen() if at > time.time() - 1]) > 5, 5)
+    wait_for("adverts after the reload", lambda: len([1 for at, _, _ in adverts.seen() if at > time.time() - 1]) > 5)
     gap = adverts.largest_gap_ms(begun - 1, time.time())
     now = counters(primary)
     back = [series for series, value in counted.items() if now.get(series, -1) < value and "minio-here" not in series]

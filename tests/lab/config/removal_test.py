@@ -6,9 +6,9 @@ import functools
 import pytest
 
 import guide
-from machine import wait_for
 from members import CLUSTER_KEY, PROBE_LOGIN, MemberCluster, admin, ctl, kill_at, listed, read
 from shared_config import REGHA_CONF, path_of
+from waiting import wait_for
 
 PENDING, SECOND_KEY = "/etc/regha/rotation.pending", "/etc/regha/rotation.key"
 

@@ -10,8 +10,8 @@ import pytest
 
 from default_cluster import RolesCluster
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from shared_config import COMMAND_S, path_of, run
+from waiting import wait_for
 
 UNIT = pathlib.Path(__file__).parents[3] / "etc/systemd/regha-requirements.service"
 CAPABILITIES = "-all" + "".join(f",+{name.lower()}" for name in re.findall(r"CAP_(\w+)", UNIT.read_text()))

@@ -14,9 +14,9 @@ import time
 import pytest
 
 import garage
-from machine import wait_for
 from members import CLUSTER_KEY, PROBE_LOGIN, MemberCluster, admin, ctl, erase, read
 from shared_config import REGHA_CONF, edit, path_of
+from waiting import wait_for
 
 HTTP_SECRET = "/etc/regha/http.secret"
 ETH_P_ALL = 3

@@ -18,9 +18,9 @@ import registry
 import upgrade
 from cluster import REGISTRY
 from lab import VIP
-from machine import wait_for
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, REGISTRY_CONFIG, SharedCluster, edit, path_of, run
 from token_client import TokenClient, claims_of, digest_of
+from waiting import wait_for
 
 PASSWORD = "chosen password"
 ISSUER = "regha-issuer"

@@ -8,10 +8,10 @@ import pytest
 
 import registry
 from load import Load
-from machine import wait_for
 from scenario import require
 from shared_config import (ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, everywhere, files_of, path_of, run, status_of,
                            take_saved_edit)
+from waiting import wait_for
 
 CONFIG = registry.PATH
 

@@ -8,7 +8,6 @@ import pytest
 
 import changing_tree
 import registry
-from machine import wait_for
 from scenario import require
 from shared_config import (
     ADMIN,
@@ -22,6 +21,7 @@ from shared_config import (
     status_of,
     take_saved_edit,
 )
+from waiting import wait_for
 
 CONFIG = registry.PATH
 

@@ -11,9 +11,10 @@ import registry
 from bundles import bundle
 from cluster import REGISTRY
 from lab import VIP
-from machine import FOLDER, LabError, wait_for
+from machine import FOLDER
 from scenario import require
 from shared_config import COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
+from waiting import LabError, wait_for
 
 PASSWORD = "chosen password"
 USERS = "/etc/docker/registry/htpasswd"

@@ -12,8 +12,8 @@ import images
 import registry
 from cluster import REGISTRY
 from default_cluster import DefaultCluster
-from machine import wait_for
 from shared_config import REGHA_CONF, edit, path_of, run
+from waiting import wait_for
 
 SECURITY = guide.PAGE.with_name("regha-security.7.md")
 DIRECTORY = "/etc/docker/registry"

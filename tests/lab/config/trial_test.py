@@ -8,8 +8,8 @@ import kernel
 import minio
 import registry
 from bundles import CONFIGURATION, SECONDS, bundle
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 FAILS_S = 20  # at most, in all
 PASSWORDS = "/etc/docker/registry/htpasswd"
@@ -51,7 +51,7 @@ def test_ends_at_once(cluster):
     generation = publish(primary)
     wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"the failure of generation {generation}"),
              SECONDS)
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     return f"back {(kernel.now_ns() - before) / 1e9:.1f} s after bundle publish; {bundle(primary)['trial']}"
 
 
@@ -62,12 +62,12 @@ def test_wrong_secret(cluster):
     wait_for("a first bundle", lambda: all(bundle(node)["generation"] for node in cluster.nodes), SECONDS)
     first = bundle(primary)["generation"]
     meter = cluster.meter_manifest(image, every_ms=200, deadline_ms=5000)
-    meter.wait_good(0, 10)
+    meter.wait_good(0)
     since = kernel.now_ns()
     write_secret(cluster, "wrong")
     wait_for("the former bundle to be back everywhere",
              lambda: has(cluster, first + 2, f"rolled back after the failure of generation {first + 1}"), SECONDS)
-    meter.wait_good(kernel.now_ns(), 10, count=10)
+    meter.wait_good(kernel.now_ns(), count=10)
     took = failed_s(meter, since)
     meter.stop()
     is_everywhere = "active-active" in cluster.registry.keys  # then the other nodes serve meanwhile
@@ -93,7 +93,7 @@ def test_silent_store(cluster):
     generation = publish(primary)
     wait_for("the former bundle to be back", lambda: has(cluster, generation + 1, f"the failure of generation {generation}"),
              SECONDS)
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     starts = primary.metric("regha_registry_starts_total") - starts
     require(cluster.holders() == [primary], "the address moved")
     return f"back {(kernel.now_ns() - since) / 1e9:.1f} s after bundle publish, {starts:.0f} starts; {bundle(primary)['trial']}"
@@ -110,10 +110,10 @@ def test_people_insist(cluster):
     ready = f"{bundle(primary)['registry']}-read"
     wait_for("its probe to be down", lambda: primary.metric("regha_probe_up", probe=ready) == 0, SECONDS)
     since = kernel.now_ns()
-    wait_for("some time to pass", lambda: kernel.now_ns() - since > 12e9, 20)
+    wait_for("some time to pass", lambda: kernel.now_ns() - since > 12e9)
     require(bundle(primary)["generation"] == generation + 1 and not bundle(primary)["trial"], f"{bundle(primary)}")
     publish(primary, "rollback", bundle(primary)["registry"], str(former))
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     return f"generation {generation + 1} stayed until people went back to {former}"
 
 

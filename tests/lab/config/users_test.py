@@ -5,8 +5,8 @@ import pytest
 import registry
 from bundles import bundle
 from cluster import Cluster
-from machine import wait_for
 from shared_config import REGISTRY_CONFIG, SharedCluster, path_of, run
+from waiting import wait_for
 
 USERS = "/etc/docker/registry/htpasswd"
 PASSWORD = "secret"

@@ -7,8 +7,8 @@ import pytest
 
 import kernel
 from images import pull_words, push_words, repeat, verify
-from machine import wait_for
 from scenario import is_benchmark, median, require, spread
+from waiting import wait_for
 
 PRIORITY = {"n1": 150, "n2": 140, "n3": 130, "n4": 120}
 INTERVAL_MS = 100
@@ -36,12 +36,12 @@ def images_of(cluster):
 def power_off_once(cluster, pulls):
     small = images_of(cluster)[0]
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     api, address = cluster.meter_api(), cluster.meter_address()
-    api.wait_good(0, 10, count=100)
+    api.wait_good(0, count=100)
     fault = primary.power_off()
-    successor = cluster.wait_primary(10, other_than=primary)
-    back = api.wait_good(fault, 20, count=50)
+    successor = cluster.wait_primary(other_than=primary)
+    back = api.wait_good(fault, count=50)
     seen = api.outage(fault), address.outage(fault, back + 1_000_000_000)
     api.stop()
     address.stop()
@@ -66,13 +66,13 @@ def test_power_off(cluster, repeat):
 def in_flight(cluster, words, grows):
     """The primary loses power while a transfer runs; returns (was it cut, the instant)."""
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
-    transfer = subprocess.Popen(cluster.client.enter_words(words), stdout=subprocess.DEVNULL,
+    cluster.wait_serving()
+    transfer = subprocess.Popen(cluster.client.enter(*words), stdout=subprocess.DEVNULL,
                                 stderr=subprocess.DEVNULL, start_new_session=True)
     wait_for("the transfer to be in flight", lambda: grows() or transfer.poll() is not None, 30, every=0.005)
     require(transfer.poll() is None, "the transfer ended before the fault")
     fault = primary.power_off()
-    cluster.wait_primary(10, other_than=primary)
+    cluster.wait_primary(other_than=primary)
     try:
         status = transfer.wait(150)
     except subprocess.TimeoutExpired:
@@ -94,12 +94,12 @@ def megabytes(folder):
 
 def graceful_once(cluster):
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     api, address = cluster.meter_api(), cluster.meter_address()
-    api.wait_good(0, 10, count=100)
+    api.wait_good(0, count=100)
     fault = primary.stop()
-    cluster.wait_primary(10, other_than=primary)
-    back = api.wait_good(fault + 20_000_000, 20, count=100)
+    cluster.wait_primary(other_than=primary)
+    back = api.wait_good(fault + 20_000_000, count=100)
     seen = api.outage(fault), address.outage(fault, back + 1_000_000_000)
     left = primary.processes()
     api.stop()
@@ -127,22 +127,22 @@ def test_partition(cluster):
     whole it heals by itself, and nobody is left with the loser's hardware address.
     """
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     api, address = cluster.meter_api(), cluster.meter_address()
-    api.wait_good(0, 10, count=100)
+    api.wait_good(0, count=100)
     cluster.partition(primary.name)
     fault = kernel.now_ns()
-    successor = cluster.wait_primary_but(primary, 10)
-    api.wait_good(fault, 20, count=50)
+    successor = cluster.wait_primary_but(primary)
+    api.wait_good(fault, count=50)
     taken = api.outage(fault)
     both = primary.holds_vip()
     cluster.heal()
     healed = kernel.now_ns()
-    holder = cluster.wait_primary(10)
+    holder = cluster.wait_primary()
     alone_ms = (kernel.now_ns() - healed) / 1e6
-    back = api.wait_good(healed + 200_000_000, 20, count=200)
+    back = api.wait_good(healed + 200_000_000, count=200)
     seen = api.outage(healed), address.outage(healed, back + 2_000_000_000)
-    wait_for("only one registry", lambda: sum(1 for node in cluster.nodes if node.registry_pid()) == 1, 15)
+    wait_for("only one registry", lambda: sum(1 for node in cluster.nodes if node.registry_pid()) == 1)
     api.stop()
     address.stop()
     cluster.wait_whole()

@@ -12,8 +12,8 @@ import pytest
 import kernel
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, STORAGE_VIP, VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 NAMES = ("n1", "n2", "n3")
 BOTH = {VIP, STORAGE_VIP}

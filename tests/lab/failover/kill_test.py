@@ -9,10 +9,11 @@ import pytest
 import kernel
 from cluster import Cluster
 from lab import VIP
-from machine import send_signal, wait_for
+from machine import send_signal
 from meter import Asker
 from node import DAEMONS
 from scenario import require, spread
+from waiting import wait_for
 
 
 def configured():
@@ -25,7 +26,7 @@ pytestmark = pytest.mark.cluster(make=configured)
 
 def next_window():
     due = time.monotonic() + 2
-    wait_for("the restart window to pass", lambda: time.monotonic() >= due, 5)
+    wait_for("the restart window to pass", lambda: time.monotonic() >= due)
 
 
 class Watch:
@@ -34,14 +35,14 @@ class Watch:
     def __init__(self, cluster, every_ms=10):
         self.cluster = cluster
         self.primary = cluster.wait_primary()
-        cluster.wait_serving(10)
+        cluster.wait_serving()
         self.api = cluster.meter_api(every_ms=every_ms, is_patient=True)
         self.address = cluster.meter_address()
         self.begun = kernel.now_ns()
-        self.api.wait_good(0, 10, count=50)
+        self.api.wait_good(0, count=50)
 
     def settle(self, fault, count=100):
-        self.api.wait_good(fault + 20_000_000, 20, count=count)
+        self.api.wait_good(fault + 20_000_000, count=count)
 
     def end(self):
         self.api.stop()
@@ -77,7 +78,7 @@ def restart_daemon(cluster, name):
     registry_pid = watch.primary.registry_pid()
     before = {each: watch.primary.pid_of(each) for each in DAEMONS}
     fault, pid = watch.primary.kill(name)
-    back = watch.primary.wait_pid(name, 10, other_than=pid)
+    back = watch.primary.wait_pid(name, other_than=pid)
     back_ms = (kernel.now_ns() - fault) / 1e6
     watch.settle(fault, count=200)
     seen = watch.address.outage(fault)
@@ -103,20 +104,20 @@ def test_launcher_under_load(cluster):
     primary = watch.primary
     pid, lines = primary.registry_pid(), len(primary.log_text().splitlines())
     fault, launcher = primary.kill("regha-launcher")
-    primary.wait_pid("regha-launcher", 10, other_than=launcher)
+    primary.wait_pid("regha-launcher", other_than=launcher)
     watch.settle(fault, count=150)
     watch.end()
     watch.require_no_failure()
     watch.require_no_move()
     require(primary.registry_pid() == pid, "the registry has another pid")
-    wait_for("log lines to go on", lambda: len(primary.log_text().splitlines()) > lines, 5)
+    wait_for("log lines to go on", lambda: len(primary.log_text().splitlines()) > lines)
     # The new launcher is not the parent of the old registry; it must still learn of its death.
     wait_for("the new launcher to report the registry",
-             lambda: primary.metric("regha_registry_state", state="running") == 1, 5)
+             lambda: primary.metric("regha_registry_state", state="running") == 1)
     deaths = primary.metric("regha_registry_exits_total")
     died, _ = primary.kill(cluster.registry.process)
-    wait_for("the registry to be back", lambda: primary.registry_pid() not in (None, pid), 5)
-    wait_for("the death to be counted", lambda: primary.metric("regha_registry_exits_total") == deaths + 1, 5)
+    wait_for("the registry to be back", lambda: primary.registry_pid() not in (None, pid))
+    wait_for("the death to be counted", lambda: primary.metric("regha_registry_exits_total") == deaths + 1)
     next_window()
     return "same registry pid, no request failed, log lines went on, a later death of the registry was reported and mended"
 
@@ -130,14 +131,14 @@ def power_off_and_kill(cluster, kill):
     watch = Watch(cluster)
     fault = watch.primary.power_off()
     killed = kill(watch.primary)
-    successor = cluster.wait_primary(10, other_than=watch.primary)
+    successor = cluster.wait_primary(other_than=watch.primary)
     watch.settle(max(fault, killed))
     seen = watch.api.outage(fault)
     watch.end()
     require(cluster.holders() == [successor], "the address moved once more")
     cluster.revive(watch.primary)
     for node in cluster.nodes:
-        node.wait_pid("reghad", 10)
+        node.wait_pid("reghad")
     return (f"killed {(killed - fault) / 1e6:.0f} ms after the power-off: /v2/ back {seen.back_ms:.0f} ms after the fault, "
             f"{(seen.ended_ns - killed) / 1e6:.0f} ms after the kill")
 
@@ -145,7 +146,7 @@ def power_off_and_kill(cluster, kill):
 def test_reghad_of_the_successor(cluster):
     """At the worst moment: it has the address, and is about to start the registry."""
     def kill(primary):
-        successor = cluster.wait_primary(10, other_than=primary)
+        successor = cluster.wait_primary(other_than=primary)
         return successor.kill("reghad")[0]
     return power_off_and_kill(cluster, kill)
 
@@ -154,7 +155,7 @@ def test_reghad_of_all_backups(cluster):
     """While they wait for the silent primary."""
     def kill(primary):
         due = kernel.now_ns() + 100_000_000
-        wait_for("100 ms", lambda: kernel.now_ns() >= due, 1, every=0.002)
+        wait_for("100 ms", lambda: kernel.now_ns() >= due, every=0.002)
         return max(node.kill("reghad")[0] for node in cluster.nodes if node is not primary)
     return power_off_and_kill(cluster, kill)
 
@@ -169,7 +170,7 @@ def test_reghad_again_and_again(cluster, seconds=SECONDS):
                 node.kill("reghad")
                 restarts += 1
         due = time.monotonic() + 2
-        wait_for("the next round", lambda: time.monotonic() >= due, 3)
+        wait_for("the next round", lambda: time.monotonic() >= due)
     watch.settle(kernel.now_ns())
     watch.end()
     watch.require_no_move()
@@ -180,7 +181,7 @@ def test_reghad_again_and_again(cluster, seconds=SECONDS):
 def test_no_reghad_at_all(cluster, seconds=SECONDS):
     """On all nodes reghad dies and cannot be started again: /bin/false is in its place."""
     for node in cluster.nodes:
-        node.wait_pid("reghad", 10)
+        node.wait_pid("reghad")
     watch = Watch(cluster)
     program = "/usr/local/sbin/reghad"
     for node in cluster.nodes:
@@ -192,7 +193,7 @@ def test_no_reghad_at_all(cluster, seconds=SECONDS):
     for node in cluster.nodes:
         node.run("umount", "--lazy", program)  # regha-init may be trying it right now
     for node in cluster.nodes:
-        node.wait_pid("reghad", 20)
+        node.wait_pid("reghad")
     watch.settle(kernel.now_ns())
     watch.end()
     watch.require_no_failure()
@@ -208,9 +209,9 @@ def test_everything_of_regha(cluster):
     pids = old.regha_pids()
     fault = kernel.now_ns()
     send_signal(pids, signal.SIGKILL)
-    successor = cluster.wait_primary_but(old, 10)
+    successor = cluster.wait_primary_but(old)
     both = kernel.now_ns()
-    wait_for(f"the kernel to drop the address of {old.name}", lambda: not old.holds_vip(), 20, every=0.01)
+    wait_for(f"the kernel to drop the address of {old.name}", lambda: not old.holds_vip(), every=0.01)
     gone = kernel.now_ns()
     watch.settle(gone)
     watch.end()
@@ -218,8 +219,8 @@ def test_everything_of_regha(cluster):
     require_silence(asker)
     old.start()
     for name in DAEMONS:
-        old.wait_pid(name, 10)
-    wait_for("the left-over registry to be stopped", lambda: not old.registry_pid(), 15)
+        old.wait_pid(name)
+    wait_for("the left-over registry to be stopped", lambda: not old.registry_pid())
     require(cluster.holders() == [successor], "the address moved once more")
     return (f"{successor.name} took over {(both - fault) / 1e6:.0f} ms after the kill; {old.name} was silent "
             f"{asker.silent_ms():.0f} ms after its last advert, and without the address {(gone - both) / 1e6:.0f} ms later; started again, {old.name} is a Backup and stopped the left-over registry")
@@ -234,13 +235,13 @@ def test_everything_frozen(cluster):
     fault = kernel.now_ns()
     send_signal(pids, signal.SIGSTOP)
     try:
-        successor = cluster.wait_primary_but(old, 10)
+        successor = cluster.wait_primary_but(old)
         watch.settle(kernel.now_ns())
         due = time.monotonic() + 1
-        wait_for("it to be asked for a second", lambda: time.monotonic() >= due, 5)
+        wait_for("it to be asked for a second", lambda: time.monotonic() >= due)
     finally:
         send_signal(pids, signal.SIGCONT)
-    wait_for(f"{old.name} to give the address up", lambda: not old.holds_vip(), 10)
+    wait_for(f"{old.name} to give the address up", lambda: not old.holds_vip())
     watch.settle(kernel.now_ns())
     seen = watch.api.outage(fault)
     watch.end()

@@ -6,8 +6,9 @@ import pytest
 
 import kernel
 from load import Load
-from machine import PYTHON, wait_for
+from machine import PYTHON
 from scenario import require, spread
+from waiting import wait_for
 
 SECONDS = 30
 REFUSED = 6
@@ -63,17 +64,17 @@ def drain_was_cut(node):
 
 def switch_once(cluster, at, load):
     primary = cluster.wait_primary()
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     others = [node for node in cluster.nodes if node is not primary]
     target, giver = others[at % 3], cluster.nodes[at % 4]
     api = cluster.meter_api()
-    api.wait_good(0, 10, count=3)
+    api.wait_good(0, count=3)
     load.wait_flowing()
     begun = kernel.now_ns()
     done = ask(giver, "switchover", "registry", "to", target.name)
     require(done.returncode == 0, f"from {giver.name}: {done.returncode}: {done.stdout}{done.stderr}")
     seconds = (kernel.now_ns() - begun) / 1e9
-    back = api.wait_good(kernel.now_ns(), 10, count=20)
+    back = api.wait_good(kernel.now_ns(), count=20)
     require(cluster.wait_primary() is target, f"it did not go to {target.name}: {done.stdout}")
     history = target.ctl("show", "history").stdout
     require("handed-over" in history, f"{target.name} was not named before: {history}")
@@ -159,7 +160,7 @@ def take_port(node):
     # After a switchover, the previous Active node's registry may still have the port.
     wait_for(f"the registry on {node.name} to exit", lambda: not node.registry_pid(), 60)
     listener = node.spawn(PYTHON, "-c", LISTENER)
-    wait_for("the port to be taken", lambda: ":5000" in node.run("ss", "-Hltn").stdout, 10)
+    wait_for("the port to be taken", lambda: ":5000" in node.run("ss", "-Hltn").stdout)
     return listener
 
 
@@ -199,7 +200,7 @@ def test_forced(cluster):
         require(usage.returncode == 2, f"without --force: {usage.returncode}: {usage.stdout}")
         done = ask(primary, "failover", "registry", "--force", "a fan is loud")
         require(done.returncode == 0, f"{done.returncode}: {done.stdout}{done.stderr}")
-        require(cluster.wait_primary(10, other_than=primary) is not primary, "it stayed")
+        require(cluster.wait_primary(other_than=primary) is not primary, "it stayed")
     finally:
         for node in cluster.nodes:
             cluster.minio.server(node).send(signal.SIGCONT)
@@ -269,10 +270,10 @@ def test_rolled_back(cluster):
     target = next(node for node in cluster.nodes if node is not primary)
     listener = take_port(target)
     api = cluster.meter_api(is_patient=True)
-    api.wait_good(0, 10, count=20)
+    api.wait_good(0, count=20)
     begun = kernel.now_ns()
     done = ask(primary, "switchover", "registry", "to", target.name)
-    api.wait_good(kernel.now_ns(), 10, count=20)
+    api.wait_good(kernel.now_ns(), count=20)
     failed = api.failures(begun)
     api.stop()
     listener.send(signal.SIGKILL)
@@ -288,11 +289,11 @@ def test_told_to_stop(cluster):
     primary = cluster.wait_primary()
     done = ask(primary, "registry", "registry", "stop")
     require(done.returncode == 0, f"{done.returncode}: {said(done)}")
-    successor = cluster.wait_primary(10, other_than=primary)
-    cluster.wait_serving(10)
+    successor = cluster.wait_primary(other_than=primary)
+    cluster.wait_serving()
     why = refused(successor, "switchover", "registry", "to", primary.name)
     successor.stop()
-    last = cluster.wait_primary(10, other_than=successor)
+    last = cluster.wait_primary(other_than=successor)
     cluster.start([successor])
     require(last is not primary, f"{primary.name} took over again, and serves nobody")
     require(ask(primary, "registry", "registry", "start").returncode == 0, "start")
@@ -309,13 +310,13 @@ def test_preferred(cluster):
         require(node.ctl("reload", check=False).returncode == 0, f"{node.name} did not take preempt")
     wait_for(f"{first.name} to hold it", lambda: cluster.holders() == [first], 30)
     require(ask(first, "drain").returncode == 0, "drain")
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     api = cluster.meter_api()
-    api.wait_good(0, 10, count=3)
+    api.wait_good(0, count=3)
     begun = kernel.now_ns()
     require(ask(first, "ready").returncode == 0, "ready")
     wait_for(f"{first.name} to hold it again", lambda: cluster.holders() == [first], 30)
-    outage = api.outage(begun, api.wait_good(kernel.now_ns(), 10, count=20))
+    outage = api.outage(begun, api.wait_good(kernel.now_ns(), count=20))
     api.stop()
     history = first.ctl("show", "history").stdout
     require("handed-over" in history, f"it was taken, not given: {history}")

@@ -18,8 +18,9 @@ import upgrade
 from gc_clients import Client, Clients
 from gc_cluster import REMOVAL_MARKER, SECONDS, Collected, collect, gc, is_offered, make_garbage, patiently, shown, wait_open
 from lab import say
-from machine import FOLDER, PYTHON, LabError, wait_for
+from machine import FOLDER, PYTHON
 from scenario import require
+from waiting import LabError, wait_for
 
 EVERY_S = 20
 

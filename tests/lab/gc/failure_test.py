@@ -16,7 +16,7 @@ from gc_cluster import (
     shown,
     wait_open,
 )
-from machine import wait_for
+from waiting import wait_for
 
 pytestmark = [pytest.mark.cluster(make=CachingGarage), pytest.mark.skipif("not garage.find()", reason=garage.MISSING)]
 RESUMED = "finished an interrupted gc"

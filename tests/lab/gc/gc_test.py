@@ -9,8 +9,8 @@ import minio
 from gc_clients import Client, digest_of
 from gc_cluster import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
 from lab import say
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=Collected)
 

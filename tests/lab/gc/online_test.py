@@ -11,9 +11,9 @@ import pytest
 
 from default_cluster import DefaultCluster, DefaultGarageCluster
 from gc_clients import IMAGE
-from machine import wait_for
 from shared_config import REGHA_CONF, edit, run
 from slow_clients import LAYER_BYTES, LongTransfers, Repeating, digest_of, expect, push_layer, request
+from waiting import wait_for
 
 TRANSFER_S = 60
 GARBAGE_IMAGES = 10

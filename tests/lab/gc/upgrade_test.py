@@ -10,8 +10,8 @@ import pytest
 import garage
 import upgrade
 from gc_cluster import SECONDS, CachingGarage, collect, gc, is_offered, is_swept, make_garbage, patiently, shown
-from lab import ROOT
-from machine import wait_for
+from paths import ROOT
+from waiting import wait_for
 
 
 class Former(CachingGarage):

@@ -2,8 +2,8 @@
 """A health code appears in every output of the node that has the problem, and reaches the other node."""
 import pytest
 
-from machine import wait_for
 from pair import SECONDS, Pair, wait_said
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=Pair, start=False)
 

@@ -4,17 +4,14 @@
 test_page checks the status page in chromium; REGHA_SCREENSHOTS names a directory for its screenshots."""
 import os
 import signal
-import sys
 
 import pytest
 
 from cluster import Cluster
-from lab import ROOT
-from machine import wait_for
 from pair import wait_said
 from scenario import require
-
-sys.path.append(str(ROOT / "tests/supervisord/console"))
+from supervisord.console import status_page
+from waiting import wait_for
 
 TIMEOUT = 5  # the exit status of reghactl
 
@@ -68,7 +65,6 @@ def test_stopped_storage(cluster):
 
 @pytest.mark.long
 def test_page(cluster):
-    import page_test
     node, dead = cluster.primary(), next(node for node in cluster.nodes if not node.holds_vip())
     url, pictures = f"http://{node.address}:9651/", os.environ.get("REGHA_SCREENSHOTS")
     image = cluster.make_images({"page": [1 << 20]})[0]
@@ -76,13 +72,13 @@ def test_page(cluster):
     cluster.pull(image)
     wait_well(cluster)
     with cluster.client.inside_network():
-        browser = page_test.Browser(cluster.work / "profile")
+        browser = status_page.Browser(cluster.work / "profile")
         try:
-            failures = page_test.check_page(browser, url, "The cluster is healthy", [], pictures and f"{pictures}/healthy")
+            failures = status_page.check_page(browser, url, "The cluster is healthy", [], pictures and f"{pictures}/healthy")
             dead.power_off()
-            failures += page_test.wait_in_page(browser, "document.querySelector('#cluster .bad')")
-            failures += page_test.wait_in_page(browser, "document.querySelector('h1.fair')")
-            failures += page_test.check_page(browser, url, "The cluster is degraded", [dead.name],
+            status_page.wait_in_page(browser, "document.querySelector('#cluster .bad')")
+            status_page.wait_in_page(browser, "document.querySelector('h1.fair')")
+            failures += status_page.check_page(browser, url, "The cluster is degraded", [dead.name],
                                              pictures and f"{pictures}/dead-node")
         finally:
             browser.close()

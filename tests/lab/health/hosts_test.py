@@ -5,9 +5,9 @@ import time
 import pytest
 
 from lab import VIP
-from machine import wait_for
 from pair import ip, wait_said
 from scenario import require
+from waiting import wait_for
 
 NO_ANSWER = f'VIP {VIP} of virtual router "web" does not answer pings'
 

@@ -2,9 +2,9 @@
 """What an idle node costs: memory and processor time of all regha processes, one virtual router at 100 ms."""
 import time
 
-from machine import wait_for
 from node import Sampler
 from scenario import require
+from waiting import wait_for
 
 SECONDS = 20
 PSS_LIMIT_MB, CPU_LIMIT_PERCENT = 16, 1.0

@@ -8,8 +8,8 @@ import time
 import pytest
 
 from lab import VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 # What every node always shows.
 FAMILIES = """build_info vrrp_state vrrp_priority vrrp_adverts_sent_total vrrp_adverts_received_total
@@ -52,17 +52,17 @@ def regha_vrrp_stands_still(cluster, primary):
         _, pid = primary.kill("regha-vrrp", signal.SIGSTOP)
         time.sleep(0.15)
         os.kill(pid, signal.SIGCONT)
-        wait_for("a late advert, or another holder", lambda old=before: late() > old or primary not in cluster.holders(), 20)
+        wait_for("a late advert, or another holder", lambda old=before: late() > old or primary not in cluster.holders())
         if late() > before:
             break
-        primary = cluster.wait_primary(10, other_than=primary)
+        primary = cluster.wait_primary(other_than=primary)
     return primary
 
 
 def the_primary_stops(cluster, primary):
     primary.stop()
-    successor = cluster.wait_primary(10, other_than=primary)
-    cluster.wait_serving(10)
+    successor = cluster.wait_primary(other_than=primary)
+    cluster.wait_serving()
     cluster.start([primary])
     return successor
 
@@ -157,7 +157,7 @@ def test_endpoints(cluster):
 
 @pytest.mark.parametrize("event", TABLE)
 def test_event(cluster, event):
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     primary = cluster.wait_primary()
     before = {node.name: node.metrics() for node in cluster.nodes}
     node = event(cluster, primary)
@@ -167,6 +167,6 @@ def test_event(cluster, event):
         old = sum(value for series, value in before[node.name].items()
                   if series.partition("{")[0] == f"regha_{metric}" and all(word in series for word in words))
         wait_for(f"regha_{metric} {labels or ''} of {node.name} to be {what} (was {old:g})",
-                 lambda m=metric, l=labels, o=old, w=what: moved(node, m, l, o, w), 20, every=0.2)
+                 lambda m=metric, l=labels, o=old, w=what: moved(node, m, l, o, w), every=0.2)
         seen.append(metric)
     return f"{node.name}: {', '.join(seen)}"

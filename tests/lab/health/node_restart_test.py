@@ -10,7 +10,7 @@ import pytest
 
 import upgrade
 from garage import GarageCluster
-from machine import wait_for
+from waiting import wait_for
 
 TRIGGER, STATUS = "/run/regha/reghad/restart", "/run/regha/restart.status"
 

@@ -19,9 +19,12 @@ import images
 import kernel
 import minio
 import registry
-from lab import ADDRESSES, NODES, ROOT, VIP, Lab
-from machine import ENVIRONMENT, PYTHON, LabError, Machine, wait_for
+from lab import ADDRESSES, NODES, VIP, Lab
+from machine import PYTHON, Machine
 from scenario import require
+from base_machine import ENVIRONMENT
+from paths import ROOT
+from waiting import LabError, wait_for
 
 REGISTRY = f"{VIP}:5000"
 BASE_IMAGE, MINIO_IMAGE = "docker.io/library/debian:12-slim", "localhost/minio"

@@ -10,9 +10,9 @@ import guide
 import images
 import minio
 from lab import ADDRESSES, CLIENT, VIP, Lab
-from machine import wait_for
 from node import Node
 from scenario import require
+from waiting import wait_for
 
 REGISTRY = f"{VIP}:5000"
 CONFIG_YML, REGHA_CONF = "/etc/docker/registry/config.yml", "/etc/regha/regha.conf"

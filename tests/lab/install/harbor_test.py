@@ -10,8 +10,9 @@ import guide
 import harbor_program
 from cluster import CLUSTER_KEY
 from lab import VIP, Lab
-from machine import PYTHON, wait_for
+from machine import PYTHON
 from node import Node
+from waiting import wait_for
 
 CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=harbor
     -keyout /run/harbor.pem -out /run/harbor.pem"""

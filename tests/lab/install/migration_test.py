@@ -17,8 +17,9 @@ import meter
 import registry
 from cluster import Cluster
 from lab import ADDRESSES, CLIENT, VIP
-from machine import PYTHON, LabError, wait_for
+from machine import PYTHON
 from scenario import require
+from waiting import LabError, wait_for
 
 NAMES = ("n1", "n2", "n3")
 PRIORITIES = {"n1": 150, "n2": 140, "n3": 130, "n4": 120}
@@ -121,7 +122,7 @@ class Migration(Cluster):
                 self.stop_keepalived(node)
             if node.init is not None:
                 node.stop()
-        wait_for("the address to be gone", lambda: not self.holders(), 10)
+        wait_for("the address to be gone", lambda: not self.holders())
 
     restore = stop_all
 
@@ -190,7 +191,7 @@ class Steps:
             seen = [source for _, source, priority in self.adverts.seen()[since:] if priority > 0]
             return len(seen) >= in_a_row and len(set(seen[-in_a_row:])) == 1 and len(self.cluster.holders()) == 1
         wait_for("one holder that stays", quiet, 30, every=0.05)
-        self.api.wait_good(kernel.now_ns(), 10, count=5)
+        self.api.wait_good(kernel.now_ns(), count=5)
 
     def step(self, name, work):
         before = len(self.adverts.seen())
@@ -217,11 +218,11 @@ def to_regha(cluster, node):
     require("uses VRID 51" in judged, f"-t does not warn of the keepalived beside it: {judged}")
     require("if the user regha cannot read" in judged, f"-t does not name the condition for waiting: {judged}")
     wait_for(f"regha on {node.name} to leave the VRID to keepalived",
-             lambda: "keepalived" in ((cluster.router(node) or {}).get("why_not") or ""), 15)
+             lambda: "keepalived" in ((cluster.router(node) or {}).get("why_not") or ""))
     cluster.stop_keepalived(node)
     wait_for(f"regha on {node.name} to take part",
              lambda: (cluster.router(node) or {}).get("eligible") is True and
-             cluster.router(node)["state"] in ("backup", "active"), 15)
+             cluster.router(node)["state"] in ("backup", "active"))
 
 
 def to_keepalived(cluster, node):
@@ -229,7 +230,7 @@ def to_keepalived(cluster, node):
     known = len(node.log_text("keepalived"))
     cluster.start_keepalived(node)
     wait_for(f"keepalived on {node.name} to take part",
-             lambda: "Entering BACKUP STATE" in node.log_text("keepalived")[known:], 10)
+             lambda: "Entering BACKUP STATE" in node.log_text("keepalived")[known:])
 
 
 def migrate(cluster, kind):
@@ -237,7 +238,7 @@ def migrate(cluster, kind):
     for node in cluster.nodes if kind == "strict" else ():
         node.spawn("sh", "-c", UNFILTERED)
     cluster.start_keepalived(cluster.nodes[0])
-    cluster.wait_primary(20)
+    cluster.wait_primary()
     for node in cluster.nodes[1:]:
         cluster.start_keepalived(node)
     adverts = meter.Adverts(cluster, port=cluster.nodes[0].name if kind == "unicast" else None)
@@ -282,8 +283,7 @@ def change_version(cluster, text):
     for node in others:
         node.start()
     for node in others:
-        wait_for(f"{node.name} to take part", lambda node=node: (cluster.router(node) or {}).get("state") == "backup",
-                 15)
+        wait_for(f"{node.name} to take part", lambda node=node: (cluster.router(node) or {}).get("state") == "backup")
     require(cluster.holders() == [holder], "another version moved the address")
 
 
@@ -299,7 +299,7 @@ def stray_router(cluster):
         yield
     finally:
         process.send(signal.SIGTERM)
-        process.wait(10)
+        process.wait()
 
 
 def stray(cluster, steps):
@@ -307,7 +307,7 @@ def stray(cluster, steps):
     holder = cluster.primary()
     with stray_router(cluster):
         wait_for("the stray to be counted", lambda: holder.metric("regha_vrrp_packets_discarded_total",
-                                                                  reason="foreign-source") >= 5, 10)
+                                                                  reason="foreign-source") >= 5)
         require(cluster.holders() == [holder], "a stray router deposed the holder")
         health = holder.ctl("show", "health", check=False).stdout
         require("the sender is not a node of this cluster" in health, f"show health says nothing of the stray: {health}")
@@ -318,8 +318,8 @@ def stray(cluster, steps):
     require(cluster.holders() == [holder], "a reload moved the address")
     with stray_router(cluster):
         wait_for("the foreign router to be Active", lambda: not cluster.holders() and
-                 all((cluster.router(node) or {}).get("active") == CLIENT for node in cluster.nodes), 15)
-    cluster.wait_primary(15)
+                 all((cluster.router(node) or {}).get("active") == CLIENT for node in cluster.nodes))
+    cluster.wait_primary()
     reload_with(cluster, text)
     steps.settle(len(steps.adverts.seen()))
 

@@ -14,10 +14,10 @@ import pytest
 import guide
 import registry
 from default_cluster import USER, DefaultCluster, RolesCluster
-from machine import wait_for
 from pulling_client import PullingClient
 from real_clients import REFUSAL, RealClient
 from shared_config import REGHA_CONF, files_of, path_of, run
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=DefaultCluster, fresh=True)
 

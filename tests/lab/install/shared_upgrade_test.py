@@ -11,11 +11,11 @@ import pytest
 import registry
 from lab import LATEST_RELEASE
 from load import Load
-from machine import wait_for
 from members import CLUSTER_KEY, erase, read
 from recovery import LoginCluster, wait_sees
 from shared_config import REGHA_CONF, SharedCluster, edit, run
 from upgrade import COMING, FormerCluster, build, replace
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 

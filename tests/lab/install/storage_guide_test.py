@@ -9,11 +9,12 @@ import pytest
 
 import guide
 import minio
+from base_machine import ENVIRONMENT
 from lab import CLIENT, VIP, Lab
 from ledger import Client, Image
-from machine import ENVIRONMENT, wait_for
 from node import Node
 from recipe import OPERATE, GarageRecipe, inline
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 RECOVER = guide.PAGE.with_name("regha-recover.7.md")
@@ -136,7 +137,7 @@ def test_restore_a_lost_garage_cluster(cluster):
 def answer_prompts(node, script, answers):
     """Runs `script` at a terminal. A prompt gets the answer whose key it contains, or else its default."""
     master, terminal = pty.openpty()
-    with subprocess.Popen(node.enter_words(["timeout", "--foreground", "120", "sh", "-ec", script]), env=ENVIRONMENT,
+    with subprocess.Popen(node.enter("timeout", "--foreground", "120", "sh", "-ec", script), env=ENVIRONMENT,
                           stdin=terminal, stdout=terminal, stderr=terminal) as process, open(master, "r+b", 0) as file:
         os.close(terminal)
         output = ""

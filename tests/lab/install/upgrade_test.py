@@ -11,11 +11,11 @@ import pytest
 
 from bundles import SECONDS, bundle
 from lab import CLIENT, LATEST_RELEASE, VIP
-from machine import wait_for
 from node import DAEMONS
 from scenario import require
 from sharing import wait_states
 from upgrade import COMING, FORMER, FormerCluster, build, is_one_cluster, replace
+from waiting import wait_for
 
 RELEASE = os.environ.get("REGHA_FORMER", LATEST_RELEASE)
 pytestmark = [pytest.mark.long, pytest.mark.cluster(make=lambda: FormerCluster(build=build(RELEASE)))]

@@ -13,8 +13,8 @@ import pytest
 import kernel
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from scenario import require
+from waiting import PATIENCE_S, wait_for
 
 NAMES = ("n1", "n2", "n3")
 VIP6 = "2001:db8::100"
@@ -66,7 +66,7 @@ class Families(Cluster):
         self.write("/etc/regha/notify", NOTIFY, 0o755)
         self.write("/etc/regha/cluster.key", CLUSTER_KEY + "\n", 0o600, owner="regha")
 
-    def wait_holder(self, other_than=None, seconds=20):
+    def wait_holder(self, other_than=None, seconds=PATIENCE_S):
         """The one node that has both, while no other has any."""
         def one():
             holding = {node.name: held(node) for node in self.nodes if held(node)}
@@ -108,7 +108,7 @@ def test_shown(cluster):
     def agreed():
         holder = cluster.wait_holder()
         return all(says_all(node, "active" if node is holder else "backup") for node in cluster.nodes) and holder
-    holder = wait_for("the holder to show both as active, the others as backup", agreed, 20, every=0.1)
+    holder = wait_for("the holder to show both as active, the others as backup", agreed, every=0.1)
     return f"{holder.name} shows both as active, the others as backup"
 
 
@@ -118,7 +118,7 @@ def test_hook(cluster):
     def lines():
         return holder.run("cat", "/tmp/told", check=False).stdout.splitlines()
     wait_for("the hook to hear of the Active role", lambda: any(" MASTER " in line for line in lines()) and
-             lines()[-1] == "end" and lines().count("end") * 2 == len(lines()), 20, every=0.1)
+             lines()[-1] == "end" and lines().count("end") * 2 == len(lines()), every=0.1)
     seen = lines()
     require(all(line == "end" for line in seen[1::2]), f"two at a time: {seen}")
     masters = [line.split()[3:] for line in seen if " MASTER " in line]
@@ -136,7 +136,7 @@ def one_more(cluster, end, back):
                 for address in held(node):
                     first.setdefault(address, (kernel.now_ns(), node.name))
         return len(first) == 2
-    wait_for("both addresses elsewhere", moved, 20, every=0.002)
+    wait_for("both addresses elsewhere", moved, every=0.002)
     require(len({name for _, name in first.values()}) == 1, f"they are at two nodes: {first}")
     times = {address: (at - instant) / 1e6 for address, (at, _) in first.items()}
     back(holder)
@@ -150,7 +150,7 @@ def test_killed(cluster):
     restarts = holder.metric("regha_process_restarts_total", process="regha-vrrp")
     holder.kill("regha-vrrp")
     wait_for("reghad to hear the next regha-vrrp",
-             lambda: holder.metric("regha_process_restarts_total", process="regha-vrrp") > restarts, 20)
+             lambda: holder.metric("regha_process_restarts_total", process="regha-vrrp") > restarts)
     test_shown(cluster)
     after = cluster.wait_holder()
     return f"{holder.name} had both, {after.name} has both"
@@ -223,9 +223,9 @@ def test_without_ipv6(cluster):
     cluster.start()
     holder = wait_for("one node to hold the IPv4 address", lambda: next(iter(cluster.holders()), None), 30)
     said = wait_for(f"{holder.name} to say what is left out", lambda: next(
-        (line for line in holder.ctl("show", "health", check=False).stdout.splitlines() if "IPv6 address" in line), None), 15)
+        (line for line in holder.ctl("show", "health", check=False).stdout.splitlines() if "IPv6 address" in line), None))
     holder.stop()
-    wait_for("another node to take over", lambda: cluster.holders() and cluster.holders() != [holder], 20)
+    wait_for("another node to take over", lambda: cluster.holders() and cluster.holders() != [holder])
     for node in cluster.nodes:
         node.run("sysctl", "-qw", "net.ipv6.conf.eth0.disable_ipv6=0")
     cluster.start([holder])

@@ -10,9 +10,9 @@ import pytest
 
 import packets
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from pair import SECONDS, ip, shown, wait_router, wait_said
 from scenario import require
+from waiting import wait_for
 
 ARP = 0x0806
 # The monotonic clock of regha-vrrp, without as many milliseconds as /media/lost has bytes.

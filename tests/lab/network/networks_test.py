@@ -13,8 +13,8 @@ import pytest
 import kernel
 from cluster import CLUSTER_KEY, Cluster
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 NAMES = ("n1", "n2", "n3")
 WAN_VIP = "198.51.100.100"
@@ -143,7 +143,7 @@ def test_stray(cluster):
         require(keep_one_holder(cluster) == chosen, "a stray router moved an address")
     finally:
         process.send(signal.SIGTERM)
-        process.wait(10)
+        process.wait()
     return "refused and counted by all nodes"
 
 
@@ -201,7 +201,7 @@ def test_beside_keepalived(cluster):
         begun = kernel.now_ns()
     finally:
         process.send(signal.SIGTERM)
-        process.wait(10)
+        process.wait()
     chosen = {address: cluster.wait_primary(SECONDS, address=address) for address in BOTH}
     taken = (kernel.now_ns() - begun) / 1e6
     keep_one_holder(cluster)

@@ -7,10 +7,11 @@ import time
 import pytest
 
 import changing_tree
-from machine import PYTHON, wait_for
+from machine import PYTHON
 from pair import SECONDS, ip, shown, wait_router, wait_said
 from registry import PATH, Registry
 from scenario import require
+from waiting import wait_for
 
 REGISTRY = f'registries = ( {{ config = "{PATH}"; {Registry().command_key}}} );'
 PASSWORDS = "/etc/docker/registry/htpasswd"

@@ -18,10 +18,11 @@ import pytest
 import packets
 from cluster import Cluster
 from lab import VIP
-from machine import Machine, wait_for
+from machine import Machine
 from node import DAEMONS
 from registry import PATH, configuration
 from scenario import require
+from waiting import PATIENCE_S, wait_for
 
 CONFIG = "/etc/regha/regha.conf"
 STALLS = "regha_loop_stalls_total"
@@ -43,7 +44,7 @@ pytestmark = pytest.mark.cluster(make=configured)
 def calm(cluster, nodes=None, same_holder=True):
     """Nothing of regha dies, restarts or stalls in this block, and the address stays."""
     nodes = nodes or cluster.nodes
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     holder = cluster.wait_primary()
     before = {node.name: {name: node.pid_of(name) for name in DAEMONS} for node in nodes}
     waits = waits_of(nodes)
@@ -67,7 +68,7 @@ def wait_for_tick(nodes):
     def ticks(node):
         return node.metric("regha_loop_lag_seconds_count", process="reghad")
     before = [ticks(node) for node in nodes]
-    wait_for("a tick of each reghad", lambda: all(ticks(node) > old for node, old in zip(nodes, before)), 20, every=0.1)
+    wait_for("a tick of each reghad", lambda: all(ticks(node) > old for node, old in zip(nodes, before)), every=0.1)
 
 
 def stalls_of(nodes):
@@ -111,7 +112,7 @@ def test_adverts(cluster):
                 sampled(raw, packet, destination, lambda: discarded(target, "vrid") > before)
             else:
                 wait_for(f"the counter of discarded adverts, reason {reason}",
-                         lambda: discarded(target, reason) >= before + 3, 5, every=0.1)
+                         lambda: discarded(target, reason) >= before + 3, every=0.1)
             moved.append(reason)
         transitions = sum(node.metric("regha_vrrp_transitions_total") for node in cluster.nodes)
         for at in range(200):
@@ -129,7 +130,7 @@ def sampled(raw, packet, destination, counted):
         for _ in range(16):
             raw.sendto(packet, (destination, 0))
         return counted()
-    wait_for("the counter of discarded adverts, reason vrid", send_and_look, 10, every=0.1)
+    wait_for("the counter of discarded adverts, reason vrid", send_and_look, every=0.1)
 
 
 def discarded(node, reason):
@@ -177,14 +178,13 @@ def test_broken_registry_yaml(cluster):
             cluster.write(PATH, "version: 0.1\nstorage: [s3\nhttp:\n  addr: :5000\n", 0o640, "docker-registry", [node])
         for node in (primary, backup):
             wait_for(f"{node.name} to say what is wrong with the YAML",
-                     lambda: any(row.get("config_error") or row.get("captured_error") for row in rows(node)), 15, every=0.2)
+                     lambda: any(row.get("config_error") or row.get("captured_error") for row in rows(node)), every=0.2)
         require(primary.registry_pid() == pid, "the registry was restarted")
         for node in (primary, backup):
             cluster.write(PATH, configuration(), 0o640, "docker-registry", [node])
         for node in (primary, backup):
             wait_for(f"{node.name} to be content again",
-                     lambda: not any(row.get("config_error") or row.get("captured_error") for row in rows(node)), 15,
-                     every=0.2)
+                     lambda: not any(row.get("config_error") or row.get("captured_error") for row in rows(node)), every=0.2)
     return "shown on Active and Backup with its line, the running registry kept its pid"
 
 
@@ -198,10 +198,10 @@ def test_unreadable_registry_yaml(cluster):
     with calm(cluster):
         cluster.write(PATH, configuration(), 0o600, nodes=[primary])
         os.chown(primary.etc / "docker/registry/config.yml", 0, 0)
-        wait_for("the reason to be shown", lambda: any(reason in str(row) for row in rows(primary)), 15, every=0.2)
+        wait_for("the reason to be shown", lambda: any(reason in str(row) for row in rows(primary)), every=0.2)
         require(primary.registry_pid() == pid, "the registry was restarted")
         cluster.write(PATH, configuration(), 0o640, "docker-registry", [primary])
-        wait_for("it to be content again", lambda: not any(reason in str(row) for row in rows(primary)), 15, every=0.2)
+        wait_for("it to be content again", lambda: not any(reason in str(row) for row in rows(primary)), every=0.2)
     return "named in show registries, the running registry kept its pid"
 
 
@@ -286,7 +286,7 @@ def test_huge_request(cluster):
         require(node.ctl("show", "info").returncode == 0, "the control socket does not answer")
         for plain in slow:
             plain.close()
-        wait_for("/metrics to answer again", lambda: node.metrics(), 15, every=0.2)
+        wait_for("/metrics to answer again", lambda: node.metrics(), every=0.2)
         grown = resident_kb(node) - before
         # ASan keeps up to 256 MB of freed memory from being used again: the size is judged as released.
         require(grown < 4096 or cluster.is_sanitized, f"reghad grew by {grown} KB")
@@ -304,7 +304,7 @@ def test_dead_resolver(cluster):
         good = (node.etc / "regha/regha.conf").read_text()
         cluster.write(CONFIG, f"{good}probes = ( {probe} );\n", nodes=[node])
         node.ctl("reload")
-        wait_for("the probe to be down", lambda: any(row["name"] == "elsewhere" for row in down(node)), 20, every=0.2)
+        wait_for("the probe to be down", lambda: any(row["name"] == "elsewhere" for row in down(node)), every=0.2)
         text = next(row["last_result"] for row in probes(node) if row["name"] == "elsewhere")
         begun = time.monotonic()
         for _ in range(20):
@@ -366,9 +366,9 @@ def lame_registry(cluster, instead, words, cause, expected):
         before = primary.metric("regha_registry_exits_total", cause=cause)
         primary.kill(cluster.registry.process)
         wait_for(f"the cause {cause} to be counted",
-                 lambda: primary.metric("regha_registry_exits_total", cause=cause) > before, 15, every=0.1)
+                 lambda: primary.metric("regha_registry_exits_total", cause=cause) > before, every=0.1)
         successor = cluster.wait_primary(30, other_than=primary)
-        cluster.wait_serving(10)
+        cluster.wait_serving()
         shown = rows(primary)[0]["last_end"]
         primary.run("umount", "--lazy", cluster.registry.path)  # the launcher may be trying it right now
         require(expected in shown, f'show registries says "{shown}", not "{expected}"')
@@ -381,14 +381,14 @@ def test_port_taken(cluster):
     others = [node for node in cluster.nodes if node is not primary]
     takers = [node.spawn("setpriv", "--reuid", "docker-registry", "--regid", "docker-registry", "--clear-groups", "socat",
                          "TCP-LISTEN:5000,reuseaddr,fork", "SYSTEM:true", log=node.log("taker")) for node in others]
-    wait_for("the ports to be taken", lambda: all(node.pids("socat") for node in others), 5)
+    wait_for("the ports to be taken", lambda: all(node.pids("socat") for node in others))
     for node in others:
         wait_health(node, "would be unable to start: port 5000 is in use by", 30)
     primary.stop()
-    successor = cluster.wait_primary_but(primary, 10)
+    successor = cluster.wait_primary_but(primary)
     shown = wait_for("the holder of the port to be named",
                      lambda: next((str(row["last_end"]) for row in rows(successor) if " by " in str(row["last_end"])), None),
-                     15, every=0.2)
+                     every=0.2)
     for taker in takers:
         taker.stop()
     cluster.wait_serving(40)
@@ -397,7 +397,7 @@ def test_port_taken(cluster):
     return f'shown: "{shown}"; the registry came by itself once the port was free'
 
 
-def wait_health(node, text, seconds=15):
+def wait_health(node, text, seconds=PATIENCE_S):
     return wait_for(f'show health of {node.name} to say "{text}"',
                     lambda: next((line for line in node.own_health() if text in line), None), seconds, every=0.2)
 
@@ -415,9 +415,9 @@ def test_deaf(cluster):
     finally:
         for node in cluster.nodes:
             node.run("nft", "delete table ip deaf")
-    cluster.wait_serving(10)
+    cluster.wait_serving()
     primary = cluster.wait_primary()
-    wait_for("it to be forgotten", lambda: "Active here and on" not in primary.ctl("show", "health", check=False).stdout, 10)
+    wait_for("it to be forgotten", lambda: "Active here and on" not in primary.ctl("show", "health", check=False).stdout)
     return f'{cluster.nodes[0].name} says "{lines[0]}"'
 
 
@@ -437,7 +437,7 @@ def test_other_key(cluster):
     finally:
         cluster.write("/etc/regha/cluster.key", key, 0o600, nodes=[node], owner="regha")
         cluster.restore()
-    wait_for("it to be heard again", lambda: all(row["reachable"] for row in primary.ctl_json("show", "nodes")), 15)
+    wait_for("it to be heard again", lambda: all(row["reachable"] for row in primary.ctl_json("show", "nodes")))
     return f'{primary.name} says "{said}"'
 
 

@@ -13,12 +13,14 @@ import pytest
 
 import kernel
 from lab import Lab, remove_stale
-from machine import FOLDER, PATIENCE_S, PYTHON, Machine, start_ticks, wait_for
+from machine import PYTHON, Machine, start_ticks
 from meter import PATIENT_MS, Meter, of_api
 from scenario import require
+from paths import TESTS
+from waiting import PATIENCE_S, wait_for
 
 VICTIM = """
-import signal, sys; sys.path.insert(0, sys.argv[1])
+import signal
 signal.signal(signal.SIGINT, signal.default_int_handler)  # whoever started us may ignore it
 from lab import Lab
 from machine import Machine
@@ -39,7 +41,7 @@ def lab():
 
 @pytest.mark.parametrize("number", [signal.SIGKILL, signal.SIGINT, signal.SIGTERM], ids=lambda number: number.name)
 def test_end_by(number):
-    victim = subprocess.Popen([PYTHON, "-c", VICTIM, str(FOLDER)], stdout=subprocess.PIPE,
+    victim = subprocess.Popen([TESTS / "python", "-c", VICTIM], stdout=subprocess.PIPE,
                               stderr=subprocess.DEVNULL, text=True)
     work, sleeper = victim.stdout.readline().split()
     record = json.loads(pathlib.Path(work, "lab.json").read_text())
@@ -48,7 +50,7 @@ def test_end_by(number):
     victim.send_signal(number)
     victim.wait(20)
     victim.stdout.close()
-    wait_for("all processes of the lab to end", lambda: not any(map(alive, pids)), 10)
+    wait_for("all processes of the lab to end", lambda: not any(map(alive, pids)))
     remove_stale()
     require(not os.path.exists(work), f"{work} is still there")
     mounts = pathlib.Path("/proc/self/mountinfo").read_text()
@@ -67,14 +69,13 @@ def test_outage(lab):
     """A known outage of a link is measured as long as it was."""
     served = lab.client.spawn(PYTHON, "-m", "http.server", "5000", "--bind", "127.0.0.1", "--directory", "/media")
     meter = Meter(lab, "self", "get", "127.0.0.1", 5000, "/", 10, 150)
-    meter.wait_good(0, 10, count=50)
+    meter.wait_good(0, count=50)
     fault = kernel.now_ns()
     served.send(signal.SIGSTOP)
-    wait_for("300 ms, and failures", lambda: kernel.now_ns() - fault > 300_000_000 and len(meter.failures(fault)) > 3, 10,
-             every=0.005)
+    wait_for("300 ms, and failures", lambda: kernel.now_ns() - fault > 300_000_000 and len(meter.failures(fault)) > 3, every=0.005)
     healed = kernel.now_ns()
     served.send(signal.SIGCONT)
-    meter.wait_good(healed, 10, count=50)
+    meter.wait_good(healed, count=50)
     seen = meter.outage(fault)
     meter.stop()
     served.stop()
@@ -128,9 +129,9 @@ def test_meter_stands_still(lab):
             os.kill(meter.pid, signal.SIGSTOP)
             stopped = kernel.now_ns()
             connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
-            wait_for("the deadline to pass", lambda: kernel.now_ns() - stopped > 1_200_000_000, 5)
+            wait_for("the deadline to pass", lambda: kernel.now_ns() - stopped > 1_200_000_000)
             os.kill(meter.pid, signal.SIGCONT)
-            result = wait_for("the result", meter.records, 10)[0][2]
+            result = wait_for("the result", meter.records)[0][2]
     meter.stop()
     require(result == "200", f"a request that was answered ended as {result}")
     return "an answer that waited for the meter is no timeout"
@@ -141,7 +142,7 @@ def test_slow_or_away(lab):
     def first_result(name, meanwhile):
         meter = Meter(lab, name, "get", "127.0.0.1", 5002, "/", 60_000, *PATIENT_MS)
         meanwhile()
-        start, end, result = wait_for("the result", meter.records, 10)[0]
+        start, end, result = wait_for("the result", meter.records)[0]
         meter.stop()
         require(end - start < PATIENT_MS[1] * 1_000_000, f"{result} after {(end - start) / 1e9:.0f} s")
         return result
@@ -150,7 +151,7 @@ def test_slow_or_away(lab):
         with server.accept()[0] as connection:
             connection.recv(4096)
             asked = kernel.now_ns()
-            wait_for("the first deadline to pass", lambda: kernel.now_ns() - asked > 1_500_000_000, 5)
+            wait_for("the first deadline to pass", lambda: kernel.now_ns() - asked > 1_500_000_000)
             connection.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
 
     with lab.client.inside_network():
@@ -172,7 +173,7 @@ def test_switched_off(lab):
     frozen = machine.spawn("sleep", "600")
     big = machine.spawn(PYTHON, "-c", "import time; memory = bytearray(1 << 29); print('ready', flush=True); time.sleep(600)",
                         log=lab.logs / "big.log")
-    wait_for("its memory", lambda: "ready" in (lab.logs / "big.log").read_text(), 20)
+    wait_for("its memory", lambda: "ready" in (lab.logs / "big.log").read_text())
     frozen.send(signal.SIGSTOP)
     machine.switch_off()
     children = pathlib.Path(f"/proc/{os.getpid()}/task/{os.getpid()}/children").read_text().split()

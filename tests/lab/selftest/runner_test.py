@@ -12,8 +12,8 @@ import pytest
 
 import images
 import ledger
-from lab import ROOT
-from machine import LabError
+from paths import ROOT
+from waiting import LabError
 
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
           "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all", "tests/as-nobody")
@@ -60,15 +60,6 @@ def test_terminated(resource):
 
 def test_after_terminated():
     pass
-"""
-SCRIPT = """
-import suite, unittest
-class New(unittest.TestCase):
-    def test_short(self): pass
-    def test_slow(self): self.fail()
-@unittest.skip("needs a program")
-class Absent(New): pass
-suite.main(long=["*.test_slow"])
 """
 CHECK = """
 import os, sys, check_pytest, check_run
@@ -117,12 +108,6 @@ def test_file_with_only_skipped_scenarios_has_not_passed(tree):
     status, output = run(tree, "tests/lab/long", "lab/toy")
     assert status == 1 and "SKIPPED -m pytest" in output and "\n0 passed" in output, output
     assert check(tree, "figure")[1].endswith("0 passed, 0 failed, 1 skipped\n")
-
-
-@pytest.mark.parametrize(("words", "expected"), [([], 1), (["--short"], 0), (["Absent"], 77), (["-k", "typo"], 1)])
-def test_script_discovers_its_cases(words, expected):
-    status, output = run("/", ROOT / "tests/python", "-c", SCRIPT, *words)
-    assert status == expected, output
 
 
 def test_long_fails_without_a_match(tree):

@@ -5,8 +5,7 @@ import subprocess
 
 import pytest
 
-import selection
-from lab import ROOT
+from paths import ROOT
 
 # Each script rejects the name before it uses its other arguments.
 COMMANDS = """
@@ -21,20 +20,6 @@ def test_script_rejects_an_unknown_name(command):
     argv = ["./python", *command.split()]
     done = subprocess.run(argv, cwd=ROOT / "tests", capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 1 and "no case " in done.stderr, done
-
-
-def test_known_names_select_their_cases():
-    cases = (min, max, test_known_names_select_their_cases)
-    assert selection.by_names(cases, ["known_names_select_their_cases", "min"]) == [min, cases[2]]
-    assert selection.by_names(cases, []) == list(cases)
-    assert selection.by_names(cases, [], default=[max]) == [max]
-    assert selection.by_word(["min", "max", "sum"], "a") == ["max"]
-
-
-def test_no_script_calls_the_main_function_of_unittest():
-    """It exits with 0 if -k selects nothing, unlike suite.main()."""
-    paths = [path for path in (ROOT / "tests").rglob("*.py") if path.name not in ("suite.py", "selection_test.py")]
-    assert not [path for path in paths if "unittest.main(" in path.read_text()]
 
 
 def test_ctest_presets_reject_an_empty_selection(tmp_path):

@@ -4,11 +4,11 @@ import pytest
 
 from cluster import Cluster
 from lab import ADDRESSES, NODES, VIP
-from machine import wait_for
 from scenario import require
 
 import images
 import registry
+from waiting import wait_for
 
 NOTIFY = "#!/bin/sh\nread uptime rest < /proc/uptime\necho \"$2 $3 $REGHA_FROM $REGHA_NODE\" >> /tmp/told\n"
 # As people have it for keepalived.
@@ -70,11 +70,11 @@ def health(node, name):
 def command(node):
     """The command of an exec probe, by the launcher, as nobody."""
     wait_for("the command says up, in its own words",
-             lambda: (said := health(node, "command"))[0] == "up" and '"whole"' in said[1], 10, every=0.05)
+             lambda: (said := health(node, "command"))[0] == "up" and '"whole"' in said[1], every=0.05)
     node.run("touch", "/tmp/broken")
-    wait_for("the command says down", lambda: health(node, "command")[0] == "down", 10, every=0.05)
+    wait_for("the command says down", lambda: health(node, "command")[0] == "down", every=0.05)
     node.run("rm", "/tmp/broken")
-    wait_for("the command says up again", lambda: health(node, "command")[0] == "up", 10, every=0.05)
+    wait_for("the command says up again", lambda: health(node, "command")[0] == "up", every=0.05)
 
 
 def told(node, of=""):
@@ -104,20 +104,20 @@ def test_both(cluster):
     for node in cluster.nodes:
         wait_for(f"{node.name} to begin an upload", lambda: begins_upload(cluster, node), 60, every=0.5)
     pulls(cluster)
-    wait_for("a hook heard of the Active role", lambda: any(" MASTER " in line for line in told(primary)), 10, every=0.1)
+    wait_for("a hook heard of the Active role", lambda: any(" MASTER " in line for line in told(primary)), every=0.1)
 
     serves = f"INSTANCE other serves other {VIP}"
-    wait_for("a hook heard of the registry that serves here", lambda: serves in told(primary, "-registry"), 10, every=0.1)
+    wait_for("a hook heard of the registry that serves here", lambda: serves in told(primary, "-registry"), every=0.1)
 
     command(primary)
     pid = {node.name: shown(node, "everywhere")["pid"] for node in cluster.nodes}
     primary.stop()
     successor = cluster.wait_primary(other_than=primary)
     wait_for("the other one runs on the next Active node", lambda: runs(successor, "other"), 30, every=0.1)
-    wait_for("the hook of that one heard of it", lambda: told(successor, "-registry")[-1:] == [serves], 10, every=0.1)
+    wait_for("the hook of that one heard of it", lambda: told(successor, "-registry")[-1:] == [serves], every=0.1)
     require("INSTANCE other rests" in told(successor, "-registry"), f"of its rest it heard {told(successor, '-registry')}")
-    wait_for("its hook heard of it", lambda: f"registry MASTER BACKUP {successor.name}" in told(successor), 10, every=0.1)
+    wait_for("its hook heard of it", lambda: f"registry MASTER BACKUP {successor.name}" in told(successor), every=0.1)
     require(told(primary)[-1].startswith("registry STOP "), f"the last word at {primary.name} is {told(primary)[-1:]}")
     require(shown(successor, "everywhere")["pid"] == pid[successor.name], "the one that ran there already was restarted")
-    wait_for("an image is served", cluster.serves, 10, every=0.1)
+    wait_for("an image is served", cluster.serves, every=0.1)
     return f"purged by {primary.name} alone; told at {successor.name}: {told(successor)}"

@@ -15,11 +15,11 @@ import time
 import pytest
 
 from lab import CLIENT, VIP
-from machine import wait_for
 from node import Sampler
 from scenario import require
 from share_routed import Repeat, Routed, burst, chain, health, open_socket, served, stream
 from sharing import PORT, Connection, states, wait_states
+from waiting import wait_for
 
 EJECTION_LIMIT_S, RETURN_LIMIT_S = 15, 120
 HARMLESS_S = int(os.environ.get("REGHA_LAB_SECONDS", "600"))

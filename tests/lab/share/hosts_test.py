@@ -9,10 +9,10 @@ import pathlib
 import pytest
 
 from lab import ADDRESSES, CLIENT, VIP
-from machine import wait_for
 from scenario import require
 from share_routed import CLIENT_PORTS, REMOTE, Routed, ask_all, burst, chain, health, open_socket, served, stream
 from sharing import PORT, VIP6, states, wait_states
+from waiting import wait_for
 
 BOUND_PORT = 7002
 

@@ -12,10 +12,10 @@ import pytest
 
 import engines
 from lab import say
-from machine import wait_for
 from pullers import Everywhere, Pullers
 from scenario import median, require, spread
 from sharing import wait_states
+from waiting import wait_for
 
 MB = 1_000_000
 CALM_RUNS = 4

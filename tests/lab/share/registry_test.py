@@ -14,11 +14,11 @@ from bundles import bundle
 from gc_clients import Client
 from lab import say
 from load import Load
-from machine import wait_for
 from node import DAEMONS
 from pullers import Everywhere, Pullers
 from scenario import require, spread
 from sharing import wait_states
+from waiting import wait_for
 
 MB = 1_000_000
 

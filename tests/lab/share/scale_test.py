@@ -6,11 +6,11 @@ import unittest.mock
 import pytest
 
 from lab import ADDRESSES, VIP
-from machine import wait_for
 from node import DAEMONS, Sampler
 from scenario import require
 from share_routed import Repeat, Routed, burst, served
 from sharing import states
+from waiting import wait_for
 
 STEADY_S = 20
 

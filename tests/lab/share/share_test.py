@@ -10,10 +10,10 @@ import time
 import pytest
 
 from lab import ADDRESSES, CLIENT, VIP
-from machine import LabError, wait_for
 from node import DAEMONS
 from scenario import require
 from sharing import OTHER_PORT, VIP6, Connection, Sharing, Talk, connect, ipv6_of, new_clients, wait_states
+from waiting import LabError, wait_for
 
 IP_MTU_DISCOVER = 10  # 0: routers may cut its packets into fragments
 STRICT_NAT = """table inet strict {

@@ -8,7 +8,6 @@ import pytest
 
 import garage
 import guide
-from machine import wait_for
 from small_disks import (
     DISK_MIB,
     MIB,
@@ -20,6 +19,7 @@ from small_disks import (
     filled,
     free_mib,
 )
+from waiting import wait_for
 
 pytestmark = [pytest.mark.cluster(make=SmallGarage), pytest.mark.skipif("not garage.find()", reason=garage.MISSING)]
 RESERVE_MIB = DISK_MIB // 4

@@ -8,8 +8,8 @@ import breaker_harmless
 import garage
 import store_faults
 from lab import say
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 SUCCESS_RATE_MIN = 0.99
 

@@ -5,8 +5,8 @@ import functools
 import pytest
 
 from ledger import Client, Image
-from machine import wait_for
 from recipe import RPC_SECRET, GarageRecipe
+from waiting import wait_for
 
 # The recipe of earlier releases.
 pytestmark = pytest.mark.cluster(make=functools.partial(

@@ -4,8 +4,8 @@ import pytest
 
 import garage
 import store_faults
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=garage.GarageCluster)
 
@@ -38,7 +38,7 @@ def test_power_off(cluster):
     """The breaker resets the RPC connections in both directions, so that requests do not wait for the node."""
     image = store_faults.push_image(cluster)
     store_faults.wait_healthy(cluster)
-    victim = cluster.wait_primary(20)
+    victim = cluster.wait_primary()
     survivors = [node for node in cluster.nodes if node is not victim]
     for node in survivors:
         wait_for(f"RPC connections of {node.name} in both directions", lambda: len(rpc_connections(node, victim)) >= 2,

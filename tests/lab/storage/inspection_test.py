@@ -8,7 +8,7 @@ import pytest
 
 import garage
 from cluster import Cluster
-from machine import wait_for
+from waiting import wait_for
 
 DRIVES = ("/srv/d1", "/srv/d2", "/srv/d10/minio")
 

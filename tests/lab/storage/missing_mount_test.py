@@ -8,8 +8,8 @@ import pytest
 import cluster as clusters
 import registry
 from lab import VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"
 PROBE_IMAGE = "/v2/regha/any"
@@ -69,7 +69,7 @@ def is_reported(node):
 
 @pytest.mark.cluster(make=DirectoryCluster)
 def test_missing_mount(cluster):
-    lacking = cluster.wait_primary(20)
+    lacking = cluster.wait_primary()
     good = next(node for node in cluster.nodes if node is not lacking)
     wait_for("both registries", lambda: all(node.http("GET", 5000, "/v2/") for node in cluster.nodes), 30, every=0.1)
     registry_pid = lacking.registry_pid()

@@ -13,10 +13,10 @@ import traceback
 import guide
 import nfs
 from lab import VIP, Lab
-from machine import wait_for
 from node import Node
 from push_client import PushClient, digest, manifest
 from registry import InstalledRegistry
+from waiting import wait_for
 
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
 EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text", page=guide.STORAGE)

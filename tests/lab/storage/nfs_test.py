@@ -2,15 +2,15 @@
 """NFS. The long tests run a real server and clients in an emulator; the short one simulates the mount table."""
 import json
 import subprocess
-import sys
 
 import pytest
 
 from cluster import Cluster
-from lab import ADDRESSES, ROOT, VIP
-from machine import wait_for
+from lab import ADDRESSES, VIP
 from pair import shown
+from paths import ROOT
 from push_client import PushClient
+from waiting import wait_for
 
 SAFE, ALTERNATIVE = "lookupcache=none", "lookupcache=positive,actimeo=0"
 CACHED = {"missing_name", "deleted_file", "old_mtime"}
@@ -57,7 +57,7 @@ int open64(const char *, int, ...) __attribute__((alias("open")));
 
 def emulate(program, *arguments):
     """The JSON objects that the program prints."""
-    done = subprocess.run([sys.executable, ROOT / "tests/boot/nfs_machine.py", f"storage.{program}", *arguments],
+    done = subprocess.run([ROOT / "tests/python", ROOT / "tests/boot/nfs_machine.py", f"storage.{program}", *arguments],
                           stdout=subprocess.PIPE, text=True, timeout=7200, check=False)
     assert done.returncode == 0, done.stdout
     return [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{")]

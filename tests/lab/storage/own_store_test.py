@@ -14,7 +14,7 @@ def test_own(cluster):
     fault = kill_minio(cluster, [primary])
     second = cluster.wait_primary(60, other_than=primary)
     took = since_s(fault)
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     history = primary.ctl("show", "history", "12").stdout
     require("only this node cannot reach the storage" in history, f"show history does not say why: {history}")
     start_minio(cluster, [primary])

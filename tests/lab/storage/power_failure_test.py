@@ -12,8 +12,8 @@ import pytest
 import garage
 from lab import say
 from ledger import FAILURES, Client, Image
-from machine import wait_for
 from recipe import DirectoryRecipe, GarageRecipe, MinioRecipe, inline
+from waiting import wait_for
 
 AT_RANDOM, AT_ACKNOWLEDGEMENT = "at a random moment", "when an acknowledgement arrives"
 

@@ -7,8 +7,8 @@ import pytest
 import garage
 import gc_cluster
 from gc_clients import Client
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 CODE = "storage-quota-reached"
 

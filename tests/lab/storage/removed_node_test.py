@@ -8,8 +8,8 @@ import pytest
 
 import store_faults
 from garage import GarageCluster
-from machine import wait_for
 from shared_config import ADMIN, run
+from waiting import wait_for
 
 TIMEOUT_S = 90
 

@@ -11,7 +11,7 @@ import guide
 import images
 import registry
 from cluster import REGISTRY
-from machine import wait_for
+from waiting import wait_for
 
 MIB = 1024 * 1024
 VERIFY, REPAIR, REMOVE, CHECK = guide.blocks("Repair damaged images", page=guide.PAGE.with_name("regha-recover.7.md"))

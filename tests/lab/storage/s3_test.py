@@ -14,8 +14,8 @@ import minio
 import registry
 from cluster import CLUSTER_KEY, REGISTRY, Cluster
 from lab import ADDRESSES, CLIENT, VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 DOMAIN = "store.test"  # resolves nowhere, except where a part adds it to /etc/hosts
 GATEWAY = f"http://{CLIENT}:9001"

@@ -7,8 +7,8 @@ import pytest
 import conda_forge
 import garage
 import store_faults
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 
 class Seaweedfs:

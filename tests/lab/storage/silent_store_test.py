@@ -4,9 +4,9 @@ import pytest
 
 from breaker_faults import freeze, thaw
 from cluster import Cluster
-from machine import wait_for
 from minio_faults import HOLD_S, SLACK_S, image_of, push_status, registry_row, settle, since_s
 from scenario import require
+from waiting import wait_for
 
 DRIVES = "breaker = { max_open = 2; drives_per_node = 1; drives_per_set = 4; };\n"
 
@@ -28,8 +28,8 @@ def test_silent(cluster):
         pulled = since_s(fault)
         wait_for("the registry to be read-only", lambda: registry_row(primary)["readonly"], 60 + SLACK_S, every=0.1)
         turned = since_s(fault)
-        cluster.wait_serving(20)
-        wait_for("a push to be refused", lambda: push_status(cluster) == "405", 20, every=0.2)
+        cluster.wait_serving()
+        wait_for("a push to be refused", lambda: push_status(cluster) == "405", every=0.2)
         cluster.pull(image)
         after = [moves_of(node) for node in cluster.nodes if node not in victims]
         require(cluster.holders() == [primary], f"the address is held by {[node.name for node in cluster.holders()]}")

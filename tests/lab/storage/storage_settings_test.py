@@ -17,8 +17,8 @@ import registry
 from cluster import CLUSTER_KEY, Cluster
 from gc_clients import Client, digest_of
 from lab import ADDRESSES, CLIENT, VIP
-from machine import LabError, wait_for
 from scenario import require
+from waiting import LabError, wait_for
 
 SECONDS = 90
 STORE, GATEWAY = 9000, 9001

@@ -12,9 +12,10 @@ import pytest
 import kernel
 from cluster import Cluster
 from lab import say
-from machine import FOLDER, PYTHON, wait_for
+from machine import FOLDER, PYTHON
 from minio_faults import moves, settle, since_s
 from scenario import require
+from waiting import PATIENCE_S, wait_for
 
 PORT = 9100
 PROMISED_S, SPARE_S = 10, 4
@@ -104,7 +105,7 @@ def test_fault(cluster, repeat, kind):
         wait_for(f"the holder to say \"{cause}\"",
                  lambda: any(cause in line for node in cluster.holders() for line in troubles(node)), 60, every=0.2)
         named_s = since_s(begun)
-    wait_for("the fault to have lasted", is_over, repeat + 5, every=0.3)
+    wait_for("the fault to have lasted", is_over, repeat + PATIENCE_S, every=0.3)
     said = [line for node in cluster.holders() for line in troubles(node)]
     cured = cluster.fail("well")
     wait_for("the holder to be well", is_well, 60, every=0.2)
@@ -116,6 +117,6 @@ def test_fault(cluster, repeat, kind):
     require(not cause or any(cause in line for line in said), f"at the end health said {said}")
     require((named_s or 0) <= PROMISED_S + SPARE_S, f"the cause was named after {named_s} s")
     require(well_s <= PROMISED_S + SPARE_S, f"it was well again after {well_s:.1f} s")
-    cluster.wait_serving(20)
+    cluster.wait_serving()
     named = f"named after {named_s:.1f} s, " if cause else "nothing said, "
     return f"{repeat} s: {named}{moved:g} moves, {replaced} replaced, well {well_s:.1f} s after the cure"

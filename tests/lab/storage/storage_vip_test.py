@@ -4,8 +4,8 @@ import pytest
 
 from cluster import Cluster
 from lab import STORAGE_VIP, VIP
-from machine import wait_for
 from scenario import require
+from waiting import wait_for
 
 
 def configured():
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.cluster(make=configured)
 
 def test_serves(cluster):
     image = cluster.make_images({"two": [2_000_000]})[0]
-    wait_for("one holder of the storage address", lambda: len(cluster.holders(STORAGE_VIP)) == 1, 10)
+    wait_for("one holder of the storage address", lambda: len(cluster.holders(STORAGE_VIP)) == 1)
     cluster.push(image)
     cluster.pull(image)
     return f"{VIP} on {cluster.primary().name}, {STORAGE_VIP} on {cluster.primary(STORAGE_VIP).name}; push and pull right"
@@ -42,12 +42,12 @@ def test_power_off(cluster):
     primary = cluster.wait_primary()
     storage = cluster.wait_primary(address=STORAGE_VIP)
     api = cluster.meter_api()
-    api.wait_good(0, 10, count=50)
+    api.wait_good(0, count=50)
     fault = primary.power_off()
-    successor = cluster.wait_primary(10, other_than=primary)
+    successor = cluster.wait_primary(other_than=primary)
     wait_for("one holder of the storage address",
-             lambda: [node for node in cluster.holders(STORAGE_VIP) if node is not primary], 10)
-    api.wait_good(fault, 20, count=50)
+             lambda: [node for node in cluster.holders(STORAGE_VIP) if node is not primary])
+    api.wait_good(fault, count=50)
     seen = api.outage(fault)
     api.stop()
     image = cluster.make_images({"four": [1_000_000]})[0]

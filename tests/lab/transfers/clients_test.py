@@ -6,10 +6,10 @@ import pytest
 
 import registry
 from default_cluster import ROUTER, DefaultCluster
-from machine import wait_for
 from real_clients import CLIENTS, RealClient
 from shared_config import REGHA_CONF, edit, run
 from slow_clients import expect, push_layer, request
+from waiting import wait_for
 
 LAYER_BYTES = 4_000_000
 SLOW_KBIT = 200  # the layer then takes 160 s

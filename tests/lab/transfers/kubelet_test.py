@@ -11,10 +11,11 @@ import pytest
 import client_programs
 import guide
 import kubelet
+from base_machine import PATH
 from cluster import REGISTRY
 from default_cluster import RolesCluster
-from machine import PATH, LabError, wait_for
 from real_clients import ClientMachine
+from waiting import LabError, wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.cluster(make=RolesCluster)]
 

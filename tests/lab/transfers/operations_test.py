@@ -11,12 +11,12 @@ import pytest
 import garage
 import registry
 from default_cluster import ROUTER, DefaultCluster, DefaultGarageCluster
-from lab import ROOT
-from machine import wait_for
+from paths import ROOT
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of, run
 from sharing import states
 from slow_clients import STEP_S, LongTransfers, Pull, Repeating, begin, push_layer, short_requests
 from upgrade import build, replace
+from waiting import wait_for
 
 LONG_S = 300
 FORMER_LINE = "draintimeout: 30s # time to finish requests in flight when the registry stops"

@@ -7,9 +7,9 @@ import pytest
 
 from cluster import REGISTRY
 from default_cluster import USER, RolesCluster
-from machine import wait_for
 from real_clients import AUTH_FILE, CLIENTS, PODMAN, REFUSAL, RealClient
 from shared_config import REGHA_CONF, edit, path_of, run
+from waiting import wait_for
 
 LAYER_BYTES = 100_000
 # ctr takes the login with each command, and BuildKit reads the file that skopeo writes.

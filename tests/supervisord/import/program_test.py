@@ -2,7 +2,7 @@
 """reghad --import hands all it is given to regha-import, and says so if that is not installed."""
 import shutil, subprocess, tempfile
 
-from lab import ROOT
+from paths import ROOT
 
 
 def run(program, *words):

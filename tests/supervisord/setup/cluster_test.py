@@ -15,10 +15,10 @@ import tempfile
 import pytest
 
 import minio
-from machine import PATH
 from node import SANITIZER
-from paths import PROGRAMS, ROOT
 from supervisord.setup.stage import ADDRESS, FILES, KEY, NODE, Stage
+from base_machine import PATH
+from paths import PROGRAMS, ROOT
 from waiting import wait_for
 
 pytestmark = [
@@ -218,7 +218,7 @@ def run_playbook(stages, *options, path=PATH):
     folder, hosts = stages[0].folder, {}
     for stage, name, address in zip(stages, ("n1", "n2"), (NODE, OTHER)):
         environment = {**SANITIZER, "PATH": f"{stage.folder}/sbin:{path}"}
-        python = stage.machine.enter_words(["env", *map("=".join, environment.items()), "/usr/bin/python3"])
+        python = stage.machine.enter("env", *map("=".join, environment.items()), "/usr/bin/python3")
         write(stage, "python", f'#!/bin/sh\nexec {shlex.join(python)} "$@"\n')
         (stage.folder / "python").chmod(0o755)
         hosts[name] = {"ansible_host": address, "ansible_python_interpreter": str(stage.folder / "python")}

@@ -13,8 +13,8 @@ import time
 
 import pytest
 
+from base_machine import ENVIRONMENT, PATH
 from kept import programs
-from machine import ENVIRONMENT, PATH
 from paths import ROOT
 from supervisord.setup import recipes
 from supervisord.setup.recipes import CONFIG_YML, REGHA_CONF
@@ -85,7 +85,7 @@ def test_images_stay_out_of_directories_that_a_purge_deletes(node):
 def test_setup_offers_a_backup(node):
     master, terminal = pty.openpty()
     environment = {**ENVIRONMENT, "PATH": f"{node.folder}/sbin:{PATH}"}
-    words = node.machine.enter_words(SETUP.split())
+    words = node.machine.enter(*SETUP.split())
     process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
     os.close(terminal)
     dialogue = {"port 443": "", "Daily backup": "backup", "absolute path": "/var/lib"}

@@ -13,7 +13,7 @@ import subprocess
 import pytest
 
 import minio
-from machine import ENVIRONMENT, PATH
+from base_machine import ENVIRONMENT, PATH
 from supervisord.setup.nodes import NAME, Node
 from supervisord.setup.stage import ADDRESS, KEY, NODE, hear, open_stage
 
@@ -43,7 +43,7 @@ class FirstNode(Node):
     def converse(self, line, dialogue, ending):
         """Answers each question of `dialogue` on a terminal, and returns the output up to `ending`."""
         master, terminal = pty.openpty()
-        words = self.machine.enter_words(["reghactl", *line.replace(" --yes", "").split()])
+        words = self.machine.enter("reghactl", *line.replace(" --yes", "").split())
         environment = {**ENVIRONMENT, "PATH": f"{self.folder}/sbin:{PATH}"}
         process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=environment)
         os.close(terminal)

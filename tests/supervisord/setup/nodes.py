@@ -8,7 +8,7 @@ import re
 import subprocess
 
 import images
-from machine import ENVIRONMENT, PATH
+from base_machine import ENVIRONMENT, PATH
 from supervisord.setup.stage import ADDRESS, NODE, PROGRAM, Stage, hear
 from waiting import wait_for
 
@@ -146,7 +146,7 @@ class OldNode(Node):
         """Runs reghactl on a terminal, and returns the output up to `ending`."""
         master, terminal = pty.openpty()
         process = subprocess.Popen(
-            self.machine.enter_words(["env", f"--chdir={self.folder}", PROGRAM, *line.split()]),
+            self.machine.enter("env", f"--chdir={self.folder}", PROGRAM, *line.split()),
             stdin=terminal,
             stdout=terminal,
             stderr=terminal,

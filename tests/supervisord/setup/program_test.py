@@ -11,9 +11,9 @@ import pytest
 import changing_tree
 import images
 import minio
-from machine import ENVIRONMENT, PATH
 from supervisord.setup.stage import (ADDRESS, FILES, KEY, NODE, PROGRAM, REGISTRY, SECRET, TAKEN, hear, open_stage,
                                      refuses)
+from base_machine import ENVIRONMENT, PATH
 
 pytestmark = [
     pytest.mark.root,
@@ -99,7 +99,7 @@ def test_only_a_terminal_sets_an_undo_period(stage, choice):
     original = config.read_text()
     stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
     master, terminal = pty.openpty()
-    conversation = subprocess.Popen(stage.machine.enter_words([PROGRAM, "setup", *map(str, words)]), stdin=terminal, stdout=terminal,
+    conversation = subprocess.Popen(stage.machine.enter(PROGRAM, "setup", *map(str, words)), stdin=terminal, stdout=terminal,
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
@@ -168,8 +168,8 @@ def test_by_hand(stage):
     master, terminal = pty.openpty()
     before = stage.files()
     conversation = subprocess.Popen(
-        stage.machine.enter_words([PROGRAM, "setup", "--address", "192.0.2.101", "--access-key", KEY,
-                                   "--secret-file", str(stage.folder / "wrong")]),
+        stage.machine.enter(PROGRAM, "setup", "--address", "192.0.2.101", "--access-key", KEY,
+                            "--secret-file", str(stage.folder / "wrong")),
         stdin=terminal, stdout=terminal, stderr=terminal, start_new_session=True,
         env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)

@@ -10,7 +10,8 @@ import subprocess
 import tempfile
 
 import lab
-from machine import PATH, Machine
+from base_machine import PATH
+from machine import Machine
 from node import SANITIZER
 from paths import PROGRAMS, ROOT
 from waiting import wait_for

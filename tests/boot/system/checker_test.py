@@ -3,8 +3,12 @@
 
 import unittest
 
-from system.checker import find_violations, outage_limit_under_load
-from system.history import CORRUPT, USER_EXISTS, Event, History
+import pytest
+
+from boot.system.checker import find_violations, outage_limit_under_load
+from boot.system.history import CORRUPT, USER_EXISTS, Event, History
+
+pytestmark = [pytest.mark.unit, pytest.mark.plain]
 
 
 def write(second, key, value, **fields):
