@@ -6,7 +6,6 @@ lists only the latter, because it needs minutes for the former. REGHA_JOXIT sele
 """
 
 import argparse
-import contextlib
 import json
 import shutil
 import time
@@ -18,7 +17,7 @@ from bench.growth import REPOSITORY_COUNT, Images
 from bench.growth_stores import OnGarage
 from bench.registry_variants import start_variants, take_turns
 from boot.recommended import VIP
-from boot.registry_client import Command, RegistryClient
+from registry_client import RegistryClient
 
 
 def publish_web_interface(cluster: OnGarage) -> None:
@@ -33,7 +32,7 @@ def publish_web_interface(cluster: OnGarage) -> None:
 
 def catalog_s(client: RegistryClient, namespace: str, count: int) -> float:
     """Follows the pages from a namespace on, after the login."""
-    with contextlib.closing(Command(client.using(timeout_s=900), "app")) as command:
+    with client.using(timeout_s=900).command("app") as command:
         command.request("GET", "/v2/_catalog?n=0", 200)
         started, names, target = time.monotonic(), [], f"/v2/_catalog?n=1000&last={namespace[0]}"
         while target:

@@ -9,14 +9,14 @@ leaves the cache of manifests that the second `usage` reads.
 
 import argparse
 import concurrent.futures
-import contextlib
 import os
 import sys
 import threading
 
 from bench.growth_stores import OnGarage, OnMinio
-from boot.registry_client import REQUEST_ERRORS, Command, make_image
 from boot.resources import CpuMeter
+from oci import make_image
+from registry_client import REQUEST_ERRORS
 from supervisord.gc.pretended import TREE, Store
 from waiting import LabError
 
@@ -69,7 +69,7 @@ def list_operations(cluster):
         print(f"  {len(pushed) - first} images were pushed during gc, and pulled after it")
 
     def list_catalog():
-        with contextlib.closing(Command(client, "app")) as command:
+        with client.command("app") as command:
             command.request("GET", "/v2/_catalog?n=1000", 200)
 
     def reghactl(arguments):

@@ -27,11 +27,12 @@ from boot.faults import process_ids
 from boot.nspawn_machine import root_with
 from boot.operate import CONFIG_YML
 from boot.recommended import VIP, RecommendedCluster
-from boot.registry_client import REQUEST_ERRORS, Command, digest, make_image
 from boot.resources import cpu_seconds
 from boot.run import say
 from boot.takeover import time_power_off
 from boot.traffic import in_namespace
+from oci import digest, make_image
+from registry_client import REQUEST_ERRORS
 from waiting import LabError, wait_for
 
 KEEPALIVED_CONF = """\
@@ -183,7 +184,7 @@ def measure_move(cluster, manager):
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(DOWNLOAD_COUNT) as pool:
         responses = []
         for _ in range(DOWNLOAD_COUNT):
-            command = stack.enter_context(contextlib.closing(Command(cluster.client, "app")))
+            command = stack.enter_context(cluster.client.command("app"))
             responses.append(command.begin_download(layer))
         active.shell(manager.MOVE_VIP)
         wait_for("another Active node", lambda: cluster.active() is not active)

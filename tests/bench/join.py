@@ -19,9 +19,9 @@ import time
 
 import garage
 from boot.recommended import ADDRESSES, RecommendedCluster
-from boot.registry_client import make_image
 from boot.resources import cpu_seconds
 from boot.traffic import in_namespace
+from oci import make_image
 
 INTERVAL_S, BASELINE_S, PAUSE_S = 5, 20, 0.3
 

@@ -27,8 +27,8 @@ import engines
 from bench.single_registry import CONFIG_DIRECTORY, MB, Side, compare, count_failed_probes, start_single_registry
 from boot.containerd import Containerd
 from boot.recommended import VIP, RecommendedCluster
-from boot.registry_client import Command, digest
 from boot.storage_steps import garage_metric
+from oci import digest
 from waiting import wait_for
 
 MIB = 1 << 20
@@ -95,7 +95,7 @@ def upload(command, data, chunk_bytes):
 
 def push_in_chunks(side, size, chunk_bytes):
     data = os.urandom(size)
-    with contextlib.closing(Command(side.client, "chunks")) as command:
+    with side.client.command("chunks") as command:
         seconds = seconds_of(lambda: command.request("PUT", upload(command, data, chunk_bytes), 201))
         command.read("blobs", digest(data))
     return seconds
@@ -107,7 +107,7 @@ def ask_for_manifests(client):
             command.request("HEAD", "manifests/small", 200)
 
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(HEAD_CLIENTS) as pool:
-        commands = [stack.enter_context(contextlib.closing(Command(client, "app"))) for _ in range(HEAD_CLIENTS)]
+        commands = [stack.enter_context(client.command("app")) for _ in range(HEAD_CLIENTS)]
         list(pool.map(lambda command: ask(command, 1), commands))
         return seconds_of(lambda: list(pool.map(ask, commands)))
 
@@ -151,20 +151,20 @@ class Benchmark:
         return Containerd(self.cluster, side.client).pull("model:v1")["seconds"]
 
     def read_layer(self, side):
-        with contextlib.closing(Command(side.client, "model")) as command:
+        with side.client.command("model") as command:
             started, response = time.monotonic(), command.begin_download(self.layers[side])
             assert sum(map(len, iter(lambda: response.read(MIB), b""))) == self.layer_bytes
             return time.monotonic() - started
 
     def read_ranges(self, side):
         starts = [self.layer_bytes // RANGE_COUNT * number for number in range(RANGE_COUNT)]
-        with contextlib.closing(Command(side.client, "model")) as command:
+        with side.client.command("model") as command:
             return seconds_of(lambda: command.read_ranges(self.layers[side], starts, RANGE_BYTES))
 
     def collect_layer(self, layer):
         def is_collected():
             self.first.shell("reghactl gc")
-            with contextlib.closing(Command(self.cluster.client, "model")) as command:
+            with self.cluster.client.command("model") as command:
                 return command.request("HEAD", f"blobs/{layer}", 200, 404).status == 404
 
         with bystander(self.ours):
@@ -222,7 +222,7 @@ class Benchmark:
         for gigabytes, flush_ms in (2, 8), (20, 1):
             delay_flushes(self.cluster.members, 0)
             data = os.urandom(gigabytes * 1000 * MB // BLOCK_DIVISOR)
-            with contextlib.closing(Command(self.cluster.client.using(timeout_s=900), "model")) as command:
+            with self.cluster.client.using(timeout_s=900).command("model") as command:
                 url = upload(command, data, len(data))
                 delay_flushes(self.cluster.members, flush_ms)
                 with bystander(self.ours):

@@ -8,7 +8,7 @@ import statistics
 from collections.abc import Callable
 
 from boot.recommended import RecommendedCluster
-from boot.registry_client import RegistryClient
+from registry_client import RegistryClient
 from waiting import wait_for
 
 FIRST_PORT = 6000

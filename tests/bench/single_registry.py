@@ -25,9 +25,8 @@ import time
 import registry
 from boot import distribution
 from boot.recommended import DIRECTORY, RecommendedCluster
-from boot.registry_client import Command, digest, make_image
 from boot.resources import CpuMeter, server_mib
-from boot.traffic import MANIFEST_TYPE, descriptor
+from oci import MANIFEST_TYPE, descriptor, digest, make_image
 from processes import run
 from waiting import wait_for
 
@@ -106,7 +105,7 @@ class Side:
             return samples[-1] - samples[-2] < 1
 
         for _ in range(STALLED_DOWNLOADS):
-            command = stack.enter_context(contextlib.closing(Command(self.client, "app")))
+            command = stack.enter_context(self.client.command("app"))
             stack.enter_context(command.begin_download(digest(IMAGES["large"].blobs[-1])))
         wait_for("the memory to settle", has_settled, 120, 2)
         return max(samples)
@@ -141,7 +140,7 @@ class Side:
             if is_push:
                 side, images = "dest", images[::-1]
                 write_new_image(pathlib.Path(home, "image"), layer_bytes)
-            user = f"nsenter --net=/run/netns/{self.client.namespace} --setuid={NOBODY} --setgid={NOBODY}".split()
+            user = f"nsenter --net=/run/netns/{self.client.network} --setuid={NOBODY} --setgid={NOBODY}".split()
             skopeo = f"env -i HOME={home} XDG_RUNTIME_DIR={home} /usr/bin/skopeo copy --preserve-digests".split()
             options = f"--{side}-tls-verify=false", f"--{side}-creds={':'.join(self.client.login)}"
             started = time.monotonic()
@@ -160,7 +159,7 @@ class Side:
 
     def manifest_ms(self):
         """The mean on one connection, after the login."""
-        with contextlib.closing(Command(self.client, "skopeo")) as command:
+        with self.client.command("skopeo") as command:
             command.read("manifests", "latest")
             started = time.monotonic()
             for _ in range(MANIFEST_READS):

@@ -10,7 +10,7 @@ import pytest
 from boot.operate import REGHA_CONF, blocks, follow, printed_recovery_key, under_load
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import DIRECTORY, FIRST_NODES
-from boot.registry_client import digest, make_image
+from oci import digest, make_image
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]

@@ -15,9 +15,9 @@ from boot.nspawn_machine import root_with
 from boot.operate import blocks
 from boot.pebble import SERVER, Pebble
 from boot.recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
-from boot.registry_client import REQUEST_ERRORS
 from boot.run import say
 from boot.traffic import in_namespace
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 TURN_ON, RENEW_NOW, REHEARSE = (block.strip() for block in blocks("Renew with certbot", "sh"))

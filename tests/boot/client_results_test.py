@@ -19,9 +19,10 @@ from boot.mistakes.kinds import ONE_NODE, SKOPEO_ADDRESS, Mistake, config, local
 from boot.nspawn_machine import NUMBERS
 from boot.operate import CONFIG_YML, printed_password, use_node_proxy
 from boot.recommended import CLIENT_ADDRESS, VIP
-from boot.registry_client import LAYER_BYTES, REQUEST_ERRORS, Command, HungUp, StatusError, digest, make_image
-from boot.traffic import Traffic, authorization, descriptor
+from boot.traffic import Traffic
+from oci import LAYER_BYTES, descriptor, digest, make_image
 from processes import run
+from registry_client import REQUEST_ERRORS, HungUp, StatusError, authorization
 from waiting import wait_for
 
 pytestmark = pytest.mark.long
@@ -381,9 +382,9 @@ def test_cancelled_transfers_raise_no_issue(cluster):
 
     def cancel_all():
         for client in on_both_ports(cluster.client):
-            with contextlib.closing(Command(client, "large")) as command:
+            with client.command("large") as command:
                 command.begin_download(digest(large.blobs[-1])).close()
-            with contextlib.closing(Command(client, "large")) as command, pytest.raises(HungUp):
+            with client.command("large") as command, pytest.raises(HungUp):
                 location = command.request("POST", "blobs/uploads/", 202).headers["Location"]
                 command.request("PATCH", f"blobs/{location.partition('/blobs/')[2]}", body=interrupted_body())
             for step in ("HEAD", "POST", "PUT .*/blobs/", "PUT .*/manifests/"):

@@ -9,8 +9,8 @@ import pytest
 from boot.jumping_clock import Clock
 from boot.nspawn_machine import root_with
 from boot.recommended import NAME, VIP, Node
-from boot.registry_client import REQUEST_ERRORS
 from boot.run import say
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 pytestmark = [

@@ -3,11 +3,11 @@
 
 import contextlib
 
-from boot.registry_client import REQUEST_ERRORS, make_image
 from boot.rights import ALLOWED, DENIED, DENIED_IPV6, LOGINS, Right, Survey, describe
 from boot.switch_bed import ContainerHost, SwitchBed
-from boot.traffic import authorization
+from oci import make_image
 from processes import run
+from registry_client import REQUEST_ERRORS, authorization
 from waiting import wait_for
 
 RECOVERY_TIMEOUT_S = 90

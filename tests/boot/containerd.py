@@ -21,7 +21,7 @@ class Containerd:
         argv = [self._program, *(f"-{name}={value}" for name, value in options.items())]
         argv += [command, f"{self._client.host}/{image}"]
         environment = {"PATH": os.environ["PATH"], "PASSWORD": self._client.login[1]}
-        return json.loads(run("ip", "netns", "exec", self._client.namespace, *argv, seconds=TIMEOUT_S, env=environment))
+        return json.loads(run("ip", "netns", "exec", self._client.network, *argv, seconds=TIMEOUT_S, env=environment))
 
     def push(self, image, **options):
         return self._run("push", image, options)

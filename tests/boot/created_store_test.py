@@ -23,10 +23,11 @@ from boot.operate import blocks, follow, inline, under_load
 from boot.procedure_cluster import ProcedureCluster
 from boot.production import METADATA_DIRECTORY
 from boot.recommended import DIRECTORY, garage_package
-from boot.registry_client import REQUEST_ERRORS, make_image
 from boot.run import host_pid
 from boot.storage_steps import LAYER_BYTES, garage_metric, health, layer_blocks
+from oci import make_image
 from processes import run
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("ends_with_docker")]

@@ -6,18 +6,16 @@ layer, and one for the manifest. The layers differ only in their last bytes, whi
 """
 
 import collections
-import contextlib
 import hashlib
 import json
 import os
 import socket
 import threading
 import time
-import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from boot.registry_client import REQUEST_ERRORS, Command
-from boot.traffic import MANIFEST_TYPE, descriptor
+from oci import CONFIG_TYPE, LAYER_TYPE, descriptor, manifest_of
+from registry_client import REQUEST_ERRORS, Command
 
 ATTEMPTS, PAUSE_STEP_S = 5, 5
 TIMEOUT_S = 1800  # docker has none for a request.
@@ -27,30 +25,17 @@ CHUNK_BYTES = 1 << 18
 GATHERING_TIMEOUT_S = 120
 
 
-def location(response):
-    return "{0.path}?{0.query}".format(urllib.parse.urlsplit(response.headers["Location"]))
-
-
 class DockerCommand(Command):
     def _reconnect_if_closed(self):
         super()._reconnect_if_closed()
-        self._connection.sock.settimeout(TIMEOUT_S)
-        self._connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
-
-    def begin_upload(self):
-        return location(self.request("POST", "blobs/uploads/", 202))
+        self.connection.sock.settimeout(TIMEOUT_S)
+        self.connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
 
     def stall_upload(self, data, declared_bytes):
         """Sends only the beginning of a layer. `declared_bytes` is None for a body without a length."""
-        path = self.begin_upload()
-        self._reconnect_if_closed()
         framing = {"Content-Length": declared_bytes} if declared_bytes else {"Transfer-Encoding": "chunked"}
         body = data if declared_bytes else b"%x\r\n%s\r\n" % (len(data), data)
-        self._connection.request("PATCH", path, body, self._headers | framing)
-
-    def finish_upload(self, path, chunks, digest):
-        path = location(self.request("PATCH", path, 202, body=chunks))
-        self.request("PUT", f"{path}&digest={digest}", 201)
+        self.begin_request("PATCH", self.start_upload(), body, framing)
 
 
 class DockerBurst:
@@ -63,17 +48,17 @@ class DockerBurst:
         self._errors = []
 
     def _connect(self):
-        return contextlib.closing(DockerCommand(self._client, self._repository))
+        return DockerCommand(self._client, self._repository)
 
     def _upload(self, chunks, digest, is_gathering):
         for attempt in range(1, ATTEMPTS + 1):
             try:
                 with self._connect() as command:
-                    path = command.begin_upload()
+                    location = command.start_upload()
                     if is_gathering:
                         is_gathering = False
                         self._start.wait()
-                    return command.finish_upload(path, chunks, digest)
+                    return command.finish_upload(command.patch(location, chunks), digest)
             except REQUEST_ERRORS as error:
                 if attempt == ATTEMPTS:
                     raise
@@ -85,17 +70,16 @@ class DockerBurst:
         checksum.update(chunks[-1])
         digest = f"sha256:{checksum.hexdigest()}"
         self._upload(chunks, digest, is_gathering=True)
-        return {"mediaType": "application/vnd.oci.image.layer.v1.tar", "digest": digest, "size": sum(map(len, chunks))}
+        return {"mediaType": LAYER_TYPE, "digest": digest, "size": sum(map(len, chunks))}
 
     def _push_image(self, tag):
         with ThreadPoolExecutor(self._layer_count) as pool:
             layers = list(pool.map(self._push_layer, range(self._layer_count)))
         text = json.dumps({"author": f"{self._repository}:{tag}"}).encode()
-        config = descriptor("application/vnd.oci.image.config.v1+json", text)
+        config = descriptor(CONFIG_TYPE, text)
         self._upload([text], config["digest"], is_gathering=False)
-        manifest = {"schemaVersion": 2, "mediaType": MANIFEST_TYPE, "config": config, "layers": layers}
         with self._connect() as command:
-            command.request("PUT", f"manifests/{tag}", 201, body=json.dumps(manifest), media_type=MANIFEST_TYPE)
+            command.put_manifest(tag, manifest_of(config, layers))
 
     def run(self):
         """All layers begin together, on open connections if the server keeps them. Returns the failed attempts."""

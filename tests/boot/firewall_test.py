@@ -9,7 +9,8 @@ import pytest
 
 from boot import faults
 from boot.recommended import VIP
-from boot.registry_client import REQUEST_ERRORS, make_image
+from oci import make_image
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

@@ -15,10 +15,10 @@ import pytest
 from boot.nspawn_machine import root_with
 from boot.package import released_package
 from boot.recommended import NAME, VIP, Node, RecommendedCluster, find_join_line, find_password
-from boot.registry_client import make_image
 from boot.run import say
-from boot.switch_bed import NamedClient
+from oci import make_image
 from processes import run
+from registry_client import RegistryClient
 from waiting import wait_for
 
 pytestmark = pytest.mark.long
@@ -127,8 +127,8 @@ def test_tuned_nginx_is_replaced(cluster: RecommendedCluster, release: pathlib.P
     node.write("/etc/nginx/conf.d/registry.conf", TUNED_SITE)
     node.shell("systemctl restart docker-registry nginx")
     wait_for("the old registry", lambda: node.shell("ss -Hltn sport 5000"), 30, 0.2)
-    NamedClient(cluster.lan.name, f"{node.address}:8080", None, ()).push("app", "1", make_image("app"))
+    RegistryClient(cluster.lan.name, f"{node.address}:8080").push("app", "1", make_image("app"))
     options = f"--public-name {NAME} --vip {VIP} --nodes {node.address} --directory /mnt/images"
     node.shell(f"reghactl adopt --yes --cutover --open {options}")
-    cluster.client = NamedClient(cluster.lan.name, f"{VIP}:8080", None, ())
+    cluster.client = RegistryClient(cluster.lan.name, f"{VIP}:8080")
     cluster.pull("app", "1")

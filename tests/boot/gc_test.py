@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from boot.registry_client import make_image, make_index
+from oci import make_image, make_index
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

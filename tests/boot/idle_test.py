@@ -4,14 +4,14 @@
 REGHA_LAB_SECONDS sets the duration of the measurement. 3600 includes the probes' rare writes and log lines.
 """
 
-import contextlib
 import os
 import re
 import time
 
 import pytest
 
-from boot.registry_client import Command, StatusError, make_image
+from oci import make_image
+from registry_client import StatusError
 from waiting import wait_for
 
 MEASURED_S = int(os.environ.get("REGHA_LAB_SECONDS", "240"))
@@ -65,7 +65,7 @@ def test_first_push_wakes_the_write_probe_of_every_node(recommended):
 
 def request_push_token(cluster):
     """The client then gives up, so nothing is written."""
-    with contextlib.closing(Command(cluster.client, "app")) as command:
+    with cluster.client.command("app") as command:
         command.request("PUT", "manifests/none", 400, body=b"")
 
 

@@ -27,8 +27,9 @@ from boot.recommended import (
     Node,
     RecommendedCluster,
 )
-from boot.registry_client import RegistryClient, make_image
 from boot.traffic import in_namespace
+from oci import make_image
+from registry_client import RegistryClient
 from waiting import wait_for
 
 OLD_DIRECTORY, BACKUP, SITE_CERTIFICATE = "/var/lib/docker-registry", "/srv/backup", "/etc/ssl/site.crt"

@@ -6,8 +6,8 @@ import hashlib
 import pytest
 
 from boot import faults
-from boot.registry_client import make_image
 from boot.storage_steps import eventually, wait_for_issue
+from oci import make_image
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

@@ -16,9 +16,10 @@ from boot.procedure_cluster import ProcedureCluster
 from boot.production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, INSTALL, NEW_NAME, WEB_FILES
 from boot.push_ledger import Ledger
 from boot.recommended import ADDRESSES, FIRST_NODES, find_join_line
-from boot.registry_client import StatusError, make_image
 from boot.storage_steps import health
 from boot.system.monitors import DAEMONS
+from oci import make_image
+from registry_client import StatusError
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends_with_docker")]
@@ -59,13 +60,13 @@ def read_certificate(node):
 
 
 def check_answers(cluster, client):
-    response, name = client.get("/v2/"), client.host.partition(":")[0]
-    assert response.certificate == read_certificate(cluster.members[0])
+    response, name = client.send("GET", "/v2/"), client.host.partition(":")[0]
+    assert client.certificate() == read_certificate(cluster.members[0])
     assert f'realm="https://{name}/auth/token"' in response.headers["WWW-Authenticate"]
     assert response.headers["X-Robots-Tag"] == "noindex"
     with pytest.raises(TimeoutError):
-        client.using(source=DENIED_ADDRESS, timeout_s=2).get("/v2/")
-    assert not [path for path, text in WEB_FILES.items() if client.get(f"/{path}").body != text.encode()]
+        client.using(source=DENIED_ADDRESS, timeout_s=2).send("GET", "/v2/")
+    assert not [path for path, text in WEB_FILES.items() if client.send("GET", f"/{path}").body != text.encode()]
     with pytest.raises(StatusError, match="status 401"):
         client.using(login=cluster.ci_login).push("other/app", "v1", make_image("refused"))
 

@@ -15,8 +15,8 @@ from boot.mistakes import independent, independent_harmless, known, one_node
 from boot.mistakes.kinds import ALL_MACHINES, ONE_NODE, SKOPEO_ADDRESS, UPSTREAM
 from boot.production import ProductionCluster
 from boot.recommended import NAME, VIP
-from boot.registry_client import make_image
 from boot.system import cache
+from oci import make_image
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

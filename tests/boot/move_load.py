@@ -7,7 +7,8 @@ import itertools
 import threading
 import time
 
-from boot.registry_client import REQUEST_ERRORS, ContentError, make_image
+from oci import make_image
+from registry_client import REQUEST_ERRORS, ContentError
 from waiting import wait_for
 
 

@@ -14,8 +14,9 @@ import pytest
 from boot.move_load import Load
 from boot.operate import REGHA_CONF, blocks
 from boot.recommended import ADDRESSES, FIRST_NODES, VIP
-from boot.registry_client import REQUEST_ERRORS, Command, RegistryClient, StatusError, make_image
 from boot.run import ROOT, say
+from oci import make_image
+from registry_client import REQUEST_ERRORS, RegistryClient, StatusError
 from waiting import wait_for
 
 pytestmark = pytest.mark.long
@@ -86,7 +87,7 @@ def test_killed_move_of_three_nodes_keeps_a_slow_push(cluster):
     with contextlib.closing(Load(client)) as load, contextlib.ExitStack() as stack:
         for node in cluster.members:
             assert "No image has moved yet" in node.shell(MOVE)
-        command = stack.enter_context(contextlib.closing(Command(client, "late")))
+        command = stack.enter_context(client.command("late"))
         command.push("early", late, None)
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor())
         stack.callback(may_finish.set)

@@ -30,10 +30,11 @@ from boot.operate import (
 )
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import CLIENT_ADDRESS, NAME
-from boot.registry_client import StatusError, make_image
 from boot.run import ROOT
-from boot.traffic import authorization, in_namespace
+from boot.traffic import in_namespace
+from oci import make_image
 from processes import run
+from registry_client import StatusError, authorization
 from waiting import wait_for
 
 CI_LOGIN = ("ci", "a password of one's own")

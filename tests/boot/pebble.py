@@ -9,9 +9,9 @@ import ssl
 import subprocess
 
 from boot.recommended import CLIENT_ADDRESS
-from boot.registry_client import REQUEST_ERRORS
 from boot.traffic import in_namespace
 from processes import run
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 ACME_PORT, PEBBLE_MANAGEMENT_PORT, DNS_MANAGEMENT_PORT = 14000, 15000, 8055

@@ -1,13 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The cluster of "A production cluster" in regha-start(7), made with that section's commands."""
 
-import contextlib
-import dataclasses
-import http.client
 import random
 import re
 import shutil
-import socket
 import ssl
 import tempfile
 
@@ -18,10 +14,9 @@ from boot.operate import REGHA_CONF, blocks, printed_password
 from boot.pebble import SERVER, Pebble
 from boot.production_root import make_production_root
 from boot.recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
-from boot.registry_client import RegistryClient
 from boot.run import expect
-from boot.traffic import in_namespace
 from processes import run
+from registry_client import RegistryClient
 
 PAGE, HEADING = guide.PAGE.with_name("regha-start.7.md"), "A PRODUCTION CLUSTER"
 COMMANDS = "".join(blocks(HEADING, "sh", PAGE)).replace("\\\n", "").splitlines()
@@ -33,30 +28,6 @@ DENIED_ADDRESS = "192.0.2.1"
 WEB_FILES = {"index.html": "<title>Registry</title>\n", "js/app.js": random.Random(0).randbytes(1_200_000).hex()}
 METADATA_DIRECTORY, BACKUP_DIRECTORY = "/srv/ssd", "/srv/backup"
 NEW_NAME = "images.example.org"
-
-
-@dataclasses.dataclass(frozen=True)
-class NamedClient(RegistryClient):
-    """Verifies the certificate for the name in `host`, which resolves to `address`."""
-
-    address: str = VIP
-
-    def connect(self, host):
-        connection = http.client.HTTPSConnection(host, timeout=self.timeout_s, context=self.tls)
-        connection.auto_open = False
-        endpoint = (self.address, connection.port)
-        plain = in_namespace(self.namespace, socket.create_connection, endpoint, self.timeout_s, (self.source, 0))
-        connection.sock = self.tls.wrap_socket(plain, server_hostname=connection.host)
-        return connection
-
-    def get(self, path):
-        """Returns the response to an anonymous request, with the attributes `body` and `certificate`."""
-        with contextlib.closing(self.connect(self.host)) as connection:
-            certificate = connection.sock.getpeercert(binary_form=True)
-            connection.request("GET", path)
-            response = connection.getresponse()
-            response.body, response.certificate = response.read(), certificate
-            return response
 
 
 class ProductionNode(Node):
@@ -166,7 +137,7 @@ class ProductionCluster(RecommendedCluster):
         self.recovery_key = re.search(r"recovery key .*:\s+(\w{64})", output)[1] if has_backup else None
         self.ci_login = ("ci", printed_password(output))
         tls = self.pebble.trust() if uses_certbot else self.trust_own_ca()
-        self.client = NamedClient(self.lan.name, f"{NAME}:443", tls, ("admin", find_password(output)))
+        self.client = RegistryClient(self.lan.name, f"{NAME}:443", tls, ("admin", find_password(output)), address=VIP)
         self.wait_healthy()
         return self
 

@@ -23,10 +23,10 @@ import web_interface
 from boot.client_machine import JOBS, ClientMachine, find_basic_programs, printed_commands
 from boot.operate import REGHA_CONF, follow, under_load
 from boot.recommended import CLIENT_ADDRESS, NAME, VIP, find_join_line
-from boot.registry_client import REQUEST_ERRORS, Command, digest, make_image
 from boot.run import say
-from boot.traffic import authorization
+from oci import digest, make_image
 from processes import run
+from registry_client import REQUEST_ERRORS, authorization
 from waiting import wait_for
 
 ON_ONE_NODE = "reghactl user enable-roles --node-proxy"
@@ -161,7 +161,7 @@ def test_download_is_admitted_once(cluster):
 
     image = make_image("large", 30_000_000)
     cluster.client.push("large", "latest", image)
-    with contextlib.closing(Command(cluster.client, "large")) as command:
+    with cluster.client.command("large") as command:
         response = command.begin_download(digest(image.blobs[-1]))
         wait_for("the stalled download", has_listed_download, 60, 0.1)
         assert "5000" not in listed_ports()
@@ -180,7 +180,7 @@ def test_planned_restarts_fail_no_request(cluster):
 
     def request_late():
         """nginx has accepted the connection before the hold, and gets the request during the restart."""
-        with contextlib.closing(Command(cluster.client, "public/tool")) as command:
+        with cluster.client.command("public/tool") as command:
             time.sleep(0.5)
             command.request("HEAD", "manifests/latest", 200)
 
@@ -263,7 +263,7 @@ def test_drain_waits_for_uploads(cluster):
             yield chunk
 
     def upload(number):
-        with contextlib.closing(Command(cluster.client, f"slow/{number}")) as command:
+        with cluster.client.command(f"slow/{number}") as command:
             location = command.request("POST", "blobs/uploads/", 202).headers["Location"]
             path = f"blobs/{location.partition('/blobs/')[2]}&digest={digest(chunk * chunk_count)}"
             command.request("PUT", path, 201, body=slow_body())

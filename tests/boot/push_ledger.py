@@ -8,7 +8,8 @@ import random
 import threading
 import time
 
-from boot.registry_client import REQUEST_ERRORS, make_image
+from oci import make_image
+from registry_client import REQUEST_ERRORS
 
 REPOSITORY = "team/life"
 PAUSE_S, PULLS_PER_PUSH = 0.5, 8

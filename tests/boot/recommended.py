@@ -19,10 +19,11 @@ import garage
 from boot import distribution
 from boot.disk import Disk
 from boot.nspawn_machine import Lan, Machine, cached, make_root
-from boot.registry_client import REQUEST_ERRORS, RegistryClient, make_image
 from boot.run import BUILD, ROOT, expect, say
 from boot.traffic import LAYER_BYTES, in_namespace
+from oci import make_image
 from processes import run
+from registry_client import REQUEST_ERRORS, RegistryClient
 from waiting import LabError, wait_for
 
 VIP, CLIENT_ADDRESS = "10.0.0.100", "10.0.0.200"

@@ -10,7 +10,8 @@ import pytest
 from boot import run
 from boot.nspawn_machine import Machine
 from boot.run import expect
-from boot.traffic import authorization, in_namespace
+from boot.traffic import in_namespace
+from registry_client import authorization
 from waiting import wait_for
 
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.SELECTED_CONFIG[run.SELECTED_CONFIG.index("virtual_routers"):]

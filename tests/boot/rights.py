@@ -12,10 +12,10 @@ import time
 
 from boot.old_registries import USERS
 from boot.recommended import CLIENT_ADDRESS, NAME, VIP
-from boot.registry_client import REQUEST_ERRORS, Command, digest
-from boot.switch_bed import NamedClient
-from boot.traffic import MANIFEST_TYPE, enter_namespace
+from boot.traffic import enter_namespace
+from oci import MANIFEST_TYPE, digest
 from processes import run
+from registry_client import REQUEST_ERRORS, RegistryClient
 
 ALLOWED, DENIED, DENIED_IPV6 = SOURCES = (CLIENT_ADDRESS, "10.0.0.201", "fd00::201")
 LOGINS = {"anonymous": (), "impostor": ("alice", "wrong")} | {login[0]: login for login in USERS.items()}
@@ -47,7 +47,7 @@ def is_permitted(client, action):
     method, status, code = PROBES[action]
     path = f"manifests/{digest(b'no such manifest')}"
     try:
-        with contextlib.closing(Command(client, "team/app0")) as command:
+        with client.command("team/app0") as command:
             return code in command.request(method, path, status, media_type=MANIFEST_TYPE).body
     except REQUEST_ERRORS:
         return False
@@ -83,7 +83,7 @@ class Survey:
         except OSError:
             return []
         host = f"{NAME}:{port}"
-        plain = NamedClient(self._namespace, host, None, (), REPLY_TIMEOUT_S, source, resolve_name=lambda: address)
+        plain = RegistryClient(self._namespace, host, timeout_s=REPLY_TIMEOUT_S, source=source, address=address)
         return [
             right
             for client in filter(may_be_registry, (plain, plain.using(tls=UNVERIFIED_TLS)))

@@ -25,7 +25,6 @@ from boot.docker_burst import DockerBurst
 from boot.faults import repeated
 from boot.operate import use_node_proxy
 from boot.recommended import CLIENT_ADDRESS, VIP, Node
-from boot.registry_client import Command
 from boot.resources import count_memory_kills, count_tcp_refusals, server_mib, socket_mib
 from boot.traffic import in_namespace
 from processes import run
@@ -150,7 +149,7 @@ def roll_out_on_idle_connections(cluster, client_count):
     def download():
         commands = []
         for layer in layers:
-            commands.append(Command(client, "large"))
+            commands.append(client.command("large"))
             commands[-1].request("HEAD", f"blobs/{layer}", 200)
         with concurrent.futures.ThreadPoolExecutor(len(layers)) as pool:
             list(pool.map(read_layer, commands, layers))

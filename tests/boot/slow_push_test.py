@@ -103,7 +103,7 @@ class ContainerdClient(Client):
         """This client generates its layers."""
 
     def send(self, repository, push):
-        client = Containerd(self.cluster, self.cluster.client.using(namespace=self.name))
+        client = Containerd(self.cluster, self.cluster.client.using(network=self.name))
         result = client.push_at_once(repository, 1, layers=push.layer_count, bytes=push.layer_bytes, attempts=1)
         assert result["finished"] == 1, result
 
@@ -174,8 +174,8 @@ def fast_uploads(cluster):
 
     def repeat():
         while not has_ended.is_set():
-            with contextlib.closing(DockerCommand(cluster.client, "fast")) as command:
-                command.finish_upload(command.begin_upload(), [layer], digest)
+            with DockerCommand(cluster.client, "fast") as command:
+                command.finish_upload(command.patch(command.start_upload(), [layer]), digest)
             finished.append(digest)
 
     with concurrent.futures.ThreadPoolExecutor(FAST_UPLOAD_COUNT) as pool:
@@ -212,7 +212,7 @@ def test_pushes_pass_stalled_uploads(cluster, declared_bytes):
     with contextlib.ExitStack() as stack:
         clients = {name: stack.enter_context(make(cluster)).prepare() for name, make in CLIENTS.items()}
         for _ in range(STALLED_COUNT):
-            command = stack.enter_context(contextlib.closing(DockerCommand(cluster.client, "stalled")))
+            command = stack.enter_context(DockerCommand(cluster.client, "stalled"))
             command.stall_upload(os.urandom(200_000), declared_bytes)
         seconds = {name: client.push(SMALL_PUSH) for name, client in clients.items()}
     return f"seconds: {seconds}; {count_suspensions(cluster)} suspensions so far"

@@ -12,9 +12,10 @@ import time
 import pytest
 
 from boot.faults import starved_cpu
-from boot.registry_client import REQUEST_ERRORS, make_image
 from boot.run import say
 from boot.slow_store import store_proxy
+from oci import make_image
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

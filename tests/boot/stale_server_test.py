@@ -17,7 +17,6 @@ import pytest
 from boot import faults
 from boot.operate import follow, inline
 from boot.recommended import DIRECTORY
-from boot.registry_client import make_image
 from boot.run import say
 from boot.storage_steps import (
     COLLECT,
@@ -31,6 +30,7 @@ from boot.storage_steps import (
     wait_for_issue,
 )
 from garage_damage import damage_objects
+from oci import make_image
 from processes import run
 from waiting import wait_for
 

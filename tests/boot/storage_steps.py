@@ -7,7 +7,8 @@ import re
 import time
 
 import garage
-from boot.registry_client import REQUEST_ERRORS, make_image
+from oci import make_image
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 LAYER_BYTES = 150_000  # More than the blocks of the base layers and the write probe.

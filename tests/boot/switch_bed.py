@@ -3,10 +3,8 @@
 
 import contextlib
 import dataclasses
-import http.client
 import json
 import pathlib
-import socket
 import ssl
 import tempfile
 from collections.abc import Callable
@@ -16,10 +14,10 @@ from boot.move_load import LatestLoad, check_pulls
 from boot.nspawn_machine import root_with
 from boot.old_registries import CERTIFICATE, KEY
 from boot.recommended import FIRST_NODES, NAME, VIP, Node, RecommendedCluster
-from boot.registry_client import REQUEST_ERRORS, RegistryClient, make_image, make_index
 from boot.run import BUILD, say
-from boot.traffic import authorization, in_namespace
+from oci import make_image, make_index
 from processes import run
+from registry_client import REQUEST_ERRORS, RegistryClient, authorization
 from waiting import LabError, wait_for
 
 PACKAGES = ("apache2-utils", "nginx", "iptables", "busybox-static", "curl")
@@ -29,23 +27,12 @@ CLIENT_TIMEOUT_S = 20
 
 @dataclasses.dataclass(frozen=True)
 class NamedClient(RegistryClient):
-    """Resolves the name for each connection. Without `tls` it uses plain HTTP."""
+    """Resolves the name for each connection."""
 
     resolve_name: Callable = None
 
-    def connect(self, host):
-        name, port = host.split(":")
-        address = name if name[0].isdigit() else self.resolve_name()
-        target, source = (address, int(port)), (self.source, 0)
-        stream = in_namespace(self.namespace, socket.create_connection, target, self.timeout_s, source)
-        if self.tls:
-            connection = http.client.HTTPSConnection(host, context=self.tls)
-            connection.sock = self.tls.wrap_socket(stream, server_hostname=name)
-        else:
-            connection = http.client.HTTPConnection(host)
-            connection.sock = stream
-        connection.auto_open = False
-        return connection
+    def address_of(self, name):
+        return name if name[0].isdigit() else self.resolve_name()
 
 
 class ContainerHost(Node):

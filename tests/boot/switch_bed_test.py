@@ -6,8 +6,9 @@ import pytest
 from boot.dialogue import CTRL_C, converse
 from boot.old_registries import SOURCES, OpenContainer
 from boot.recommended import NAME, VIP
-from boot.registry_client import StatusError, make_image
 from boot.switch_bed import SwitchBed
+from oci import make_image
+from registry_client import StatusError
 from waiting import LabError, wait_for
 
 pytestmark = pytest.mark.long

@@ -10,10 +10,10 @@ from boot.dialogue import CTRL_C, converse
 from boot.old_registries import CERTIFICATE, KEY, SOURCES, USERS, ProxiedPackage, S3Container
 from boot.operate import blocks
 from boot.recommended import NAME, VIP
-from boot.registry_client import StatusError
 from boot.run import ROOT
 from boot.switch_bed import SwitchBed
 from processes import run
+from registry_client import StatusError
 
 pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 900

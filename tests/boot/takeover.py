@@ -5,7 +5,7 @@ import concurrent.futures
 import contextlib
 import time
 
-from boot.registry_client import REQUEST_ERRORS
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 ATTEMPT_INTERVAL_S = 0.05

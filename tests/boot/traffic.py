@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A registry client that pushes and pulls without retries, from a network namespace, and records each failure."""
-import base64
 import concurrent.futures
 import ctypes
-import hashlib
 import http.client
 import json
 import os
@@ -12,10 +10,11 @@ import threading
 import time
 import urllib.parse
 
+from oci import MANIFEST_TYPE, descriptor
+from registry_client import authorization
 from waiting import wait_for
 
 CLONE_NEWNET = 0x40000000
-MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"
 LAYER_BYTES = 128 * 1024
 PAUSE_S = 0.1  # between two images, to leave CPU time for the cluster
 TIMEOUT_S = 60
@@ -35,10 +34,6 @@ def enter_namespace(name):
 def in_namespace(name, function, *arguments):
     with concurrent.futures.ThreadPoolExecutor(1, initializer=enter_namespace, initargs=(name,)) as thread:
         return thread.submit(function, *arguments).result()
-
-
-def descriptor(media_type, data):
-    return {"mediaType": media_type, "size": len(data), "digest": "sha256:" + hashlib.sha256(data).hexdigest()}
 
 
 class Client:
@@ -118,10 +113,6 @@ class Client:
             return self.inspect(login, address, timeout)[0].status
         except (OSError, http.client.HTTPException):
             return None
-
-
-def authorization(login):
-    return {"Authorization": "Basic " + base64.b64encode(":".join(login).encode()).decode()} if login else {}
 
 
 class Traffic:

@@ -9,7 +9,8 @@ import socket
 import pytest
 
 from boot.minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
-from boot.traffic import authorization, in_namespace
+from boot.traffic import in_namespace
+from registry_client import authorization
 from slow_clients import LongTransfers, push_layer, short_requests
 from waiting import wait_for
 

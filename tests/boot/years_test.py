@@ -16,9 +16,8 @@ import pytest
 from boot.jumping_clock import Clock
 from boot.production import BACKUP_DIRECTORY, ProductionCluster
 from boot.recommended import NAME, VIP
-from boot.registry_client import Image, make_index
 from boot.run import say
-from boot.traffic import MANIFEST_TYPE, descriptor
+from oci import MANIFEST_TYPE, Image, descriptor, make_index
 from processes import run
 from waiting import LabError, wait_for
 

@@ -28,9 +28,9 @@ from boot.mistakes.kinds import SKOPEO_ADDRESS
 from boot.nspawn_machine import root_with
 from boot.operate import CONFIG_YML, REGHA_CONF
 from boot.recommended import CLIENT_ADDRESS, NAME, VIP, Node, RecommendedCluster, find_password
-from boot.registry_client import make_image
 from boot.run import say
 from boot.traffic import in_namespace
+from oci import make_image
 from waiting import wait_for
 
 OBSERVATION_S = 35  # Two intervals of the check, which include the confirmation of a failure.

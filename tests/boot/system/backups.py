@@ -7,8 +7,8 @@ import shutil
 import tempfile
 
 from boot.recommended import COMMAND_TIMEOUT_S
-from boot.registry_client import digest
 from boot.system.history import Event
+from oci import digest
 from processes import run
 from waiting import LabError, wait_for
 

@@ -9,9 +9,9 @@ import tempfile
 
 import upstream
 from boot.recommended import CLIENT_ADDRESS, COMMAND_TIMEOUT_S
-from boot.registry_client import REQUEST_ERRORS, StatusError
 from boot.system.history import CORRUPT
 from boot.traffic import in_namespace
+from registry_client import REQUEST_ERRORS, StatusError
 
 PORT, UPSTREAM_PORT = 5003, 8443
 LIMIT_MIB = 12

@@ -6,9 +6,10 @@ import concurrent.futures
 import contextlib
 import itertools
 
-from boot.registry_client import REQUEST_ERRORS, ContentError, HungUp, StatusError, digest, make_image, make_index
 from boot.system.history import CORRUPT, USER_EXISTS
 from boot.system.model import RETAINED_PREFIX
+from oci import digest, make_image, make_index
+from registry_client import REQUEST_ERRORS, ContentError, HungUp, StatusError
 
 PROBE_KEY, PROBE_TIMEOUT_S = "base/probe:1", 3
 PASSWORD = "password-of-every-user"

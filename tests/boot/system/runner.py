@@ -9,13 +9,13 @@ import threading
 import time
 
 import garage
-from boot.registry_client import make_image
 from boot.run import say
 from boot.system import backups, commands, counts, monitors
 from boot.system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
 from boot.system.history import History
 from boot.system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
 from boot.system.rounds import DISK_FAILURES, FAULTS
+from oci import make_image
 from processes import run
 from waiting import LabError, wait_for
 
