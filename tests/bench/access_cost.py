@@ -22,8 +22,8 @@ import registry
 from lab import VIP
 from node import Sampler
 from node_proxy import OneNode
+from oci import MANIFEST_TYPE
 from paths import ROOT
-from token_client import MANIFEST
 from waiting import wait_for
 
 REQUESTS_PER_ROUND = {"directly": 2000, "through nginx": 200}
@@ -70,7 +70,7 @@ def start_variant(cluster: OneNode, tree: pathlib.Path, port: int) -> Variant:
 
 def send_requests(cluster: OneNode, ports: list[int], count: int) -> None:
     """The ports take turns with each request, so that a change in the machine's speed affects all alike."""
-    headers = {"Accept": MANIFEST, "Authorization": f"Bearer {cluster.admin.token('repository:regha/any:pull')}"}
+    headers = {"Accept": MANIFEST_TYPE, "Authorization": f"Bearer {cluster.admin.token('repository:regha/any:pull')}"}
     connections = {}
     for _ in range(count):
         for port in random.sample(ports, len(ports)):

@@ -21,7 +21,6 @@ import shutil
 import tempfile
 import threading
 import time
-import urllib.parse
 
 import engines
 from bench.single_registry import CONFIG_DIRECTORY, MB, Side, compare, count_failed_probes, start_single_registry
@@ -81,22 +80,17 @@ def bystander(side):
 
 
 def upload(command, data, chunk_bytes):
-    """Sends the data with PATCH, as docker does. Returns the URL for the final PUT."""
-
-    def next_url(response):
-        url = urllib.parse.urlsplit(response.headers["Location"])
-        return f"{url.path}?{url.query}"
-
-    url = next_url(command.request("POST", "blobs/uploads/", 202))
+    """Sends the data with PATCH, as docker does. Returns the location for the final PUT."""
+    location = command.start_upload()
     for offset in range(0, len(data), chunk_bytes):
-        url = next_url(command.request("PATCH", url, 202, body=data[offset : offset + chunk_bytes]))
-    return f"{url}&digest={digest(data)}"
+        location = command.patch(location, data[offset : offset + chunk_bytes])
+    return location
 
 
 def push_in_chunks(side, size, chunk_bytes):
     data = os.urandom(size)
     with side.client.command("chunks") as command:
-        seconds = seconds_of(lambda: command.request("PUT", upload(command, data, chunk_bytes), 201))
+        seconds = seconds_of(lambda: command.finish_upload(upload(command, data, chunk_bytes), digest(data)))
         command.read("blobs", digest(data))
     return seconds
 
@@ -165,7 +159,7 @@ class Benchmark:
         def is_collected():
             self.first.shell("reghactl gc")
             with self.cluster.client.command("model") as command:
-                return command.request("HEAD", f"blobs/{layer}", 200, 404).status == 404
+                return not command.has_blob(layer)
 
         with bystander(self.ours):
             print(f"gc: {seconds_of(lambda: wait_for('the collection', is_collected, 600, 2)):.0f} s")
@@ -223,13 +217,13 @@ class Benchmark:
             delay_flushes(self.cluster.members, 0)
             data = os.urandom(gigabytes * 1000 * MB // BLOCK_DIVISOR)
             with self.cluster.client.using(timeout_s=900).command("model") as command:
-                url = upload(command, data, len(data))
+                location, layer = upload(command, data, len(data)), digest(data)
                 delay_flushes(self.cluster.members, flush_ms)
                 with bystander(self.ours):
-                    seconds = seconds_of(lambda: command.request("PUT", url, 201))
+                    seconds = seconds_of(lambda: command.finish_upload(location, layer))
                     print(f"final PUT for the blocks of {gigabytes} GB, with flushes of {flush_ms} ms: {seconds:.1f} s")
                     wait_for_garage(self.cluster.members)
-            self.collect_layer(digest(data))
+            self.collect_layer(layer)
 
     def run(self, step):
         delay_flushes(self.cluster.nodes.values(), self.options.flush_ms)

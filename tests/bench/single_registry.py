@@ -12,7 +12,6 @@ times that a client sees.
 import argparse
 import concurrent.futures
 import contextlib
-import json
 import os
 import pathlib
 import re
@@ -26,7 +25,7 @@ import registry
 from boot import distribution
 from boot.recommended import DIRECTORY, RecommendedCluster
 from boot.resources import CpuMeter, server_mib
-from oci import MANIFEST_TYPE, descriptor, digest, make_image
+from oci import digest, image_of, make_config, make_image
 from processes import run
 from waiting import wait_for
 
@@ -47,18 +46,11 @@ MANIFEST_READS, NOBODY = 20, 65534
 
 def write_new_image(directory, layer_bytes):
     """Writes an image in skopeo's format "dir". It shares no blob with another."""
-    config = json.dumps({"architecture": "amd64", "os": "linux", "author": os.urandom(8).hex()}).encode()
-    layers = [os.urandom(size) for size in layer_bytes]
-    manifest = {
-        "schemaVersion": 2,
-        "mediaType": MANIFEST_TYPE,
-        "config": descriptor("application/vnd.oci.image.config.v1+json", config),
-        "layers": [descriptor("application/vnd.oci.image.layer.v1.tar", layer) for layer in layers],
-    }
+    image = image_of(make_config(os.urandom(8).hex()), *map(os.urandom, layer_bytes))
     directory.mkdir()
     (directory / "version").write_text("Directory Transport Version: 1.1\n")
-    (directory / "manifest.json").write_text(json.dumps(manifest))
-    for blob in (config, *layers):
+    (directory / "manifest.json").write_bytes(image.manifest)
+    for blob in image.blobs:
         (directory / digest(blob).removeprefix("sha256:")).write_bytes(blob)
 
 

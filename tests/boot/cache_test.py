@@ -2,9 +2,7 @@
 """Two caches on the recommended cluster: of a stand-in for Docker Hub, and of a regha registry with roles."""
 
 import concurrent.futures
-import contextlib
 import functools
-import http.client
 import json
 import os
 import re
@@ -68,11 +66,7 @@ def client(cluster, hub):
 
 
 def get(cluster, address, path, headers):
-    with contextlib.closing(http.client.HTTPConnection(VIP, 5003)) as connection:
-        stream = in_namespace(cluster.lan.name, socket.create_connection, (address, 5003), 60)
-        connection.sock = cluster.client.tls.wrap_socket(stream, server_hostname=VIP)
-        connection.request("GET", path, headers=headers)
-        return connection.getresponse().read()
+    return cluster.client.using(host=f"{VIP}:5003", address=address).send("GET", path, headers=headers).body
 
 
 def pull(cluster, hub, tags=TAGS, address=VIP):

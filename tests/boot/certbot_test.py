@@ -5,7 +5,6 @@ The tests run in order. The first node stands for the old registry's machine, to
 """
 
 import contextlib
-import http.client
 import shutil
 import ssl
 
@@ -16,8 +15,7 @@ from boot.operate import blocks
 from boot.pebble import SERVER, Pebble
 from boot.recommended import ADDRESSES, CLIENT_ADDRESS, NAME, VIP
 from boot.run import say
-from boot.traffic import in_namespace
-from registry_client import REQUEST_ERRORS
+from registry_client import REQUEST_ERRORS, RegistryClient
 from waiting import wait_for
 
 TURN_ON, RENEW_NOW, REHEARSE = (block.strip() for block in blocks("Renew with certbot", "sh"))
@@ -81,11 +79,8 @@ def count_handovers(cluster):
 
 def get_served_certificate(cluster, tls, address, port):
     """Returns None unless the certificate is valid for the name."""
-    connection = http.client.HTTPConnection(address, port, timeout=5)
-    with contextlib.closing(connection), contextlib.suppress(*REQUEST_ERRORS):
-        in_namespace(cluster.lan.name, connection.connect)
-        with tls.wrap_socket(connection.sock, server_hostname=NAME) as secured:
-            return secured.getpeercert(binary_form=True)
+    with contextlib.suppress(*REQUEST_ERRORS):
+        return RegistryClient(cluster.lan.name, f"{NAME}:{port}", tls, timeout_s=5, address=address).certificate()
     return None
 
 

@@ -308,9 +308,8 @@ def expect_status(statuses, function, *arguments):
 def forge_token(cluster):
     """A real token with a wrong signature."""
     path = f"/auth/token?service=regha-issuer&scope=repository:{REPOSITORY}:pull,push"
-    with contextlib.closing(cluster.client.connect(VIP)) as connection:
-        connection.request("GET", path, headers=authorization(cluster.client.login))
-        token = json.load(connection.getresponse())["token"]
+    response = cluster.client.using(host=VIP).send("GET", path, headers=authorization(cluster.client.login))
+    token = json.loads(response.body)["token"]
     return f"Bearer {token[:-12]}AAAAAAAA{token[-4:]}"
 
 
@@ -347,7 +346,7 @@ def test_bad_requests_raise_no_issue(cluster, name):
     def send_all():
         for client in on_both_ports(cluster.client.using(source=ANONYMOUS_ADDRESS, timeout_s=1)):
             for line, headers in BAD_REQUESTS:
-                with contextlib.suppress(OSError), contextlib.closing(client.connect(client.host)) as connection:
+                with contextlib.suppress(OSError), contextlib.closing(client.connect()) as connection:
                     connection.send(f"{line} HTTP/1.1\r\n{common_headers}{headers}\r\n".encode())
                     statuses.update(map(int, connection.sock.recv(12).split()[1:]))
 
@@ -385,8 +384,7 @@ def test_cancelled_transfers_raise_no_issue(cluster):
             with client.command("large") as command:
                 command.begin_download(digest(large.blobs[-1])).close()
             with client.command("large") as command, pytest.raises(HungUp):
-                location = command.request("POST", "blobs/uploads/", 202).headers["Location"]
-                command.request("PATCH", f"blobs/{location.partition('/blobs/')[2]}", body=interrupted_body())
+                command.patch(command.start_upload(), interrupted_body())
             for step in ("HEAD", "POST", "PUT .*/blobs/", "PUT .*/manifests/"):
                 with contextlib.suppress(HungUp):
                     client.using(hang_up=(step, 0.003)).push("large", "v2", make_image(str(next(NUMBERS))))

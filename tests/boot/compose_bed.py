@@ -63,10 +63,9 @@ class ComposeBed(SwitchBed):
         self.check_no_gain(moment, result)
 
     def read_page(self, host, path):
+        client = self.client_at(self.old.front.address).using(host=host)
         try:
-            with contextlib.closing(self.client_at(self.old.front.address).connect(host)) as connection:
-                connection.request("GET", path, headers=authorization(self.old.login))
-                return connection.getresponse().read().decode()
+            return client.send("GET", path, headers=authorization(self.old.login)).body.decode()
         except REQUEST_ERRORS:
             return ""
 

@@ -19,13 +19,13 @@ def cluster():
         for node in others:
             node.write("/root/join", first.run("cat", "/run/regha/join"), 0o600)
             node.shell("reghactl setup --yes --join join")
-        cluster.client.trust(first.read("/etc/regha/ca.crt"))
+        cluster.trust(first.read("/etc/regha/ca.crt"))
         cluster.wait_healthy()
         yield cluster
 
 
 def statuses(cluster, login):
-    return {cluster.client.status(login, node.address) for node in cluster.members}
+    return {cluster.ping_status(login, node.address) for node in cluster.members}
 
 
 def test_turn_on_the_shared_configuration(cluster):
@@ -36,7 +36,8 @@ def test_turn_on_the_shared_configuration(cluster):
 def test_require_a_login(cluster):
     assert statuses(cluster, None) == {200}
     with under_load(cluster) as traffic:
-        cluster.client.login = ("alice", printed_password(follow("Require a login", cluster.nodes["n2"])))
+        password = printed_password(follow("Require a login", cluster.nodes["n2"]))
+        cluster.client = cluster.client.using(login=("alice", password))
         assert not [failure for failure in traffic.take_failures() if "status 401" not in failure]
     assert statuses(cluster, None) == {401}
     assert statuses(cluster, cluster.client.login) == {200}
@@ -52,8 +53,8 @@ def test_restore_a_lost_cluster(cluster, tmp_path):
     run("cp", "-a", node.root / "root/backup", tmp_path)
     cluster.close()
     cluster.open()
-    node, client.namespace = cluster.nodes["n2"], cluster.lan.name
-    cluster.client, cluster.members = client, [node]
+    node = cluster.nodes["n2"]
+    cluster.client, cluster.members = client.using(network=cluster.lan.name), [node]
     run("cp", "-a", tmp_path / "backup", node.root / "srv")
     set_up, check, _ = blocks("Restore a lost cluster", "sh")
     cluster.paste_join_line(node.shell(f"echo {key} | {set_up}"), "n1", "n3")

@@ -6,9 +6,7 @@ Each node's archive has what setup, regha and the created Garage have stored. ke
 "store", and kept_unfinished_test.py from "adoption", "move" and "rebuild".
 """
 
-import contextlib
 import functools
-import http.client
 import json
 import lzma
 import pathlib
@@ -80,11 +78,7 @@ def pull_from_cache(cluster: RecommendedCluster, source: upstream.Upstream, part
     authority = (part / "cache-url").read_text().strip().removeprefix("https://")
 
     def get(path: str, headers: dict) -> bytes:
-        cache = http.client.HTTPSConnection(authority, timeout=60, context=cluster.client.tls)
-        with contextlib.closing(cache):
-            in_namespace(cluster.lan.name, cache.connect)
-            cache.request("GET", path, headers=headers)
-            return cache.getresponse().read()
+        return cluster.client.using(host=authority).send("GET", path, headers=headers).body
 
     cluster.on_all(lambda node: node.shell("reghactl -t 90s wait 90s ready hub"))
     source.pull(get, TAG)

@@ -5,6 +5,8 @@ Their store is independent of the node list, and they can start without a login 
 """
 import io
 import json
+import os
+import ssl
 import subprocess
 import zipfile
 
@@ -13,8 +15,10 @@ from boot.first_pull import minio
 from boot.nspawn_machine import Lan, in_root, make_root
 from boot.recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
 from boot.run import BUILD, expect, say
-from boot.traffic import Client, in_namespace
+from boot.traffic import LAYER_BYTES
+from oci import image_of, make_config
 from processes import run
+from registry_client import CONNECTION_ERRORS, RegistryClient, authorization
 from waiting import wait_for
 
 ACCESS_KEY, SECRET_KEY = "registry", "a-long-secret-key"
@@ -98,7 +102,7 @@ class MinioCluster(BootedCluster):
         for address in ADDRESSES.values():
             url = f"http://{address}:9000/minio/health/cluster"
             wait_for(f"MinIO at {address}", lambda: self._curl(url).returncode == 0, 120, 0.2)
-        self.client = Client(self.lan.name, VIP)
+        self.client = RegistryClient(self.lan.name, f"{VIP}:5000", reuses_connection=False, answers_challenge=False)
 
     def _curl(self, *words, data=None):
         argv = ["ip", "netns", "exec", self.lan.name, "curl", "-sS", "--fail-with-body", "-m", "30", *words]
@@ -132,8 +136,28 @@ class MinioCluster(BootedCluster):
         return first.shell(f"reghactl setup --yes --address {VIP} --nodes '{nodes}' --access-key {ACCESS_KEY} "
                            f"--secret-file /root/secret {options}")
 
+    def trust(self, ca_pem):
+        """The client uses plain HTTP until this is called."""
+        self.client = self.client.using(tls=ssl.create_default_context(cadata=ca_pem))
+
     def push(self, repository, tag):
-        in_namespace(self.lan.name, self.client.push, repository, tag)
+        command = self.client.command(repository)
+        image = image_of(make_config(os.urandom(8).hex()), os.urandom(LAYER_BYTES))
+        for blob in image.blobs:
+            command.upload(blob)
+        command.put_manifest(tag, image.manifest)
 
     def pull(self, repository, tag):
-        in_namespace(self.lan.name, self.client.pull, repository, tag)
+        self.client.pull(repository, tag)
+
+    def ping(self, login, address, timeout_s=60):
+        """The response of one node to GET /v2/. The certificate names no node, so it is not verified."""
+        tls = self.client.tls and ssl._create_unverified_context()
+        client = self.client.using(host=f"{address}:5000", tls=tls, timeout_s=timeout_s)
+        return client.send("GET", "/v2/", headers=authorization(login))
+
+    def ping_status(self, login, address, timeout_s=60):
+        try:
+            return self.ping(login, address, timeout_s).status
+        except CONNECTION_ERRORS:
+            return None

@@ -4,11 +4,8 @@
 created_store_test.py has those for the storage, outages and backups, and upgrade_test.py those for upgrades.
 """
 
-import contextlib
-import http.client
 import json
 import re
-import socket
 import subprocess
 
 import pytest
@@ -31,7 +28,6 @@ from boot.operate import (
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import CLIENT_ADDRESS, NAME
 from boot.run import ROOT
-from boot.traffic import in_namespace
 from oci import make_image
 from processes import run
 from registry_client import StatusError, authorization
@@ -53,19 +49,13 @@ def cluster(production):
     production.check_docker()
 
 
-def connect(cluster, node, port):
-    """A verified connection to one node. The certificate names no node."""
-    plain = in_namespace(cluster.lan.name, socket.create_connection, (node.address, port), 60)
-    connection = http.client.HTTPConnection(NAME, port)
-    connection.sock = cluster.client.tls.wrap_socket(plain, server_hostname=NAME)
-    return contextlib.closing(connection)
+def node_clients(cluster, port):
+    """The certificate names no node."""
+    return [cluster.client.using(host=f"{NAME}:{port}", address=node.address) for node in cluster.members]
 
 
 def responses(cluster, port, path, login=None):
-    for node in cluster.members:
-        with connect(cluster, node, port) as connection:
-            connection.request("GET", path, headers=authorization(login))
-            yield connection.getresponse()
+    return (client.send("GET", path, headers=authorization(login)) for client in node_clients(cluster, port))
 
 
 def login_statuses(cluster, login):
@@ -74,11 +64,7 @@ def login_statuses(cluster, login):
 
 
 def served_certificates(cluster):
-    certificates = set()
-    for node in cluster.members:
-        with connect(cluster, node, 443) as connection:
-            certificates.add(connection.sock.getpeercert(binary_form=True))
-    return certificates
+    return {client.certificate() for client in node_clients(cluster, 443)}
 
 
 def add_limit_and_remove_a_user(cluster):

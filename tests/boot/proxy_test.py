@@ -136,9 +136,7 @@ def test_docker_and_crane(cluster):
 def test_login_limits_apply_to_each_client(cluster):
     def guess(source, number):
         headers = authorization(("nobody", f"guess {number}")) | {"X-Forwarded-For": f"192.0.2.{number}"}
-        with contextlib.closing(cluster.client.using(source=source).connect(VIP)) as connection:
-            connection.request("GET", "/auth/token", headers=headers)
-            return connection.getresponse().status
+        return cluster.client.using(host=VIP, source=source).send("GET", "/auth/token", headers=headers).status
 
     client, trusted_proxy = "10.0.0.202", "10.0.0.209"
     for address in (client, trusted_proxy):
@@ -212,8 +210,7 @@ def test_renewal_reaches_every_nginx(cluster):
     unverified = cluster.client.using(tls=ssl._create_unverified_context())
 
     def certificate(node, port):
-        with contextlib.closing(unverified.connect(f"{node.address}:{port}")) as connection:
-            return connection.sock.getpeercert(binary_form=True)
+        return unverified.using(host=f"{node.address}:{port}").certificate()
 
     former, mistyped = certificate(cluster.members[0], 443), cluster.members[2]
     mistyped.shell("mkdir -p /etc/nginx/regha.d; echo 'typo;' >/etc/nginx/regha.d/site.conf")
@@ -264,9 +261,7 @@ def test_drain_waits_for_uploads(cluster):
 
     def upload(number):
         with cluster.client.command(f"slow/{number}") as command:
-            location = command.request("POST", "blobs/uploads/", 202).headers["Location"]
-            path = f"blobs/{location.partition('/blobs/')[2]}&digest={digest(chunk * chunk_count)}"
-            command.request("PUT", path, 201, body=slow_body())
+            command.finish_upload(command.start_upload(), digest(chunk * chunk_count), slow_body())
 
     def has_upload():
         sockets = run("ss", "-N", node.name, "-Hti", "state", "established", "sport = 443")

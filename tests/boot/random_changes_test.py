@@ -33,13 +33,13 @@ FAULTS = {"none": 10, "reboot": 2, "power cut": 3, "partition": 3, "node down": 
 class AnonymousClient(threading.Thread):
     """Sends requests without a login to every node, and records each node that accepts one."""
 
-    def __init__(self, client):
+    def __init__(self, cluster):
         super().__init__(daemon=True)
-        self.client, self.is_stopped, self.statuses = client, threading.Event(), collections.Counter()
+        self.cluster, self.is_stopped, self.statuses = cluster, threading.Event(), collections.Counter()
 
     def run(self):
         while not self.is_stopped.wait(0.2):
-            self.statuses.update(self.client.status(None, address, timeout=0.3) for address in ADDRESSES.values())
+            self.statuses.update(self.cluster.ping_status(None, address, 0.3) for address in ADDRESSES.values())
 
     def stop(self):
         self.is_stopped.set()
@@ -156,9 +156,9 @@ class Sequence:
             self.down = None
 
     def observe(self, node):
-        client, regha_conf, config_yml = self.cluster.client, node.read(REGHA_CONF), node.read(CONFIG_YML)
-        accepted = [login for login in self.passwords if client.status(login, node.address) == 200]
-        header = client.inspect(None, node.address)[0].getheader("X-Changed")
+        regha_conf, config_yml = node.read(REGHA_CONF), node.read(CONFIG_YML)
+        accepted = [login for login in self.passwords if self.cluster.ping_status(login, node.address) == 200]
+        header = self.cluster.ping(None, node.address).getheader("X-Changed")
         return {"hook_timeout": first_group(r'^hook_timeout = "(.*)"', regha_conf), "header": header,
                 "S3 key": first_group(r"accesskey: '?\"?([\w-]+)", config_yml), "n4 listed": '"n4"' in regha_conf,
                 **dict.fromkeys(USERS), **dict(accepted)}
@@ -226,8 +226,8 @@ def run_sequence(cluster, seed, count):
     cluster.open()
     cluster.add_s3_user("registry2", S3_KEYS["registry2"])
     cluster.paste_join_line(cluster.set_up("--shared-config --tls --login alice"), "n2", "n3")
-    cluster.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
-    sequence, anonymous = Sequence(cluster, seed), AnonymousClient(cluster.client)
+    cluster.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
+    sequence, anonymous = Sequence(cluster, seed), AnonymousClient(cluster)
     cluster.callback(sequence.pool.shutdown)
     anonymous.start()
     cluster.callback(anonymous.stop)

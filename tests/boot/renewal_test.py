@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The login and the certificate's renewal under the systemd units."""
-import http.client
 import json
 import ssl
 import subprocess
@@ -10,8 +9,7 @@ import pytest
 from boot import run
 from boot.nspawn_machine import Machine
 from boot.run import expect
-from boot.traffic import in_namespace
-from registry_client import authorization
+from registry_client import RegistryClient, authorization
 from waiting import wait_for
 
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.SELECTED_CONFIG[run.SELECTED_CONFIG.index("virtual_routers"):]
@@ -21,18 +19,13 @@ def reghactl(machine, *words):
     return json.loads(machine.run("sh", "-c", f"reghactl -j {' '.join(words)} 2>/dev/null"))
 
 
-def get_status(machine, connection, login=None):
+def get_status(machine, login=None, tls=None, timeout_s=30):
     """The status of /v2/ for a client, or None."""
-    def request():
-        try:
-            connection.request("GET", "/v2/", headers=authorization(login))
-            return connection.getresponse().status
-        except OSError:
-            return None
-        finally:
-            connection.close()
-
-    return in_namespace(machine.client, request)
+    client = RegistryClient(machine.client, f"{run.VIP}:5000", tls, timeout_s=timeout_s)
+    try:
+        return client.send("GET", "/v2/", headers=authorization(login)).status
+    except OSError:
+        return None
 
 
 def probe_reads_with_its_login(machine):
@@ -44,7 +37,7 @@ def probe_reads_with_its_login(machine):
 
 def users_change_without_restart(machine):
     def status(password):
-        return str(get_status(machine, http.client.HTTPConnection(run.VIP, 5000, timeout=30), ("bob", password)))
+        return str(get_status(machine, ("bob", password)))
 
     before = reghactl(machine, "show registries")[0]
     expect(before["backend"] == "systemd", f"the registry has no unit: {before}")
@@ -74,8 +67,8 @@ def expired_certificate_is_renewed_at_boot(machine):
     machine.run("rm", "-r", "/var/lib/regha/bundles")
     expired = reghactl(machine, "certificate show")["sha256"]
     machine.run("systemctl", "start", "reghad")
-    connection = http.client.HTTPSConnection(run.VIP, 5000, timeout=5, context=ssl.create_default_context(cafile=ca))
-    wait_for("a certificate that verifies", lambda: get_status(machine, connection) == 401, 60, 0.2)
+    tls = ssl.create_default_context(cafile=ca)
+    wait_for("a certificate that verifies", lambda: get_status(machine, tls=tls, timeout_s=5) == 401, 60, 0.2)
     expect(reghactl(machine, "certificate show")["sha256"] != expired, "not renewed")
     for name in ("CapabilityBoundingSet", "IPAddressDeny", "SystemCallErrorNumber"):
         expect(machine.show("regha-renew.service", name) == machine.show("regha-sync.service", name), name)

@@ -12,10 +12,11 @@ import time
 
 from boot.old_registries import USERS
 from boot.recommended import CLIENT_ADDRESS, NAME, VIP
+from boot.switch_bed import NamedClient
 from boot.traffic import enter_namespace
 from oci import MANIFEST_TYPE, digest
 from processes import run
-from registry_client import REQUEST_ERRORS, RegistryClient
+from registry_client import REQUEST_ERRORS
 
 ALLOWED, DENIED, DENIED_IPV6 = SOURCES = (CLIENT_ADDRESS, "10.0.0.201", "fd00::201")
 LOGINS = {"anonymous": (), "impostor": ("alice", "wrong")} | {login[0]: login for login in USERS.items()}
@@ -55,9 +56,7 @@ def is_permitted(client, action):
 
 def may_be_registry(client):
     try:
-        with contextlib.closing(client.connect(client.host)) as connection:
-            connection.request("GET", "/v2/")
-            return connection.getresponse().status in (200, 401)
+        return client.send("GET", "/v2/").status in (200, 401)
     except REQUEST_ERRORS:
         return False
 
@@ -83,7 +82,7 @@ class Survey:
         except OSError:
             return []
         host = f"{NAME}:{port}"
-        plain = RegistryClient(self._namespace, host, timeout_s=REPLY_TIMEOUT_S, source=source, address=address)
+        plain = NamedClient(self._namespace, host, None, (), REPLY_TIMEOUT_S, source, resolve_name=lambda: address)
         return [
             right
             for client in filter(may_be_registry, (plain, plain.using(tls=UNVERIFIED_TLS)))

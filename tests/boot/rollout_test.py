@@ -141,7 +141,7 @@ def roll_out_on_idle_connections(cluster, client_count):
     client, layers = cluster.client.using(timeout_s=PROGRESS_TIMEOUT_S), cluster.layers * client_count
 
     def read_layer(command, layer):
-        with contextlib.closing(command):
+        with command:
             response = command.request_blob(layer)
             time.sleep(STALL_S)
             assert layer == "sha256:" + hashlib.file_digest(response, "sha256").hexdigest()
@@ -166,7 +166,7 @@ def count_delayed_packets(cluster):
 def visit(client):
     """Sends one small request, keeps the idle connection, and returns the response time."""
     started = time.monotonic()
-    with contextlib.closing(client.connect(client.host)) as connection:
+    with contextlib.closing(client.connect()) as connection:
         connection.request("GET", "/v2/")
         response = connection.getresponse()
         assert response.status == 401 and response.read()
@@ -278,9 +278,7 @@ def pull_uncached_layers(cluster, client_count):
     listen = functools.partial(in_namespace, cluster.lan.name, socket.create_server)
 
     def get(path, headers):
-        with contextlib.closing(client.connect(f"{VIP}:{CACHE_PORT}")) as connection:
-            connection.request("GET", path, headers=headers)
-            return connection.getresponse().read()
+        return client.using(host=f"{VIP}:{CACHE_PORT}").send("GET", path, headers=headers).body
 
     def download():
         with concurrent.futures.ThreadPoolExecutor(client_count) as pool:

@@ -1,16 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Under systemd, transfers of five minutes outlast a package upgrade, several restarts and a reboot."""
-import http.client
 import os
 import re
 import signal
-import socket
 
 import pytest
 
 from boot.minio_cluster import CLIENT_ADDRESS, MINIO_SETTINGS, VIP, MinioCluster
-from boot.traffic import in_namespace
-from registry_client import authorization
 from slow_clients import LongTransfers, push_layer, short_requests
 from waiting import wait_for
 
@@ -18,14 +14,9 @@ LONG_S = 300
 
 
 class Cluster(MinioCluster):
-    def connect(self):
-        plain = in_namespace(self.lan.name, socket.socket)
-        plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
-        plain.settimeout(120)
-        plain.connect((VIP, 5000))
-        connection = http.client.HTTPConnection(VIP, 5000)
-        connection.sock = self.client.tls.wrap_socket(plain, server_hostname=VIP)
-        return connection
+    @property
+    def api(self):
+        return self.client.using(timeout_s=120, receive_buffer_bytes=32768)
 
     def node_of(self, connection):
         client = f"{CLIENT_ADDRESS}:{connection.sock.getsockname()[1]}"
@@ -36,15 +27,15 @@ def set_up(cluster):
     cluster.open()
     output = cluster.set_up("--shared-config --tls --login alice")
     cluster.paste_join_line(output, "n2", "n3")
-    cluster.login = authorization(("alice", re.search(r"shown only now:\s+(\S+)", output)[1]))
-    cluster.client.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
+    cluster.client = cluster.client.using(login=("alice", re.search(r"shown only now:\s+(\S+)", output)[1]))
+    cluster.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
     cluster.wait_healthy()
 
 
 @pytest.mark.long
 def test_upgrade_restarts_and_reboot(package, monkeypatch):
     # By default MinIO itself closes the connection of a pull that is this slow; see regha-storage(7).
-    monkeypatch.setattr("minio_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
+    monkeypatch.setattr("boot.minio_cluster.MINIO_SETTINGS", MINIO_SETTINGS + "MINIO_IDLE_TIMEOUT=10m\n")
     with Cluster(package) as cluster:
         set_up(cluster)
         digest, first, running = push_layer(cluster), cluster.members[0], []

@@ -17,7 +17,7 @@ from boot.jumping_clock import Clock
 from boot.production import BACKUP_DIRECTORY, ProductionCluster
 from boot.recommended import NAME, VIP
 from boot.run import say
-from oci import MANIFEST_TYPE, Image, descriptor, make_index
+from oci import image_of, make_index
 from processes import run
 from waiting import LabError, wait_for
 
@@ -38,10 +38,7 @@ X509_V_FLAG_NO_CHECK_TIME = 0x200000
 
 
 def make_artifact(config_type, layer_type, layer_bytes):
-    config, layer = b"{}", os.urandom(layer_bytes)
-    parts = {"config": descriptor(config_type, config), "layers": [descriptor(layer_type, layer)]}
-    manifest = json.dumps({"schemaVersion": 2, "mediaType": MANIFEST_TYPE} | parts).encode()
-    return Image(MANIFEST_TYPE, manifest, blobs=(config, layer))
+    return image_of(b"{}", os.urandom(layer_bytes), config_type=config_type, layer_type=layer_type)
 
 
 def make_signature():

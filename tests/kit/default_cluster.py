@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Three nodes as `reghactl setup` makes them: active-active, with TLS, a login and a shared configuration."""
-import base64
-import http.client
 import json
-import socket
 import ssl
 
 import garage
 import images
 from cluster import REGISTRY, Cluster
 from lab import CLIENT, VIP
+from registry_client import RegistryClient
 from shared_config import COMMAND_S
 from sharing import states
 from waiting import wait_for
@@ -59,20 +57,11 @@ class DefaultCluster(Cluster):
     def restore(self):
         """The next test starts from whatever is left."""
 
-    def connect(self):
-        """A new connection from the client to the VIP. Its small buffer makes the server notice a slow reader."""
-        with self.client.inside_network():
-            plain = socket.socket()
-        plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
-        plain.settimeout(120)
-        plain.connect((VIP, PORT))
-        connection = http.client.HTTPConnection(VIP, PORT)
-        connection.sock = self.tls.wrap_socket(plain, server_hostname=VIP)
-        return connection
-
     @property
-    def login(self):
-        return {"Authorization": "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()}
+    def api(self):
+        """Sends the login with each request, on a new connection to the VIP."""
+        return RegistryClient(self.client, f"{VIP}:{PORT}", self.tls, (USER, self.password), timeout_s=120,
+                              receive_buffer_bytes=32768, reuses_connection=False, answers_challenge=False)
 
     def push_image(self, name):
         image = images.make(self.shared, name, [100_000])
@@ -86,7 +75,7 @@ class DefaultCluster(Cluster):
 
 
 class RolesCluster(DefaultCluster):
-    """Also has roles, so `login` is valid only at the token issuer.
+    """Also has roles, so the login is valid only at the token issuer.
 
     It serves the lab's real clients. Unlike the cluster of tests/boot/recommended.py, it has no Garage and no systemd.
     """

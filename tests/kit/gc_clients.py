@@ -1,26 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clients that push, reuse, mount, delete and pull, try again only in revive(), and remember each tag that was accepted."""
 import collections
-import hashlib
-import http.client
 import json
 import os
 import random
-import socket
 import subprocess
 import threading
 import time
 
 from lab import VIP
+from oci import MANIFEST_TYPE, image_of
+from oci import digest as digest_of
+from registry_client import CONNECTION_ERRORS, Command, RegistryClient
 from waiting import LabError
 
-IMAGE = "application/vnd.oci.image.manifest.v1+json"
 REPEATED = "refused on garbage and repeated"
 Image = collections.namedtuple("Image", "repository tag digest blobs")
-
-
-def digest_of(content):
-    return "sha256:" + hashlib.sha256(content).hexdigest()
 
 
 class Refused(LabError):
@@ -35,41 +30,47 @@ class Refused(LabError):
         return [error.get("detail") for error in json.loads(self.answer.body)["errors"] if error["code"] != "DIGEST_INVALID"] == [digest]
 
 
+class TimedCommand(Command):
+    """Tells its `owner` how long each request takes, and raises only LabError."""
+
+    def __init__(self, owner, repository=""):
+        super().__init__(RegistryClient(owner.cluster.client, f"{VIP}:5000", reuses_connection=False), repository)
+        self._owner = owner
+
+    def request(self, method, path, *statuses, **options):
+        begun, path = time.monotonic(), self.path_of(path)
+        try:
+            answer = super().request(method, path, **options)
+        except CONNECTION_ERRORS as error:
+            raise LabError(f"{method} {path[:40]}: {error!r}") from None
+        finally:
+            self._owner.longest_s = max(self._owner.longest_s, time.monotonic() - begun)
+        if answer.status not in statuses:
+            raise Refused(method, path, answer)
+        return answer
+
+
 class Client:
     def __init__(self, cluster):
         self.cluster = cluster
         self.images, self.deleted, self.failed = [], [], []
         self.manifest_push_s = {}  # by tag
-        self.counts, self.longest_s = collections.Counter({REPEATED: 0}), 0
+        self.counts, self.longest_s = collections.Counter({REPEATED: 0, "mounted": 0}), 0
 
     def ask(self, method, path, statuses, body=None):
-        begun, connection = time.monotonic(), http.client.HTTPConnection(VIP, 5000)
-        with self.cluster.client.inside_network():
-            connection.sock = socket.socket()
-        try:
-            connection.sock.settimeout(60)
-            connection.sock.connect((VIP, 5000))
-            connection.request(method, path, body, {"Accept": IMAGE, "Content-Type": IMAGE if "/manifests/" in path else "application/octet-stream"})
-            answer = connection.getresponse()
-            answer.body = answer.read()
-        except (OSError, http.client.HTTPException) as error:
-            raise LabError(f"{method} {path[:40]}: {error!r}") from None
-        finally:
-            connection.close()
-            self.longest_s = max(self.longest_s, time.monotonic() - begun)
-        if answer.status not in statuses:
-            raise Refused(method, path, answer)
-        return answer
+        media_type = MANIFEST_TYPE if "/manifests/" in path else "application/octet-stream"
+        return TimedCommand(self).request(method, path, *statuses, body=body, media_type=media_type)
 
     def put_blob(self, repository, content, source=None):
-        if source and self.ask("HEAD", f"/v2/{repository}/blobs/{digest_of(content)}", (200, 404)).status == 200:
+        command = TimedCommand(self, repository)
+        if not source:
+            command.upload(content)
+        elif command.has_blob(digest_of(content)):
             self.counts["reused"] += 1
-            return
-        mount = f"?mount={digest_of(content)}&from={source}" if source else ""
-        answer = self.ask("POST", f"/v2/{repository}/blobs/uploads/{mount}", (201, 202))
-        self.counts["mounted"] += answer.status == 201
-        if answer.status == 202:
-            self.ask("PUT", f"{answer.headers['Location']}&digest={digest_of(content)}", (201,), content)
+        elif location := command.mount(digest_of(content), source):
+            command.finish_upload(location, digest_of(content), content)
+        else:
+            self.counts["mounted"] += 1
 
     def push(self, base=None, repository=None):
         """A new configuration, and the layer of `base` or a new one."""
@@ -77,11 +78,8 @@ class Client:
         blobs = json.dumps({"tag": tag}).encode(), base.blobs[1] if base else os.urandom(2000)
         self.put_blob(repository, blobs[1], base and base.repository)
         self.put_blob(repository, blobs[0])
-        config, layer = ({"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest_of(blob), "size": len(blob)}
-                         for kind, blob in zip(("config.v1+json", "layer.v1.tar"), blobs))
-        manifest = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [layer]}).encode()
-        begun = time.monotonic()
-        self.ask("PUT", f"/v2/{repository}/manifests/{tag}", (201,), manifest)
+        begun, manifest = time.monotonic(), image_of(*blobs).manifest
+        TimedCommand(self, repository).put_manifest(tag, manifest)
         self.manifest_push_s[tag] = time.monotonic() - begun
         self.images.append(Image(repository, tag, digest_of(manifest), blobs))
         self.counts["pushed"] += 1

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A node of the cluster: MinIO, regha and what it starts, on a machine of their own."""
-import http.client
 import json
 import os
 import pathlib
 import re
 import signal
-import socket
 
 import kernel
 from lab import ADDRESSES, VIP
 from machine import Machine, is_fork
 from registry import Registry
+from registry_client import CONNECTION_ERRORS, RegistryClient
 from waiting import PATIENCE_S, LabError, wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher")
@@ -156,19 +155,10 @@ class Node(Machine):
         """One request from the node itself; None when nothing answers in time."""
         begun = kernel.now_ns()
         try:
-            with self.inside_network():
-                plain = socket.socket(socket.AF_INET, socket.SOCK_STREAM)
-            plain.settimeout(seconds)
-            with plain:
-                plain.connect((host, port))
-                connection = http.client.HTTPConnection(host, port)
-                connection.sock = plain
-                connection.request(method, path)
-                answer = connection.getresponse()
-                body = answer.read().decode(errors="replace")
-                return Answer(answer.status, dict(answer.getheaders()), body, kernel.now_ns() - begun)
-        except (OSError, http.client.HTTPException):
+            answer = RegistryClient(self, f"{host}:{port}", timeout_s=seconds).send(method, path)
+        except CONNECTION_ERRORS:
             return None
+        return Answer(answer.status, dict(answer.getheaders()), answer.body.decode(errors="replace"), kernel.now_ns() - begun)
 
     def wait_http_status(self, path, status):
         """Waits for this status from reghad's HTTP port."""

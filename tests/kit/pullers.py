@@ -3,13 +3,13 @@
 import contextlib
 import dataclasses
 import hashlib
-import http.client
 import itertools
 import threading
 import time
 
 from cluster import Cluster
 from lab import CLIENT, VIP
+from registry_client import CONNECTION_ERRORS, RegistryClient
 from sharing import wait_states
 from waiting import wait_for
 
@@ -55,22 +55,22 @@ class Pullers(contextlib.AbstractContextManager):
     """Each reads the largest layer of an image again and again, on a new connection, and never resumes."""
 
     def __init__(self, cluster, stock, count, pause_s=0):
-        self.pulls, self._client, self._pause_s, self._stop = [], cluster.client, pause_s, threading.Event()
+        self.pulls, self._pause_s, self._stop = [], pause_s, threading.Event()
+        self._client = RegistryClient(cluster.client, f"{VIP}:5000")
         self._threads = [threading.Thread(target=self._run, args=(image,))
                          for image in itertools.islice(itertools.cycle(stock), count)]
         for thread in self._threads:
             thread.start()
 
     def _run(self, image):
-        with self._client.inside_network():
-            while not self._stop.is_set():
-                self.pulls.append(pull := Pull())
-                try:
-                    with contextlib.closing(http.client.HTTPConnection(VIP, 5000, timeout=60)) as connection:
-                        pull.end = self._read(connection, image, pull)
-                except (OSError, http.client.HTTPException) as error:
-                    pull.end = type(error).__name__
-                    self._stop.wait(0.1)
+        while not self._stop.is_set():
+            self.pulls.append(pull := Pull())
+            try:
+                with contextlib.closing(self._client.connect()) as connection:
+                    pull.end = self._read(connection, image, pull)
+            except CONNECTION_ERRORS as error:
+                pull.end = type(error).__name__
+                self._stop.wait(0.1)
 
     def _read(self, connection, image, pull):
         digest, found = max(image.blobs, key=image.blobs.get), hashlib.sha256()

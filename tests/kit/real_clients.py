@@ -10,6 +10,7 @@ import images
 from base_machine import PATH
 from cluster import REGISTRY
 from default_cluster import USER
+from registry_client import authorization
 from waiting import LabError, wait_for
 
 CA_FILE = f"/etc/containers/certs.d/{REGISTRY}/ca.crt"
@@ -63,7 +64,7 @@ class ClientMachine(engines.Engine):
                             "REGISTRY_AUTH_FILE": AUTH_FILE, "DOCKER_CONFIG": "/run/auth", "TMPDIR": "/opt"}
         commands = cluster.nodes[0].ctl_json("certificate", "ca")["instructions"].splitlines()
         self.shell("\n".join(line for line in commands if "docker login" not in line))
-        login = {"auths": {REGISTRY: {"auth": cluster.login["Authorization"].split()[1]}}}
+        login = {"auths": {REGISTRY: {"auth": authorization(cluster.api.login)["Authorization"].split()[1]}}}
         self.shell(f"mkdir /run/auth && cat >{AUTH_FILE}", text_in=json.dumps(login))
 
     def shell(self, script, **options):

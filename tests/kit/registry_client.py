@@ -40,10 +40,6 @@ def authorization(login):
     return {"Authorization": "Basic " + base64.b64encode(":".join(login).encode()).decode()} if login else {}
 
 
-def without_host(url):
-    return urllib.parse.urlsplit(url)._replace(scheme="", netloc="").geturl()
-
-
 def send_and_close(connection, method, path, body=None, headers=None):
     """Returns the response, with its content in `body`."""
     with contextlib.closing(connection):
@@ -206,13 +202,13 @@ class Command(contextlib.AbstractContextManager):
                 self.close()
         return response
 
-    def request(self, method, path, *statuses, body=None, media_type="application/octet-stream", headers=None):
-        """Returns the response, with its content in `body`. Without `statuses`, it accepts every status.
+    def path_of(self, target):
+        """`target` may be relative to the repository. The host of a URL is ignored."""
+        return urllib.parse.urljoin(self._base, urllib.parse.urlsplit(target)._replace(scheme="", netloc="").geturl())
 
-        `path` may be relative to the repository. The host of a URL is ignored.
-        """
-        path = urllib.parse.urljoin(self._base, without_host(path))
-        headers = {"Content-Type": media_type} | (headers or {})
+    def request(self, method, path, *statuses, body=None, media_type="application/octet-stream", headers=None):
+        """Returns the response, with its content in `body`. Without `statuses`, it accepts every status."""
+        path, headers = self.path_of(path), {"Content-Type": media_type} | (headers or {})
         response = self._exchange(method, path, body, headers)
         if response.status == 401 and self._client.answers_challenge:
             self._log_in(response.headers["WWW-Authenticate"])
@@ -224,7 +220,7 @@ class Command(contextlib.AbstractContextManager):
     def begin_request(self, method, path, body=None, headers=None):
         """The caller sends the rest of the body and reads the response, on `connection`."""
         self._reconnect_if_closed()
-        self.connection.request(method, without_host(path), body, self.headers | (headers or {}))
+        self.connection.request(method, self.path_of(path), body, self.headers | (headers or {}))
 
     def has_blob(self, blob_digest):
         return self.request("HEAD", f"blobs/{blob_digest}", 200, 404).status == 200
@@ -271,7 +267,7 @@ class Command(contextlib.AbstractContextManager):
     def request_blob(self, blob_digest, method="GET"):
         """Like begin_download(), without the HEAD. It renews a token that expires while the request waits."""
         for _ in range(LOGINS_MAX):
-            self.begin_request(method, f"{self._base}blobs/{blob_digest}")
+            self.begin_request(method, f"blobs/{blob_digest}")
             response = self.connection.getresponse()
             if response.status != 401 or not self._client.answers_challenge:
                 break

@@ -1,61 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clients that never retry: transfers that last as long as a test wants, and short requests.
 
-A cluster provides `nodes`, the headers of a `login`, `connect()` for an HTTP connection to the VIP, and
-`node_of(connection)`.
+A cluster provides `nodes`, `node_of(connection)`, and `api`, a RegistryClient for the VIP that reuses no connection.
 """
 import concurrent.futures
 import hashlib
 import os
 import threading
 import time
-import urllib.parse
+
+from registry_client import StatusError
 
 LAYER_BYTES = 24_000_000
 STEP_BYTES, STEP_S = 8192, 0.5  # 16 kB/s, at which the layer lasts for 24 minutes
 
 
-def digest_of(data):
-    return "sha256:" + hashlib.sha256(data).hexdigest()
-
-
-def expect(response, status):
-    if response.status != status:
-        raise AssertionError(f"status {response.status} instead of {status}")
-    return response
-
-
-def without_host(url):
-    return urllib.parse.urlsplit(url)._replace(scheme="", netloc="").geturl()
-
-
-def request(cluster, method, url, body=None):
-    """One request on a new connection. Returns the response, with its content in `body`."""
-    connection = cluster.connect()
-    try:
-        connection.request(method, without_host(url), body, cluster.login)
-        response = connection.getresponse()
-        response.body = response.read()
-        return response
-    finally:
-        connection.close()
-
-
 def push_layer(cluster):
     """Pushes a new layer for the pulls, and returns its digest."""
-    layer = os.urandom(LAYER_BYTES)
-    location = expect(request(cluster, "POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
-    expect(request(cluster, "PUT", f"{location}&digest={digest_of(layer)}", layer), 201)
-    return digest_of(layer)
+    return cluster.api.command("app").upload(os.urandom(LAYER_BYTES))
 
 
 class Pull:
     """Reads the layer a piece at a time."""
 
-    def __init__(self, cluster, connection, digest):
+    def __init__(self, _, command, digest):
         self._digest, self._hash = digest, hashlib.sha256()
-        connection.request("GET", f"/v2/app/blobs/{digest}", headers=cluster.login)
-        self._response = expect(connection.getresponse(), 200)
+        self._response = command.request_blob(digest)
 
     def step(self):
         self._hash.update(self._response.read(STEP_BYTES))
@@ -69,13 +39,10 @@ class Pull:
 class Push:
     """Sends a layer in one PATCH, and commits it on a new connection, as docker and skopeo do."""
 
-    def __init__(self, cluster, connection, _):
-        self._cluster, self._connection, self._hash = cluster, connection, hashlib.sha256()
-        location = expect(request(cluster, "POST", "/v2/app/blobs/uploads/"), 202).getheader("Location")
-        connection.putrequest("PATCH", without_host(location))
-        for name, value in {**cluster.login, "Transfer-Encoding": "chunked"}.items():
-            connection.putheader(name, value)
-        connection.endheaders()
+    def __init__(self, cluster, command, _):
+        self._short_requests, self._connection = cluster.api.command("app"), command.connection
+        self._hash = hashlib.sha256()
+        command.begin_request("PATCH", self._short_requests.start_upload(), headers={"Transfer-Encoding": "chunked"})
         self.step()
 
     def step(self):
@@ -86,22 +53,23 @@ class Push:
     def finish(self):
         digest = f"sha256:{self._hash.hexdigest()}"
         self._connection.send(b"0\r\n\r\n")
-        location = expect(self._connection.getresponse(), 202).getheader("Location")
-        expect(request(self._cluster, "PUT", f"{location}&digest={digest}"), 201)
-        if digest_of(expect(request(self._cluster, "GET", f"/v2/app/blobs/{digest}"), 200).body) != digest:
-            raise AssertionError("wrong image: the pushed layer differs")
+        response = self._connection.getresponse()
+        if response.status != 202:
+            raise StatusError(response.status, "the slow PATCH")
+        self._short_requests.finish_upload(response.headers["Location"], digest)
+        self._short_requests.read("blobs", digest)
 
 
 def begin(cluster, kind, digest, nodes):
     """Begins a Pull or a Push through the VIP on each of these nodes."""
     transfers = {}
     for _ in range(200):
-        connection = cluster.connect()
-        node = cluster.node_of(connection)
+        command = cluster.api.using(reuses_connection=True).command("app")
+        node = cluster.node_of(command.connection)
         if node in nodes and node not in transfers:
-            transfers[node] = kind(cluster, connection, digest)
+            transfers[node] = kind(cluster, command, digest)
         else:
-            connection.close()
+            command.close()
         if len(transfers) == len(nodes):
             return list(transfers.values())
     raise AssertionError(f"only {[node.name for node in transfers]} got a connection")
@@ -152,4 +120,4 @@ class LongTransfers:
 
 def short_requests(cluster):
     """A client that opens a new connection for each request."""
-    return Repeating(lambda: expect(request(cluster, "GET", "/v2/"), 200), 0.1)
+    return Repeating(lambda: cluster.api.request("GET", "/v2/", 200), 0.1)

@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clusters whose stores have small file systems, and a client that remembers what was acknowledged."""
 import contextlib
-import hashlib
-import http.client
-import json
 import os
 import random
 
@@ -13,11 +10,12 @@ import minio
 import shared_directory
 from cluster import Cluster
 from lab import VIP
+from oci import digest, manifest_of
+from registry_client import CONNECTION_ERRORS, REQUEST_ERRORS, RegistryClient
 from waiting import wait_for
 
 MIB = 1 << 20
 DISK_MIB = 256
-MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"
 REFUSED = 405
 
 
@@ -107,41 +105,18 @@ class SmallStandbyGarage(SmallGarage):
     mode = "active-standby"
 
 
-def digest_of(chunks):
-    found = hashlib.sha256()
-    for chunk in chunks:
-        found.update(chunk)
-    return f"sha256:{found.hexdigest()}"
-
-
 class Client:
     """Never retries. `acknowledged` has the digest behind each path whose upload got status 201."""
 
     def __init__(self, cluster):
-        self._machine, self.acknowledged = cluster.client, {}
-
-    def _send(self, method, path, body=None, address=VIP, **headers):
-        """The response, with its `content`; None if the connection failed."""
-        with contextlib.closing(http.client.HTTPConnection(address, 5000, timeout=120)) as connection:
-            try:
-                with self._machine.inside_network():
-                    connection.connect()
-                connection.request(method, path, body, {"Accept": MANIFEST_TYPE, **headers})
-                response = connection.getresponse()
-                response.content = response.read()
-            except (OSError, http.client.HTTPException):
-                return None
-        return response
+        self._client = RegistryClient(cluster.client, f"{VIP}:5000", timeout_s=120, reuses_connection=False)
+        self.acknowledged = {}
 
     def starts_upload(self, address=VIP):
-        response = self._send("POST", "/v2/lab/empty/blobs/uploads/", address=address)
-        return response and response.status
-
-    def _put(self, target, body, path, digest, **headers):
-        response = self._send("PUT", target, body, **headers)
-        if response and response.status == 201:
-            self.acknowledged[path] = digest
-        return bool(response) and response.status == 201
+        """The status, or None if the connection failed."""
+        with contextlib.suppress(*CONNECTION_ERRORS):
+            return self._client.using(host=f"{address}:5000").request("POST", "/v2/lab/empty/blobs/uploads/").status
+        return None
 
     def push_blob(self, repository, size_bytes):
         """Streams new random bytes. Returns their descriptor, or None if they were not acknowledged."""
@@ -151,29 +126,33 @@ class Client:
             generator = random.Random(seed)
             return (generator.randbytes(min(MIB, size_bytes - done)) for done in range(0, size_bytes, MIB))
 
-        digest = digest_of(chunks())
-        started = self._send("POST", f"/v2/{repository}/blobs/uploads/")
-        if started and started.status == 202 and self._put(
-                f"{started.getheader('Location')}&digest={digest}", chunks(), f"/v2/{repository}/blobs/{digest}",
-                digest, **{"Content-Length": str(size_bytes)}):
-            return {"mediaType": "application/octet-stream", "digest": digest, "size": size_bytes}
-        return None
+        command, blob = self._client.command(repository), digest(chunks())
+        try:
+            command.finish_upload(command.start_upload(), blob, chunks(), {"Content-Length": size_bytes})
+        except REQUEST_ERRORS:
+            return None
+        self.acknowledged[f"/v2/{repository}/blobs/{blob}"] = blob
+        return {"mediaType": "application/octet-stream", "digest": blob, "size": size_bytes}
 
     def push(self, repository, tag, size_bytes):
         config = self.push_blob(repository, 100)
         layer = config and self.push_blob(repository, size_bytes)
         if not layer:
             return False
-        manifest = json.dumps(
-            {"schemaVersion": 2, "mediaType": MANIFEST_TYPE, "config": config, "layers": [layer]}).encode()
-        path = f"/v2/{repository}/manifests/{tag}"
-        return self._put(path, manifest, path, digest_of([manifest]), **{"Content-Type": MANIFEST_TYPE})
+        manifest = manifest_of(config, [layer])
+        try:
+            self._client.command(repository).put_manifest(tag, manifest)
+        except REQUEST_ERRORS:
+            return False
+        self.acknowledged[f"/v2/{repository}/manifests/{tag}"] = digest(manifest)
+        return True
 
     def lost(self, repository=""):
         """A message for each acknowledged path that cannot be pulled whole. A restart may cut one attempt."""
-        def is_whole(path, digest):
-            response = self._send("GET", path)
-            return response and response.status == 200 and digest_of([response.content]) == digest
+        def is_whole(path):
+            with contextlib.suppress(*REQUEST_ERRORS):
+                return digest(self._client.request("GET", path, 200).body) == self.acknowledged[path]
+            return False
 
-        return [f"lost image: {path}" for path, digest in self.acknowledged.items()
-                if path.startswith(f"/v2/{repository}") and not any(is_whole(path, digest) for _ in range(3))]
+        return [f"lost image: {path}" for path in self.acknowledged
+                if path.startswith(f"/v2/{repository}") and not any(is_whole(path) for _ in range(3))]

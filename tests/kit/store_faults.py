@@ -2,14 +2,13 @@
 """Faults and checks for the scenarios on Garage and SeaweedFS."""
 import collections
 import concurrent.futures
-import hashlib
-import http.client
 import os
 import threading
 import time
 
 from breaker_harmless import wait_armed
 from lab import VIP
+from registry_client import REQUEST_ERRORS, RegistryClient
 from scenario import require
 from waiting import wait_for
 
@@ -21,7 +20,7 @@ class Traffic:
     """`with Traffic(cluster, image) as traffic:` starts a manifest read, a blob read and a push five times a second."""
 
     def __init__(self, cluster, image):
-        self._client, self._path = cluster.client, f"/v2/lab/{image.name}"
+        self._client, self._name = RegistryClient(cluster.client, f"{VIP}:5000", timeout_s=DEADLINE_S), image.name
         self._blob = min(image.blobs, key=image.blobs.get)
         self._stop, self._futures, self.requests = threading.Event(), [], []
         self._pool = concurrent.futures.ThreadPoolExecutor(200)
@@ -43,33 +42,15 @@ class Traffic:
 
     def _measure(self, kind):
         start = time.monotonic()
-        connection = http.client.HTTPConnection(VIP, 5000, timeout=DEADLINE_S)
         try:
-            with self._client.inside_network():
-                connection.connect()
-            is_ok = self._push(connection) if kind == "push" else self._read(connection, kind)
-        except (OSError, http.client.HTTPException):
-            is_ok = False
-        connection.close()
-        return Request(kind, start, is_ok and time.monotonic() - start <= DEADLINE_S)
-
-    @staticmethod
-    def _send(connection, method, path, body=None):
-        connection.request(method, path, body, {"Accept": "application/vnd.oci.image.manifest.v1+json"})
-        response = connection.getresponse()
-        response.read()
-        return response
-
-    def _read(self, connection, kind):
-        path = "manifests/latest" if kind == "manifest" else f"blobs/sha256:{self._blob}"
-        return self._send(connection, "GET", f"{self._path}/{path}").status == 200
-
-    def _push(self, connection):
-        data = os.urandom(4096)
-        started = self._send(connection, "POST", f"{self._path}/blobs/uploads/")
-        return started.status == 202 and self._send(
-            connection, "PUT", f"{started.getheader('Location')}&digest=sha256:{hashlib.sha256(data).hexdigest()}",
-            data).status == 201
+            with self._client.command(f"lab/{self._name}") as command:
+                if kind == "push":
+                    command.upload(os.urandom(4096))
+                else:
+                    command.request("GET", "manifests/latest" if kind == "manifest" else f"blobs/sha256:{self._blob}", 200)
+        except REQUEST_ERRORS:
+            return Request(kind, start, False)
+        return Request(kind, start, time.monotonic() - start <= DEADLINE_S)
 
 
 def push_image(cluster):

@@ -2,21 +2,16 @@
 """A client of a registry with roles, which makes each request on a new connection from a machine of the lab."""
 
 import base64
-import hashlib
-import http.client
 import json
 import re
-import socket
 import ssl
 import time
 import urllib.parse
 
-MANIFEST = "application/vnd.oci.image.manifest.v1+json"
-TIMEOUT_S = 60
-
-
-def digest_of(data):
-    return "sha256:" + hashlib.sha256(data).hexdigest()
+from oci import MANIFEST_TYPE as MANIFEST
+from oci import digest as digest_of
+from oci import image_of
+from registry_client import RegistryClient, authorization, send_and_close
 
 
 def claims_of(token):
@@ -35,27 +30,15 @@ class TokenClient:
 
     def connect(self, url, address=None):
         parts = urllib.parse.urlsplit(url)
-        with self.machine.inside_network():
-            stream = socket.create_connection((address or parts.hostname, parts.port or 443), TIMEOUT_S)
-        stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection = http.client.HTTPConnection(parts.hostname, parts.port or 443)
-        connection.sock = (
-            self.tls.wrap_socket(stream, server_hostname=parts.hostname) if parts.scheme == "https" else stream
-        )
-        return connection
+        tls = self.tls if parts.scheme == "https" else None
+        return RegistryClient(self.machine, parts.netloc, tls, address=address).connect()
 
     def send(self, method, url, headers=None, body=None, address=None):
-        connection = self.connect(url, address)
-        try:
-            connection.request(method, url[url.index("/", len("https://")) :], body, headers or {})
-            response = connection.getresponse()
-            response.body = response.read()
-            return response
-        finally:
-            connection.close()
+        _, _, host, path = url.split("/", 3)
+        return send_and_close(self.connect(url, address), method, f"/{path}", body, {"Host": host} | (headers or {}))
 
     def basic(self):
-        return {"Authorization": "Basic " + base64.b64encode(self.login.encode()).decode()} if self.login else {}
+        return authorization(self.login and self.login.split(":", 1))
 
     def ping(self):
         challenge = self.send("GET", self.url + "/v2/").getheader("WWW-Authenticate", "")
@@ -83,8 +66,8 @@ class TokenClient:
 
     def request(self, method, path, scopes, body=None, headers=None):
         token = self.realm and self.token(*scopes)
-        authorization = {"Authorization": f"Bearer {token}"} if token else self.basic()
-        return self.send(method, urllib.parse.urljoin(self.url, path), {**authorization, **(headers or {})}, body)
+        login = {"Authorization": f"Bearer {token}"} if token else self.basic()
+        return self.send(method, urllib.parse.urljoin(self.url, path), {**login, **(headers or {})}, body)
 
     def push_blob(self, name, data, body=None):
         """`body` can be an iterator that yields `data` slowly."""
@@ -97,30 +80,11 @@ class TokenClient:
         return response.status
 
     def push(self, name, config=b"{}"):
-        manifest = json.dumps(
-            {
-                "schemaVersion": 2,
-                "mediaType": MANIFEST,
-                "layers": [],
-                "config": {
-                    "mediaType": "application/vnd.oci.image.config.v1+json",
-                    "digest": digest_of(config),
-                    "size": len(config),
-                },
-            }
-        )
         status = self.push_blob(name, config)
-        return (
-            status
-            if status != 201
-            else self.request(
-                "PUT",
-                f"/v2/{name}/manifests/latest",
-                (f"repository:{name}:pull,push",),
-                manifest,
-                {"Content-Type": MANIFEST},
-            ).status
-        )
+        if status != 201:
+            return status
+        path, scopes = f"/v2/{name}/manifests/latest", (f"repository:{name}:pull,push",)
+        return self.request("PUT", path, scopes, image_of(config).manifest, {"Content-Type": MANIFEST}).status
 
     def get_manifest(self, name):
         return self.request(

@@ -42,13 +42,10 @@ class Cache(contextlib.ExitStack):
 
     def _get(self, path, headers):
         name = self.client.host.partition(":")[0]
-        with contextlib.closing(self.client.connect(f"{name}:{PORT}")) as connection:
-            connection.request("GET", path, headers=headers)
-            response = connection.getresponse()
-            body = response.read()
+        response = self.client.using(host=f"{name}:{PORT}").send("GET", path, headers=headers)
         if response.status != 200:
-            raise StatusError(response.status, f"GET {path}: {body[:200]}")
-        return body
+            raise StatusError(response.status, f"GET {path}", response.body)
+        return response.body
 
     def pull(self, history, name, tag):
         with history.record("cache", name, tag) as event:

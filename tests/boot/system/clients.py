@@ -144,7 +144,7 @@ class Clients:
         try:
             while True:
                 with self._request("idle", "connection"):
-                    connections.append(self.client.connect(self.client.host))
+                    connections.append(self.client.connect())
                     connections[-1].request("GET", "/v2/")
                     connections[-1].getresponse().read()
                 if len(connections) > IDLE_CONNECTION_COUNT:

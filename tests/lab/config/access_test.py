@@ -14,8 +14,9 @@ import pytest
 import registry
 from lab import CLIENT, VIP
 from node_proxy import OneNode
+from oci import digest
 from shared_config import REGHA_CONF, SharedCluster, edit, run
-from token_client import TokenClient, digest_of
+from token_client import TokenClient
 from waiting import wait_for
 
 REQUESTS, SOCKET = "regha_client_requests_total", "/run/regha/reghad/access.sock"
@@ -102,7 +103,7 @@ def fail_until(node, attempt, level, code):
 
 
 def pull_large_blob(cluster, name):
-    return cluster.admin.request("GET", f"/v2/{name}/blobs/{digest_of(LARGE)}", (f"repository:{name}:pull",)).status
+    return cluster.admin.request("GET", f"/v2/{name}/blobs/{digest(LARGE)}", (f"repository:{name}:pull",)).status
 
 
 def wait_until_served(cluster, code):
@@ -140,7 +141,7 @@ def test_unreadable_blob_degrades_with_a_second_repository(cluster, node):
         assert all(pull_large_blob(cluster, name) == 500 for name in names)
 
     assert [cluster.admin.push(name, LARGE) for name in ("app", "other")] == [201, 201]
-    (directory,) = cluster.shared.glob(f"registry/docker/registry/v2/blobs/*/*/{digest_of(LARGE)[7:]}")
+    (directory,) = cluster.shared.glob(f"registry/docker/registry/v2/blobs/*/*/{digest(LARGE)[7:]}")
     directory.chmod(0)
     assert "permission denied" in fail_until(node, lambda: pull("app"), "note", "clients-failing")
     run(node, "nagios")

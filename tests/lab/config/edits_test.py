@@ -31,9 +31,7 @@ def effective_config(node):
 
 
 def anonymous_status(cluster):
-    connection = cluster.connect()
-    connection.request("GET", "/v2/")
-    return connection.getresponse().status
+    return cluster.api.send("GET", "/v2/").status
 
 
 def wait_installed(cluster):

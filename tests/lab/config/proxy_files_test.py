@@ -14,8 +14,9 @@ import node_proxy
 import upgrade
 from lab import CLIENT, VIP
 from node_proxy import LIB, SYSTEMCTL
+from oci import digest as digest_of
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
-from token_client import TokenClient, digest_of
+from token_client import TokenClient
 from waiting import wait_for
 
 RULES, DIGEST, LOCAL_RULES = "/etc/regha/proxy/rules.conf", "/etc/regha/proxy/web.sha256", "/etc/nginx/regha.d/a.conf"

@@ -2,7 +2,6 @@
 """Roles and their token issuer, on three nodes behind a load-balanced port."""
 
 import contextlib
-import http.client
 import json
 import os
 import re
@@ -18,8 +17,10 @@ import registry
 import upgrade
 from cluster import REGISTRY
 from lab import VIP
+from oci import digest as digest_of
+from registry_client import CONNECTION_ERRORS
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, REGISTRY_CONFIG, SharedCluster, edit, path_of, run
-from token_client import TokenClient, claims_of, digest_of
+from token_client import TokenClient, claims_of
 from waiting import wait_for
 
 PASSWORD = "chosen password"
@@ -81,7 +82,7 @@ class LoginCluster(SharedCluster):
         ).ping()
 
     def serves(self, path="/v2/"):
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(*CONNECTION_ERRORS):
             return self.user("alice").catalog() == 200
         return False
 
@@ -272,7 +273,7 @@ def kill_and_wait_for_issuer(node, process):
 @steps
 def test_killed_issuer_fails_no_client_that_retries_once(cluster):
     def ask(client):
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(*CONNECTION_ERRORS):
             return client.ask("repository:base:pull").status, "first"
         return client.ask("repository:base:pull").status, "second"
 
@@ -351,7 +352,7 @@ def test_slow_hashes_delay_nobody_else(cluster):
     def guess(number):
         client = cluster.user("slow", f"guess{number}")
         client.machine = other
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(*CONNECTION_ERRORS):
             return client.ask(address=node.address).status
 
     node = cluster.primary()

@@ -2,7 +2,6 @@
 """gc frees all garbage beside continuous pulls and pushes, restarts no registry and cuts no transfer."""
 
 import contextlib
-import json
 import os
 import statistics
 import time
@@ -10,9 +9,9 @@ import time
 import pytest
 
 from default_cluster import DefaultCluster, DefaultGarageCluster
-from gc_clients import IMAGE
+from oci import CONFIG_TYPE, manifest_of
 from shared_config import REGHA_CONF, edit, run
-from slow_clients import LAYER_BYTES, LongTransfers, Repeating, digest_of, expect, push_layer, request
+from slow_clients import LAYER_BYTES, LongTransfers, Repeating, push_layer
 from waiting import wait_for
 
 TRANSFER_S = 60
@@ -20,24 +19,9 @@ GARBAGE_IMAGES = 10
 RULE = 'retention = ( { repositories = "ci"; keep_last = 1; } );'
 
 
-def push_blob(cluster, repository, content):
-    location = expect(request(cluster, "POST", f"/v2/{repository}/blobs/uploads/"), 202).getheader("Location")
-    expect(request(cluster, "PUT", f"{location}&digest={digest_of(content)}", content), 201)
-    return digest_of(content)
-
-
-def manifest_request(cluster, connection, method, path, body=None):
-    connection.request(method, path, body, {**cluster.login, "Accept": IMAGE, "Content-Type": IMAGE})
-    response = connection.getresponse()
-    response.read()
-    return expect(response, 201 if body else 200)
-
-
 def push_manifest(cluster, repository, tag, digest, size):
-    config = {"mediaType": "application/vnd.oci.image.config.v1+json", "digest": digest, "size": size}
-    body = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": []}).encode()
-    with contextlib.closing(cluster.connect()) as connection:
-        manifest_request(cluster, connection, "PUT", f"/v2/{repository}/manifests/{tag}", body)
+    body = manifest_of({"mediaType": CONFIG_TYPE, "digest": digest, "size": size}, [])
+    cluster.api.command(repository).put_manifest(tag, body)
     return body
 
 
@@ -47,12 +31,12 @@ def prepare(cluster, settings):
     run(cluster.nodes[0], "apply")
     cluster.wait_all_serve()
     # One blob gets no manifest. It is older than the last tag, for whose grace period collect() waits.
-    garbage = [push_blob(cluster, "ci", os.urandom(2000)) for _ in range(GARBAGE_IMAGES + 1)]
+    garbage = [cluster.api.command("ci").upload(os.urandom(2000)) for _ in range(GARBAGE_IMAGES + 1)]
     for i, digest in enumerate(garbage[:GARBAGE_IMAGES]):
         push_manifest(cluster, "ci", f"build-{i}", digest, 2000)
     layer = push_layer(cluster)
     manifest = push_manifest(cluster, "app", "latest", layer, LAYER_BYTES)
-    push_manifest(cluster, "ci", "newest", push_blob(cluster, "ci", b"{}"), 2)
+    push_manifest(cluster, "ci", "newest", cluster.api.command("ci").upload(b"{}"), 2)
     return layer, manifest, garbage
 
 
@@ -62,12 +46,15 @@ def manifest_latencies(cluster, manifest):
     latencies = []
 
     def send():
-        method, body = ("PUT", manifest) if len(latencies) % 2 else ("GET", None)
         started_at = time.monotonic()
-        manifest_request(cluster, connection, method, "/v2/app/manifests/latest", body)
+        if len(latencies) % 2:
+            command.put_manifest("latest", manifest)
+        else:
+            command.read("manifests", "latest")
         latencies.append(time.monotonic() - started_at)
+        assert command.connection.sock, "the registry has closed the connection"
 
-    with contextlib.closing(cluster.connect()) as connection:
+    with cluster.api.using(reuses_connection=True).command("app") as command:
         requests = Repeating(send, 0.03)
         yield latencies
         wait_for("a few requests", lambda: len(latencies) >= 10, 60)
@@ -94,8 +81,8 @@ def collect(cluster, garbage):
     assert done.returncode == 0, done.stdout + done.stderr
     assert node.ctl_json("show", "gc")[0]["deleted_blobs"] >= len(garbage) + GARBAGE_IMAGES, done.stdout
     for digest in garbage:
-        expect(request(cluster, "HEAD", f"/v2/ci/blobs/{digest}"), 404)
-    assert json.loads(request(cluster, "GET", "/v2/ci/tags/list").body)["tags"] == ["newest"]
+        cluster.api.request("HEAD", f"/v2/ci/blobs/{digest}", 404)
+    assert cluster.api.tags("ci") == ["newest"]
 
 
 @pytest.mark.cluster(make=DefaultCluster, fresh=True)
@@ -118,7 +105,7 @@ def test_collection_with_a_node_powered_off(cluster):
 
     def is_served():
         with contextlib.suppress(OSError):
-            return request(cluster, "GET", "/v2/ci/tags/list").status == 200
+            return cluster.api.request("GET", "/v2/ci/tags/list").status == 200
 
     wait_for("the VIP to be served", is_served, 60, every=0.2)
     collect(cluster, garbage)

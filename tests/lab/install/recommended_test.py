@@ -37,8 +37,8 @@ def clients(cluster, image):
     def work(number):
         while not stop.is_set():
             client = PullingClient(cluster)
-            client.pull(image)
-            client.upload("lab/uploads", os.urandom(1000))
+            client.pull_image(image)
+            client.upload(os.urandom(1000))
             rounds[number] += 1
 
     def wait_for_more():
@@ -67,7 +67,7 @@ def test_existing_cluster(cluster):
 
     client = PullingClient(cluster)
     client.request("DELETE", f"/v2/lab/kept/manifests/sha256:{image.digest}", 202)
-    assert client.schemes == {"Bearer"}
+    assert client.headers["Authorization"].startswith("Bearer ")
     roles = {user["name"]: user["role"] for user in node.ctl_json("user", "list")["users"]}
     assert roles == {USER: "admin", "regha-probe": "pull"}
     for setting in ('keep_deleted = "72h"', "require_login = true"):
@@ -121,7 +121,7 @@ def time_to_first_pull(cluster, image):
 
     def pulls():
         with contextlib.suppress(OSError):
-            PullingClient(cluster, connect_timeout_s=0.02).pull(image)
+            PullingClient(cluster, connect_timeout_s=0.02).pull_image(image)
             return True
 
     victim = cluster.wait_primary(60)

@@ -14,7 +14,8 @@ import guide
 import nfs
 from lab import VIP, Lab
 from node import Node
-from push_client import PushClient, digest, manifest
+from oci import digest
+from push_client import PushClient, manifest
 from registry import InstalledRegistry
 from waiting import wait_for
 
@@ -125,7 +126,7 @@ def push_after_gc(cluster):
     stored += f"/{digest(layer)[7:9]}/{digest(layer)[7:]}/data"
     cluster.apply_grace("1s")
     assert client.push("old", "v1", layer)
-    assert client.request("DELETE", f"/v2/old/manifests/{digest(manifest(layer))}")[0] == 202
+    client.api.delete("old", digest(manifest(layer)))
     for _ in range(25):  # An attribute cache would keep an unchanged file for longer and longer.
         assert client.has_blob("old", layer)
         time.sleep(2)

@@ -11,8 +11,9 @@ import pytest
 
 import garage
 from lab import say
-from ledger import FAILURES, Client, Image
+from ledger import Client, Image
 from recipe import DirectoryRecipe, GarageRecipe, MinioRecipe, inline
+from registry_client import REQUEST_ERRORS
 from waiting import wait_for
 
 AT_RANDOM, AT_ACKNOWLEDGEMENT = "at a random moment", "when an acknowledgement arrives"
@@ -51,7 +52,7 @@ class Pusher(threading.Thread):
 
     def push(self, tag):
         while not self.switch.is_cut:
-            with contextlib.suppress(*FAILURES):
+            with contextlib.suppress(*REQUEST_ERRORS):
                 self.client.push(self.current, tag)
                 return self.switch.acknowledge()
             time.sleep(0.2)
@@ -69,7 +70,7 @@ class Pusher(threading.Thread):
 
     def interrupt(self):
         with contextlib.suppress(OSError, AttributeError):
-            self.client.connection.sock.shutdown(socket.SHUT_RDWR)
+            self.client.command.connection.sock.shutdown(socket.SHUT_RDWR)
         self.join(0.1)
         return not self.is_alive()
 
@@ -77,16 +78,16 @@ class Pusher(threading.Thread):
         found = [self.client.find_damage(image) for image in self.acknowledged]
         try:
             if self.client.read_manifest(self.repository, "latest") not in (
-                    self.latest.content()[0], self.current.content()[0]):
+                    self.latest.content().manifest, self.current.content().manifest):
                 found.append(f"wrong image: {self.repository}:latest has moved back")
-        except FAILURES as error:
+        except REQUEST_ERRORS as error:
             found.append(f"lost image {self.repository}:latest: {error!r}")
         return [damage for damage in found if damage]
 
     def repeat_interrupted_push(self):
         """What the failure left behind must not spoil a later push of the same blobs."""
         def is_pushed():
-            with contextlib.suppress(*FAILURES):
+            with contextlib.suppress(*REQUEST_ERRORS):
                 self.client.push(self.current)
                 return True
         wait_for(f"a push of {self.current}", is_pushed, 90, 0.5)

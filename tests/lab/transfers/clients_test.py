@@ -8,7 +8,7 @@ import registry
 from default_cluster import ROUTER, DefaultCluster
 from real_clients import CLIENTS, RealClient
 from shared_config import REGHA_CONF, edit, run
-from slow_clients import expect, push_layer, request
+from slow_clients import push_layer
 from waiting import wait_for
 
 LAYER_BYTES = 4_000_000
@@ -81,7 +81,7 @@ def test_switchover_and_drain(cluster):
 def test_garbage_collection(cluster):
     def collect(node):
         run(node, "gc")
-        expect(request(cluster, "HEAD", f"/v2/app/blobs/{garbage}"), 404)
+        cluster.api.request("HEAD", f"/v2/app/blobs/{garbage}", 404)
     settings = f'gc = {{ grace = "{GRACE_S}s"; settle = "1s"; }};'
     edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", "registries = ( { " + settings)
     run(cluster.nodes[0], "apply")

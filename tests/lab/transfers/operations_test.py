@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """No planned operation cuts a pull or a push of a client that never retries."""
 import contextlib
-import http.client
 import re
 import signal
 import time
@@ -12,6 +11,7 @@ import garage
 import registry
 from default_cluster import ROUTER, DefaultCluster, DefaultGarageCluster
 from paths import ROOT
+from registry_client import CONNECTION_ERRORS
 from shared_config import COMMAND_S, REGHA_CONF, edit, path_of, run
 from sharing import states
 from slow_clients import STEP_S, LongTransfers, Pull, Repeating, begin, push_layer, short_requests
@@ -145,7 +145,7 @@ def test_rolling_restart_waits_for_the_previous_node(cluster):
         return time.monotonic() > end
     wait_for("the turn of the second node to pass", has_waited, 60, every=0.5)
     reader.finish()
-    with contextlib.suppress(OSError, http.client.HTTPException):  # on a slow machine, the 35 s may be over
+    with contextlib.suppress(*CONNECTION_ERRORS):  # on a slow machine, the 35 s may be over
         pull.finish()
     assert apply.wait(COMMAND_S) == 0
     requests.finish()
