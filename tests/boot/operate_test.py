@@ -7,6 +7,7 @@ created_store_test.py has those for the storage, outages and backups, and upgrad
 import json
 import re
 import subprocess
+import tempfile
 
 import pytest
 
@@ -28,6 +29,8 @@ from boot.operate import (
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import CLIENT_ADDRESS, NAME
 from boot.run import ROOT
+from boot.system.cache import Cache
+from boot.system.history import CORRUPT, History
 from oci import make_image
 from processes import run
 from registry_client import StatusError, authorization
@@ -88,7 +91,10 @@ class TestRecommendedCluster:
 
     @pytest.fixture(scope="class")
     def recommended(self, open_cluster):
-        with open_cluster() as cluster:
+        with (
+            tempfile.TemporaryDirectory(prefix="regha-backup-") as backup,
+            open_cluster(nspawn_options=[f"--bind={backup}:/srv/backup"]) as cluster,
+        ):
             yield cluster.create("--public-name", NAME)
 
     @pytest.fixture
@@ -127,6 +133,26 @@ class TestRecommendedCluster:
 
     def test_add_limit_and_remove_a_user(self, cluster):
         add_limit_and_remove_a_user(cluster)
+
+    def test_another_node_restores_from_the_backup(self, recommended):
+        """backup_test.py has the other procedures."""
+        image = make_image("saved")
+        recommended.client.push("saved", "v1", image)
+        follow("Back up", recommended.members[1])
+        recommended.client.delete("saved", image.digest)
+        assert "restored saved:v1" in follow("Restore the images", recommended.members[2])
+        assert recommended.client.pull("saved", "v1") == image.digest
+
+    def test_cache_fetches_an_image_once(self, recommended):
+        """cache_test.py has real clients, and the faults."""
+        history = History()
+        with Cache(recommended) as cache:
+            cache.add()
+            wait_for("a pull from the cache", lambda: not cache.pull(history, "pull", "v1").error, 120, 0.5)
+            download_count = cache.upstream.count_downloads()
+            again = cache.pull(history, "pull", "v1")
+            assert not again.error and cache.upstream.count_downloads() == download_count > 0, again
+        assert all(event.value != CORRUPT for event in history.events), "wrong image"
 
     @pytest.mark.long
     def test_change_the_registry_version(self, cluster):

@@ -7,7 +7,7 @@ import time
 import pytest
 
 from boot.dialogue import CTRL_C, converse
-from boot.old_registries import CERTIFICATE, KEY, SOURCES, USERS, ProxiedPackage, S3Container
+from boot.old_registries import CERTIFICATE, KEY, SOURCES, USERS, DockerContainer, ProxiedPackage, S3Container
 from boot.operate import blocks
 from boot.recommended import NAME, VIP
 from boot.run import ROOT
@@ -15,7 +15,6 @@ from boot.switch_bed import SwitchBed
 from processes import run
 from registry_client import StatusError
 
-pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 900
 
 
@@ -69,7 +68,9 @@ def old_storage_changes(bed, before, load):
     return [path for path in bed.changed_since(before, load) if not path.startswith("/etc/nginx/")]
 
 
-@pytest.mark.parametrize("source", SOURCES)
+@pytest.mark.parametrize(
+    "source", [pytest.param(source, marks=() if source is DockerContainer else pytest.mark.long) for source in SOURCES]
+)
 def test_one_command_replaces_the_registry(source):
     with SwitchBed(source) as bed:
         before, load, started = bed.start().checksums(), bed.start_load(), time.monotonic()
@@ -92,6 +93,7 @@ def test_one_command_replaces_the_registry(source):
         return f"the command took {seconds:.0f} s; {figure}"
 
 
+@pytest.mark.long
 def test_new_machines_adopt_a_bucket():
     with SwitchBed(S3Container, is_separate=True) as bed:
         before, load = bed.start().checksums(), bed.start_load()
@@ -110,6 +112,7 @@ def test_new_machines_adopt_a_bucket():
         return figure
 
 
+@pytest.mark.long
 @pytest.mark.steps
 class TestInterruptions:
     """Debian's service behind nginx has the most files that the cluster could disturb."""

@@ -19,7 +19,7 @@ TAGS = [f"v{number}" for number in range(2 * LIMIT_MIB)]  # A pull caches about 
 
 
 class Cache(contextlib.ExitStack):
-    """For the production cluster, whose nodes have ufw and whose client verifies the registry's name."""
+    """On a booted cluster. It opens its port if the nodes have ufw."""
 
     def __init__(self, cluster):
         super().__init__()
@@ -36,7 +36,7 @@ class Cache(contextlib.ExitStack):
         options = f"--port {PORT} --size {LIMIT_MIB}M --upstream-ca /root/upstream.crt"
         command = f"reghactl cache add hub https://{CLIENT_ADDRESS}:{UPSTREAM_PORT} {options}"
         output = node.run(*command.split(), seconds=COMMAND_TIMEOUT_S)
-        self.cluster.on_all(lambda member: member.shell(f"ufw allow {PORT}/tcp"))
+        self.cluster.on_all(lambda member: member.shell(f"! command -v ufw || ufw allow {PORT}/tcp"))
         self.cluster.wait_healthy()
         return output
 
