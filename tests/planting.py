@@ -1,19 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Builds a program with a planted bug, without changing the source tree or the build."""
 
-import pathlib
 import re
 import shlex
 import subprocess
 
-SOURCES = pathlib.Path(__file__).resolve().parents[1] / "supervisord"
+from paths import ROOT
+
+SOURCES = ROOT / "supervisord"
 
 
-def mutate(edits):
-    """Returns the changed text of each file."""
+def mutate(edits, sources=SOURCES):
+    """Returns the changed text of each file. The files' names are relative to `sources`."""
     texts = {}
     for name, text, replacement in edits:
-        source = texts.get(name) or (SOURCES / name).read_text()
+        source = texts.get(name) or (sources / name).read_text()
         # A pattern does not depend on where clang-format has broken the lines.
         pattern = r"\s+".join(map(re.escape, text.split()))
         texts[name], count = re.subn(pattern, replacement, source)
@@ -21,18 +22,20 @@ def mutate(edits):
     return texts
 
 
-def build_mutant(build, program, texts, directory):
+def build_mutant(build, program, texts, directory, sources=SOURCES):
     """Repeats the build's own commands. The changed objects are linked before the libraries."""
     commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", program], text=True).splitlines()
-    objects = []
+    objects, omitted = [], [":", "&&"]
     for name, text in texts.items():
-        argv = shlex.split(next(command for command in commands if command.endswith(f"/supervisord/{name}")))
+        suffix = f"/{(sources / name).relative_to(ROOT)}"
+        argv = shlex.split(next(command for command in commands if command.endswith(suffix)))
+        omitted.append(argv[argv.index("-o") + 1])
         source = directory / name.replace("/", "_")
         source.write_text(text)
         objects.append(source.with_suffix(".o"))
         argv = [*argv[: argv.index("-MD")], "-w", "-O1", "-g0", "-c", source, "-o", objects[-1]]
         subprocess.run([word for word in argv if word != "ccache"], cwd=build, check=True)
-    argv = [word for word in shlex.split(commands[-1]) if word not in (":", "&&")]
+    argv = [word for word in shlex.split(commands[-1]) if word not in omitted]
     argv[argv.index("-o") : argv.index("-o") + 2] = *objects, "-Wl,--strip-debug", "-o", directory / program
     subprocess.run(argv, cwd=build, check=True)
     return directory / program
