@@ -23,7 +23,7 @@ set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 # For those who work on regha; a newer compiler or library may warn where nothing is wrong.
 option(REGHA_WERROR "A warning of the compiler ends the build" OFF)
-option(BUILD_TESTING "Tests and linters; needs cmocka and Python" OFF)
+option(BUILD_TESTING "The C tests, and the programs that the Python tests use; needs cmocka" OFF)
 option(REGHA_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(REGHA_FUZZ "Fuzz targets of tests/fuzz, with clang and what REGHA_SANITIZE adds" OFF)
 if(REGHA_FUZZ)

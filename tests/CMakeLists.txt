@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Each directory lists the tests of the product directory with the same name. README.md explains
 # the labels.
-add_executable(Python3::Interpreter IMPORTED)
-set_target_properties(Python3::Interpreter PROPERTIES IMPORTED_LOCATION ${CMAKE_CURRENT_SOURCE_DIR}/python)
 foreach(folder supervisord/base supervisord supervisord/ctl supervisord/init vrrp vrrp/net probes registry-launcher)
   add_subdirectory(${folder})
 endforeach()

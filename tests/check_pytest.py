@@ -9,10 +9,12 @@ import tempfile
 from xml.etree import ElementTree
 
 from check_run import ROOT, last, run
+from check_schedule import longest_first, run_in_lanes
 from vrrp.stalls import Stalls, describe_repeat
 
 PYTEST = (sys.executable, "-m", "pytest")
-TESTS_FAILED, ALL_SKIPPED = 1, 77  # pytest's exit statuses
+TESTS_FAILED, NOTHING_SELECTED, ALL_SKIPPED = 1, 5, 77  # pytest's exit statuses
+ALL_BUT_FUZZ = ("tests", "--ignore=tests/fuzz")  # That directory needs its own build.
 FAILOVER_STALL_S = 0.2  # two advertisement intervals
 # A stall can move the VIP and cut a request, but it cannot remove or change an image. Clients run in other threads and
 # processes, so their failures arrive as text.
@@ -31,11 +33,16 @@ class CollectionError(Exception):
     pass
 
 
-def files_with_short_tests(directory):
-    status, output = run([*PYTEST, "--collect-only", "--assert=plain", "-qq", "-m", "not long", directory], 300)
-    if status:
-        raise CollectionError(f"pytest cannot collect {directory}:{last(output, 30)}")
+def list_files(markers, *paths):
+    """The files that have a test with these markers."""
+    status, output = run([*PYTEST, "--collect-only", "--assert=plain", "-qq", "-m", markers, *paths], 1200)
+    if status not in (0, NOTHING_SELECTED):
+        raise CollectionError(f"pytest cannot collect {' '.join(paths)}:{last(output, 30)}")
     return sorted({line.partition("::")[0] for line in output.splitlines() if "::" in line})
+
+
+def name_of(path):
+    return path.removeprefix("tests/").removesuffix("_test.py")
 
 
 def failure_messages(case):
@@ -93,21 +100,40 @@ def add_run(summary, name, status, output, cases, failure_count):
         summary.fail(name, f"status {status}{last(output, 30)}")
 
 
-def other_tests(summary, build, label, markers, seconds, *options, as_nobody=False):
-    """Runs the tests that are no scenarios, in one process. Names only those that do not pass, and repeats none."""
-    with summary.timed(f"pytest {label}"):
-        status, output, cases = run_pytest(["tests", "--ignore=tests/lab", "-m", markers, *options], seconds, as_nobody,
-                                           REGHA_BUILD=str(ROOT / build), UBSAN_OPTIONS="print_stacktrace=1")
+def run_quietly(summary, name, build, arguments, seconds, as_nobody=False):
+    """Runs one pytest process. Names only the tests that do not pass, and those that have repeated themselves."""
+    with summary.timed(name), tempfile.NamedTemporaryFile("r", prefix="regha-repeats-") as repeats:
+        status, output, cases = run_pytest(arguments, seconds, as_nobody, REGHA_BUILD=str(ROOT / build),
+                                           REGHA_REPEATS=repeats.name, UBSAN_OPTIONS="print_stacktrace=1")
+        for line in repeats.read().splitlines():
+            summary.repeat(line)
     others = [case for case in cases if failure_messages(case) or case.find("skipped") is not None]
     summary.passed += len(cases) - len(others)
-    failure_count = sum(add_case(summary, f"{label} {case.get('file')} {case.get('name')}", case) for case in others)
-    add_run(summary, f"pytest {label}", status, output, cases, failure_count)
+    failure_count = sum(add_case(summary, f"{name}: {case.get('file')} {case.get('name')}", case) for case in others)
+    add_run(summary, name, status, output, cases, failure_count)
     summary.say(f"  {len(cases)} Python tests with {build}")
+
+
+def run_files(summary, label, build, markers, process_count, seconds):
+    """Runs the short tests with these markers that are no scenarios, in one process for each file."""
+    markers = f"({markers}) and not long and not scenario"
+    serial = list_files(f"({markers}) and serial", *ALL_BUT_FUZZ)
+    paths = [path for path in list_files(markers, *ALL_BUT_FUZZ) if path not in serial]
+    if not paths and not serial:
+        summary.fail(label, "no test was found")
+
+    def file_job(path):
+        name = f"{label} {name_of(path)}"
+        return name, lambda own: run_quietly(own, name, build, [path, "-m", markers], seconds)
+
+    with summary.timed(f"pytest {label}"):
+        run_in_lanes(summary, longest_first(map(file_job, paths)), lane_count=process_count)
+        run_in_lanes(summary, map(file_job, serial), lane_count=1)
 
 
 def job(path, seconds, *options, label="", **environment):
     """The name and the steps of one pytest process."""
-    name = label + path.removeprefix("tests/").removesuffix("_test.py")
+    name = label + name_of(path)
 
     def run_once():
         return run_pytest([path, *options], seconds, **environment)

@@ -17,11 +17,12 @@ HEAVY_S = {
     "boot/package": 320,
     "boot/system": 230,
     "boot/rolling_upgrade": 200,
+    "boot/switch": 180,
     "boot/own_garage": 170,
     "lab/gc/gc": 150,
     "boot/units": 120,
     "sanitized lab/failover/kill": 110,
-    "boot/operate": 115,
+    "boot/operate": 140,
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
@@ -56,6 +57,19 @@ LIGHT_S = {
     "lab/storage/power_failure": 40,
     "lab/storage/s3": 35,
     "lab/network/networks": 30,
+    # The files that are no scenarios.
+    "plain supervisord/setup/recordings": 100,
+    "plain interop/matrix": 55,
+    "plain supervisord/setup/cluster": 55,
+    "sanitized vrrp/net/namespaces": 170,
+    "sanitized supervisord/backup/program": 170,
+    "sanitized supervisord/gc/property": 130,
+    "sanitized supervisord/gc/retention": 100,
+    "sanitized vrrp/namespace": 95,
+    "sanitized supervisord/admin/files": 90,
+    "sanitized supervisord/setup/switch": 85,
+    "sanitized supervisord/gc/verify": 70,
+    "sanitized registry-launcher/real": 60,
 }
 
 
@@ -67,22 +81,23 @@ def heavy_lane_count(name):
     return HEAVY_LANES if name in CHECKS_FAILOVER else int(name in HEAVY_S)
 
 
-def next_job(waiting, running):
+def next_job(waiting, running, lane_count=LANES):
     """The first of the waiting names that may start beside the running ones, or None."""
     heavy = sorted((name for name in waiting if name in HEAVY_S), key=heavy_lane_count)
     light = [name for name in waiting if name not in HEAVY_S]
-    if len(running) >= LANES:
+    if len(running) >= lane_count:
         return None
     if heavy and sum(map(heavy_lane_count, [*running, heavy[0]])) <= HEAVY_LANES:
         return heavy[0]
     return light[0] if light else None
 
 
-def run_in_lanes(summary, jobs, builds=None):
+def run_in_lanes(summary, jobs, builds=None, lane_count=LANES):
     """`builds` has a future for the name of each job that must wait for a build."""
     waiting, running, builds = dict(jobs), {}, builds or {}
     while waiting or running:
-        while name := next_job([each for each in waiting if each not in builds or builds[each].done()], running):
+        ready = [name for name in waiting if name not in builds or builds[name].done()]
+        while name := next_job([each for each in ready if each in waiting], running, lane_count):
             running[name] = Aside(name, waiting.pop(name))
         for name in [name for name, job in running.items() if job.has_ended()]:
             running.pop(name).join(summary)

@@ -26,6 +26,7 @@ PYTHON = "/usr/bin/python3"
 JOBS = str(os.cpu_count() or 2)
 WAITING_JOBS = str(2 * int(JOBS))  # for tests that mostly wait
 GIVES_WAY_S = 2400  # the limit of a step that may get a processor only when the lab has ended
+FILE_LIMIT_S = 1200
 SKIPPED = 77  # the exit status of a step that cannot run here
 C_FOLDERS = ("supervisord", "vrrp", "probes", "registry-launcher", "tests")
 
@@ -93,11 +94,9 @@ def complaints(said):
 
 
 def unit_tests(summary, folder, label, *selection, jobs=JOBS, ctest="ctest", **environment):
-    with summary.timed(f"ctest {label}"), tempfile.NamedTemporaryFile("r", prefix="regha-repeats-") as repeats:
+    with summary.timed(f"ctest {label}"):
         status, output = run([ctest, "--test-dir", folder, "-j", jobs, "--output-on-failure", *selection],
-                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", REGHA_REPEATS=repeats.name, **environment)
-        for line in repeats.read().splitlines():
-            summary.repeat(f"{label} {line}")
+                             GIVES_WAY_S, UBSAN_OPTIONS="print_stacktrace=1", **environment)
     found = CTEST_LINE.findall(output)
     failed_before = len(summary.failures)
     summary.spans += [(float(seconds), f"{label} {name}") for name, _, seconds in found]
@@ -119,12 +118,17 @@ def unit_tests(summary, folder, label, *selection, jobs=JOBS, ctest="ctest", **e
 
 
 @contextlib.contextmanager
-def python_tests_aside(summary, directory, label, markers, *options, as_nobody=False):
-    """pytest uses one processor, so it runs beside the steps of the block."""
-    aside = Aside(f"pytest {label}", lambda own: check_pytest.other_tests(own, directory, label, markers, GIVES_WAY_S,
-                                                                          *options, as_nobody=as_nobody))
+def aside(summary, name, steps):
+    """Runs the steps beside those of the block."""
+    running = Aside(name, steps)
     yield
-    aside.join(summary)
+    running.join(summary)
+
+
+def python_unit_tests(directory, name, markers, *options, as_nobody=False):
+    """The steps that run them in one process."""
+    arguments = [*check_pytest.ALL_BUT_FUZZ, "-m", markers, *options]
+    return lambda summary: check_pytest.run_quietly(summary, name, directory, arguments, GIVES_WAY_S, as_nobody)
 
 
 def files(*patterns):
@@ -181,10 +185,9 @@ def packaged(**environment):
 
 def boot():
     """Machines with a real systemd."""
-    return [("boot/launcher", lambda summary: unit_tests(summary, "build", "unit", "-R", "^boot/")),
-            *(check_pytest.job(path, 900, "-m", "not long")
-              for path in check_pytest.files_with_short_tests("tests/boot")
-              if path not in (KERNEL, UPGRADE, MIGRATION, *PACKAGED))]
+    return [check_pytest.job(path, 900, "-m", "not long")
+            for path in check_pytest.list_files("scenario and not long", "tests/boot")
+            if path not in (KERNEL, UPGRADE, MIGRATION, *PACKAGED)]
 
 
 def debian_kernel():
@@ -194,7 +197,7 @@ def debian_kernel():
 
 def lab():
     return [check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
-            for path in check_pytest.files_with_short_tests("tests/lab") if path not in SANITIZED]
+            for path in check_pytest.list_files("not long", "tests/lab") if path not in SANITIZED]
 
 
 def distribution_lab():
@@ -259,7 +262,7 @@ def nothing_left(summary, before):
         summary.ok("nothing is left over")
 
 
-def judged_by_no_clock(summary, package, with_package, with_sanitizers):
+def run_computing_steps(summary, package, with_package, with_sanitizers):
     """tests/README.md says which label means what, and why. The futures are told whether each build has succeeded."""
     try:
         with_package.set_result(build_package(summary, package))
@@ -269,10 +272,12 @@ def judged_by_no_clock(summary, package, with_package, with_sanitizers):
             if not future.done():
                 future.set_result(False)
     unit_tests(summary, "build", "computing", "-L", "^computes$", "-LE", "^sanitized$")
+    check_pytest.run_files(summary, "computing", "build", "computes", int(JOBS), GIVES_WAY_S)
     if with_sanitizers.result():
         unit_tests(summary, "build-asan", "sanitized computing", "-L", "^computes$", "-LE", "^plain$")
     if build(summary, "fuzz"):
         unit_tests(summary, "build-clang", "fuzz", "-R", "^fuzz/", REGHA_FUZZ_PERCENT="20")
+        check_pytest.run_quietly(summary, "fuzz/planted", "build-clang", ["tests/fuzz"], GIVES_WAY_S)
     deep_lint(summary)
 
 
@@ -281,13 +286,15 @@ def whole(summary, package):
     they leave of the processors. That may be nothing for seconds, so no test with a deadline or a timer is among it."""
     with_package, with_sanitizers = concurrent.futures.Future(), concurrent.futures.Future()
     beside = [Aside("builds, mutants, fuzzing",
-                    lambda aside: judged_by_no_clock(aside, package, with_package, with_sanitizers), niceness=19)]
+                    lambda own: run_computing_steps(own, package, with_package, with_sanitizers), niceness=19)]
     print("== unit tests", flush=True)
-    unit_tests(summary, "build", "unit", "-E", "^boot/", "-LE", "^(sanitized|computes)$")
-    if os.geteuid() == 0:  # The excluded tests must own the tree or the build.
-        with python_tests_aside(summary, "build", "without root", "unit", "--ignore=tests/lint", as_nobody=True):
-            unit_tests(summary, "build", "without root", "-L", "^unit$", "-E", "^etc/prefix$",
-                       ctest="tests/ctest-as-nobody")
+    unit_tests(summary, "build", "unit", "-LE", "^(sanitized|computes)$")
+    check_pytest.run_files(summary, "plain", "build", "not (unit or sanitized or computes)", int(JOBS), FILE_LIMIT_S)
+    if os.geteuid() == 0:
+        owner_only = ("--ignore=tests/lint", "--ignore=tests/etc/prefix_test.py")  # of the tree or the build
+        with aside(summary, "pytest without root",
+                   python_unit_tests("build", "without root", "unit", *owner_only, as_nobody=True)):
+            unit_tests(summary, "build", "without root", "-L", "^unit$", ctest="tests/ctest-as-nobody")
     print("== lab", flush=True)
     if os.geteuid() == 0:
         beside.append(Aside("Debian's kernel", debian_kernel(), niceness=19))
@@ -300,8 +307,9 @@ def whole(summary, package):
         is_built = with_sanitizers.result()
     if is_built:
         print("== under sanitizers", flush=True)
-        with python_tests_aside(summary, "build-asan", "sanitized", "not long and not plain"):
-            unit_tests(summary, "build-asan", "sanitized", "-E", "^boot/", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
+        unit_tests(summary, "build-asan", "sanitized", "-LE", "^(plain|computes)$", jobs=WAITING_JOBS)
+        check_pytest.run_files(summary, "sanitized", "build-asan", "not (plain or computes)", int(WAITING_JOBS),
+                               FILE_LIMIT_S)
     with summary.timed("wait for what runs beside the lab"):
         for steps_aside in beside:
             steps_aside.join(summary)
@@ -348,10 +356,11 @@ def steps(summary, options):
     built = build(summary, preset)
     if built and options.quick:
         print("== unit tests", flush=True)
-        unit_tests(summary, "build", "unit", "-E", "^(lab|boot|long)/", "-LE", "^computes$")
+        unit_tests(summary, "build", "unit", "-LE", "^computes$")
+        check_pytest.run_files(summary, "quick", "build", "slow and not root and not computes", int(JOBS), FILE_LIMIT_S)
     print("== lint", flush=True)
-    markers = "not long" if options.quick else "not long and not sanitized" if options.full else "unit"
-    with python_tests_aside(summary, directory, "unit", markers) if built and not options.only else contextlib.nullcontext():
+    python_steps = python_unit_tests(directory, "unit", "unit and not sanitized" if options.full else "unit")
+    with aside(summary, "pytest unit", python_steps) if built and not options.only else contextlib.nullcontext():
         lint(summary)
     for preparation in preparations:
         preparation.join(summary)

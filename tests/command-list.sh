@@ -22,13 +22,12 @@ code=$(git describe --always --dirty 2>/dev/null || echo unknown)
 passed=0 failed=0 failures=
 export REGHA_GARAGE="${REGHA_GARAGE:-crate}" # the default build of etc/garage-package
 
-# python [NAME=VALUE...] ARGUMENT... A program in build/ runs directly.
+# python [NAME=VALUE...] ARGUMENT...
 python() (
     while [ "${1#*=}" != "$1" ]; do
         export "${1?}"
         shift
     done
-    case $1 in build/*) exec "$@" ;; esac
     exec tests/python "$@"
 )
 

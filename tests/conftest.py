@@ -17,16 +17,10 @@ END_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 SCENARIO_DIRECTORIES = (TESTS / "lab", TESTS / "boot")
 
 
-def pytest_ignore_collect(collection_path, config):
-    """Ignores the neighbours of testpaths. They have scripts for ctest, which would run when they are imported."""
-    paths = [config.rootpath / path for path in config.getini("testpaths")]
-    parents = {parent for path in paths for parent in path.parents}
-    return (collection_path.parent in parents and collection_path not in (*parents, *paths)) or None
-
-
 def pytest_itemcollected(item):
-    is_scenario = any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)) and not item.get_closest_marker("unit")
-    if is_scenario or item.get_closest_marker("isolated"):
+    if any(map(item.path.is_relative_to, SCENARIO_DIRECTORIES)) and not item.get_closest_marker("unit"):
+        item.add_marker("scenario")
+    if any(map(item.get_closest_marker, ("scenario", "isolated"))):
         item.add_marker("root")
     if not any(map(item.get_closest_marker, ("root", "slow", "long", "unit"))):
         item.add_marker("unit")
@@ -88,6 +82,8 @@ def pytest_runtest_protocol(item):
 def pytest_runtest_setup(item):
     if item.get_closest_marker("root") and os.geteuid() != 0:
         pytest.skip("needs root")
+    if item.get_closest_marker("long") and not any(map(item.config.getoption, ("file_or_dir", "markexpr", "keyword"))):
+        pytest.skip("takes long; name its file, or use -m long")
     if missing := [name for marker in item.iter_markers("needs") for name in marker.args if not shutil.which(name)]:
         pytest.skip(f"needs {', '.join(missing)}")
     if item.get_closest_marker("steps") and FAILED_STEP in item.parent.stash:

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A short run of the whole-system test, and bugs that it must find. whole_system.py makes the long runs."""
 
-import importlib
 import shutil
 
 import pytest
 
 import garage
-from boot.run import BUILD, ROOT, say
+import planting
+from boot.run import BUILD, say
 from boot.system import backups, checker, counts, report
 from boot.system.model import RETAINED_PREFIX
 from boot.system.rounds import Round
@@ -90,9 +90,7 @@ def test_power_off_of_the_active_node(cluster):
 
 @pytest.mark.long
 @pytest.mark.parametrize("bug", BUGS)
-def test_finds_a_planted_bug(cluster, bug, tmp_path, monkeypatch):
-    monkeypatch.syspath_prepend(ROOT / "tests")
-    planting = importlib.import_module("planting")
+def test_finds_a_planted_bug(cluster, bug, tmp_path):
     path, *edit, rule = BUGS[bug]
     program = planting.build_mutant(BUILD, path.rpartition("/")[2], planting.mutate([edit]), tmp_path)
     for node in cluster.members:

@@ -33,23 +33,21 @@ class Client:
         self._client, self.command = RegistryClient(machine, f"{VIP}:5000", timeout_s=30, reuses_connection=False), None
 
     def request(self, path):
-        response = self._client.request("GET", path, 200)
-        response.data = response.body
-        return response
+        return self._client.request("GET", path, 200)
 
     def push(self, image, tag=None):
         self.command = self._client.command(image.repository)
         self.command.push(tag or image.tag, image.content())
 
     def read_manifest(self, repository, tag):
-        return self.request(f"/v2/{repository}/manifests/{tag}").data
+        return self.request(f"/v2/{repository}/manifests/{tag}").body
 
     def find_damage(self, image):
         """Pulls by tag, and returns what is wrong, or None."""
         content = image.content()
         try:
             found = [self.read_manifest(image.repository, image.tag)]
-            found += [self.request(f"/v2/{image.repository}/blobs/{digest(blob)}").data for blob in content.blobs]
+            found += [self.request(f"/v2/{image.repository}/blobs/{digest(blob)}").body for blob in content.blobs]
         except REQUEST_ERRORS as error:
             return f"lost image {image}: {error!r}"
         return None if found == [content.manifest, *content.blobs] else f"wrong image {image}: other bytes"

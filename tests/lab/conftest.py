@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The fixtures `cluster` and `pair`. Consecutive tests of a file share a cluster if their markers match."""
+"""The fixtures `cluster` and `pair`. Consecutive tests of a file share a cluster if their markers match.
+
+The marker `cluster` of a file or a test takes `make=` for another class or function, `start=False` to leave regha
+stopped, and `fresh=True` for a new cluster per test. Tests with another `group=` get another cluster.
+"""
 import contextlib
 import os
 

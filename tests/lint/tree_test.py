@@ -3,10 +3,12 @@
 
 import shutil
 import subprocess
+import sys
 
 import pytest
 
 from paths import ROOT
+from processes import run
 
 pytestmark = pytest.mark.plain
 
@@ -25,7 +27,7 @@ def lint(name, *arguments):
         "citations",
         "option_names",
         "procedures",
-        "scenarios",
+        "python_tests",
         "storage_guide",
         pytest.param("style_lint", marks=pytest.mark.needs("ctags")),
         "troubleshoot",
@@ -54,6 +56,14 @@ def test_levels(build):
 
 def test_registered(plain_build):
     lint("registered", ROOT, plain_build)
+
+
+@pytest.mark.slow
+def test_fixtures_exist():
+    """--setup-plan imports every test file and resolves the fixtures, without running them."""
+    done = run(sys.executable, "-m", "pytest", "--setup-plan", "--assert=plain", "-qq", "tests", cwd=ROOT, seconds=1500,
+               check=False)
+    assert done.returncode == 0, done[-3000:] + done.stderr
 
 
 @pytest.mark.slow

@@ -14,6 +14,7 @@ import time
 
 import registry
 from paths import BUILD
+from vrrp.stalls import report_repeat
 from waiting import PATIENCE_S, LabError, wait_for
 
 Line = collections.namedtuple("Line", "name health outcome reason depth us text at")
@@ -133,11 +134,13 @@ def without_stalls(test):
     @functools.wraps(test)
     def repeated(stage, **fixtures):
         Printer.is_real_time = True
-        for repeats in range(3):
+        for tries_left in reversed(range(3)):
             stalls, worst_ms, name = test(stage, **fixtures)
             if stalls == 0:
-                return f"repeats because of a stall: {repeats}" if repeats else None
-            print(f"{stalls} callbacks over 20 ms, the worst {worst_ms} ms in {name}")
+                return
+            if tries_left:
+                failure = f"{stalls} callbacks over 20 ms, the worst in {name}"
+                report_repeat(f"probes {test.__name__}", float(worst_ms) / 1000, failure)
             stage.close()
             stage.folder.mkdir(mode=0o700)
         raise LabError(f"{name} took {worst_ms} ms")

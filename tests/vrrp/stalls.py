@@ -61,7 +61,7 @@ def describe_repeat(name: str, stall_s: float, failure: str) -> str:
 
 
 def report_repeat(name: str, stall_s: float, failure: str) -> None:
-    """ctest hides the output of a test that passes, so tests/check reads the file that it names in REGHA_REPEATS."""
+    """pytest hides the output of a test that passes, so tests/check reads the file that it names in REGHA_REPEATS."""
     line = describe_repeat(name, stall_s, failure)
     print(f"REPEATED {line}", flush=True)
     if path := os.environ.get("REGHA_REPEATS"):

@@ -15,8 +15,10 @@ import ledger
 from paths import ROOT
 from waiting import LabError
 
+KIT = ("isolation", "kernel", "paths", "processes", "waiting")
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
-          "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all", "tests/as-nobody")
+          "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all", "tests/as-nobody",
+          "tests/check_schedule.py", *(f"tests/kit/{name}.py" for name in KIT))
 TOY = """
 import os, signal, time
 import pytest
@@ -123,7 +125,7 @@ def test_benchmarks_have_their_own_command(tree):
 
 
 def test_long_divides_its_commands_into_parts(tree):
-    for part, directory in (("1/2", "lab"), ("2/2", "boot")):
+    for part, directory in (("1/2", "boot"), ("2/2", "lab")):
         status, output = run(tree, "tests/lab/long", "--part", part, "toy_test")
         assert status == 0 and f"long tests/{directory}/toy" in output and "\n1 passed, 0 failed" in output, output
     assert run(tree, "tests/lab/long", "--part", "3/2")[0] == 2
@@ -197,44 +199,44 @@ def test_checks_of_the_kit_forbid_a_repeat(tmp_path):
     (tmp_path / next(iter(image.blobs))).touch()
     with pytest.raises(LabError) as changed:
         images.verify(image, tmp_path)
-    client.request = mock.Mock(side_effect=[TimeoutError, *[mock.Mock(data=b"other")] * 3])
+    client.request = mock.Mock(side_effect=[TimeoutError, *[mock.Mock(body=b"other")] * 3])
     messages = [str(missing.value), str(changed.value), *(client.find_damage(ledger.Image("app", tag)) for tag in "12")]
     assert select_image_faults(messages) == messages
 
 
-VRRP_CASE = """
-import sys, cases
+VRRP_TOY = """
+import os, pytest
 from unittest import mock
-lan, stalls = mock.Mock(complaining_logs=list), mock.Mock(longest=lambda: float(sys.argv[1]))
-sys.exit(not cases.run_one(lan, mock.Mock(__name__="toy", side_effect=[OSError("moved"), None]), stalls))
+from vrrp import cases
+
+@pytest.mark.slow
+def test_toy():
+    lan, stalls = mock.Mock(complaining_logs=list), mock.Mock(longest=lambda: float(os.environ["STALL_S"]))
+    cases.run_one("toy", lan, mock.Mock(side_effect=[OSError("moved"), None]), stalls)
 """
 CTEST = """
 import sys, check_run, check_steps
 summary = check_run.Summary()
-check_run.Aside("aside", lambda aside: check_steps.unit_tests(aside, sys.argv[1], "unit", *sys.argv[2:])).join(summary)
+check_steps.unit_tests(summary, sys.argv[1], "unit", *sys.argv[2:])
 sys.exit(summary.finish(0))
 """
 
 
-def check_ctest(directory, stall_s, *selection):
-    (directory / "case.py").write_text(VRRP_CASE)
-    (directory / "CTestTestfile.cmake").write_text(
-        f"add_test(toy env PYTHONPATH={ROOT}/tests/vrrp {ROOT}/tests/python case.py {stall_s})")
-    return run(ROOT / "tests", "./python", "-c", CTEST, directory, *selection)
-
-
-def test_summary_names_a_repeat_inside_ctest(tmp_path):
-    status, output = check_ctest(tmp_path, 0.5)
+def test_summary_names_a_repeat_inside_a_test(tree):
+    shutil.copytree(ROOT / "tests/vrrp", tree / "tests/vrrp", dirs_exist_ok=True,
+                    ignore=shutil.ignore_patterns("*_test.*", "conftest.py"))
+    status, output = check_files(tree, "slow", VRRP_TOY, STALL_S="0.5")
     assert status == 0 and output.endswith(
         "repeats after a stall: 1\n"
-        "REPEATED unit vrrp/case.py toy after a stall of 0.50 s: OSError('moved')\n"
+        "REPEATED toy after a stall of 0.50 s: OSError('moved')\n"
         "1 passed, 0 failed, 0 skipped\n"), output
-    status, output = check_ctest(tmp_path, 0)
+    status, output = check_files(tree, "slow", VRRP_TOY, STALL_S="0")
     assert status == 1 and "repeats after a stall: 0\n" in output, output
 
 
 def test_check_fails_if_ctest_selects_nothing(tmp_path):
-    status, output = check_ctest(tmp_path, 0, "-R", "typo")
+    (tmp_path / "CTestTestfile.cmake").write_text("add_test(toy true)")
+    status, output = run(ROOT / "tests", "./python", "-c", CTEST, tmp_path, "-R", "typo")
     assert status == 1 and "no test was found" in output, output
 
 
@@ -260,34 +262,51 @@ def test_build(build): pass
 @pytest.mark.slow
 def test_slow(): pass
 """
-OTHER_TESTS = """
+FILES = """
 import sys, check_pytest, check_run
 summary = check_run.Summary()
-check_pytest.other_tests(summary, "build", "toy", sys.argv[1], 60, as_nobody="nobody" in sys.argv)
+check_pytest.run_files(summary, "toy", "build", sys.argv[1], 2, 60)
 sys.exit(summary.finish(0))
+"""
+SERIAL_TOY = """
+import os, pytest
+
+@pytest.mark.serial
+def test_runs_last():
+    assert os.path.exists("ended")
 """
 
 
-def check_other_tests(tree, *words, **environment):
-    for name, text in (("lint", UNIT_TOY), ("etc", "raise SystemExit('a script for ctest')")):
-        (tree / "tests" / name).mkdir(exist_ok=True)
-        (tree / "tests" / name / "toy_test.py").write_text(text)
-    return run(tree / "tests", sys.executable, "-c", OTHER_TESTS, *words, **environment)
+def write_toy(tree, name, text):
+    (tree / "tests/lint").mkdir(exist_ok=True)
+    (tree / f"tests/lint/{name}_test.py").write_text(text)
+
+
+def check_files(tree, markers, text=UNIT_TOY, **environment):
+    write_toy(tree, "toy", text)
+    return run(tree / "tests", sys.executable, "-c", FILES, markers, **environment)
 
 
 def test_check_counts_the_tests_that_are_no_scenarios(tree):
-    status, output = check_other_tests(tree, "unit", USER_ID="0", BROKEN="1")
-    assert "FAILED toy tests/lint/toy_test.py test_passes" in output, output
+    status, output = check_files(tree, "unit", USER_ID="0", BROKEN="1")
+    assert "FAILED toy lint/toy: tests/lint/toy_test.py test_passes" in output, output
     assert status == 1 and output.endswith("0 passed, 1 failed, 2 skipped\n"), output
-    status, output = check_other_tests(tree, "typo")
+    status, output = check_files(tree, "typo")
     assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
 
 
+def test_serial_file_runs_after_the_others(tree):
+    write_toy(tree, "serial", SERIAL_TOY)
+    status, output = check_files(tree, "unit", "def test_first(): open('ended', 'w').close()")
+    assert status == 0 and output.endswith("2 passed, 0 failed, 0 skipped\n"), output
+
+
 def test_ordinary_user_gets_the_reason_for_each_skip(tree):
+    write_toy(tree, "toy", UNIT_TOY + "\n@pytest.mark.long\ndef test_long(): pass")
     tree.chmod(0o755)
-    status, output = check_other_tests(tree, "not long", "nobody", USER_ID="65534")
-    assert status == 0 and output.endswith("2 passed, 0 failed, 3 skipped\n"), output
-    for reason in ("test_root: needs root", "test_program: needs no-such-program", "test_build: needs a build"):
+    status, output = run(tree, "tests/as-nobody", sys.executable, "-m", "pytest", USER_ID="65534", REGHA_BUILD="")
+    assert status == 0 and " 2 passed, " in output, output
+    for reason in ("needs root", "needs no-such-program", "needs a build", "takes long"):
         assert reason in output
 
 
