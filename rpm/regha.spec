@@ -3,7 +3,7 @@
 #   git archive --prefix=regha-VERSION/ -o ~/rpmbuild/SOURCES/regha-VERSION.tar.gz HEAD
 #   rpmbuild -bb rpm/regha.spec
 Name:           regha
-# A source RPM cannot read debian/changelog, which sets the version. The test etc/version compares the two.
+# A source RPM cannot read debian/changelog, which sets the version. tests/etc/version_test.py compares the two.
 Version:        0.7.0~dev
 Release:        1%{?dist}
 Summary:        High availability for a container registry

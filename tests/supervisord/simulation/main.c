@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* simulator - runs the shared configuration's protocol under faults; see tests/README.md. */
+/* simulator - runs the shared configuration's protocol under faults; see README.md. */
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
