@@ -186,8 +186,8 @@ def initialize(runners):
     def garage(runner, *words):
         def attempt():
             done = runner(*words)
-            return done if done.returncode == 0 else None
-        return wait_for(f"garage {' '.join(words[:2])}", attempt, 60, every=0.2).stdout.strip()
+            return [done] if done.returncode == 0 else None  # An empty output is false.
+        return wait_for(f"garage {' '.join(words[:2])}", attempt, 60, every=0.2)[0].stdout.strip()
 
     first = runners[0]
     for number, runner in enumerate(runners):

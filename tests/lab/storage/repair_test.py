@@ -42,9 +42,9 @@ def run_once_allowed(node, script):
     def attempt():
         done = run(node, script)
         print(done.stdout)
-        return done if "not started" not in done.stdout and "not completed" not in done.stdout else None
+        return [done] if "not started" not in done.stdout and "not completed" not in done.stdout else None
 
-    return wait_for(script, attempt, 120, every=1)
+    return wait_for(script, attempt, 120, every=1)[0]
 
 
 def blocks(node):
