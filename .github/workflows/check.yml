@@ -29,7 +29,7 @@ jobs:
           cmake --preset gcc
           cmake --build --preset gcc
           ctest --preset gcc -j"$(nproc)" -L unit
-          /usr/bin/python3 -m pytest -m "not root and not long"
+          /usr/bin/python3 -m pytest -m unit
           END
   full:
     uses: ./.github/workflows/lab.yml
