@@ -31,6 +31,7 @@ import ceph
 import client_programs
 import default_cluster
 import garage
+import oci
 import registry
 from lab import VIP
 from supervisord.gc import real
@@ -123,10 +124,10 @@ class Side:
                 "Content-Type: application/octet-stream",
                 "--data-binary",
                 "@-",
-                f"{location}&digest={real.digest_of(content)}",
+                f"{location}&digest={oci.digest(content)}",
                 body=content,
             )
-            return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
+            return oci.descriptor(media_type, content)
 
         config, *layers = blobs = [
             upload(b"{}", real.CONFIG),
@@ -287,10 +288,10 @@ def write_image_archive(path, size):
 
         def add(value, media_type=None, name=None):
             content = json.dumps(value).encode()
-            member = tarfile.TarInfo(name or "blobs/" + real.digest_of(content).replace(":", "/"))
+            member = tarfile.TarInfo(name or "blobs/" + oci.digest(content).replace(":", "/"))
             member.size = len(content)
             archive.addfile(member, io.BytesIO(content))
-            return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
+            return oci.descriptor(media_type, content)
 
         archive.add(layer_path, "blobs/" + layer["digest"].replace(":", "/"))
         config = add({"architecture": "amd64", "os": "linux"}, real.CONFIG)

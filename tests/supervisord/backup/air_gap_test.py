@@ -12,6 +12,7 @@ import pytest
 
 import guide
 import images
+import oci
 from paths import PROGRAMS
 from supervisord.backup import one_node
 from supervisord.backup.one_node import shell
@@ -124,6 +125,6 @@ class Manual(Case):
         shell("".join(others).replace("registry.example.org:5000", inside.address))
 
         for repository, tag, digest in (("debian", "13", debian), ("app", "v1", app), ("app", "v2", app)):
-            self.assertEqual(real.digest_of(inside.request("GET", f"/v2/{repository}/manifests/{tag}").body), digest)
+            self.assertEqual(oci.digest(inside.request("GET", f"/v2/{repository}/manifests/{tag}").body), digest)
             self.assertEqual(inside.missing(repository, tag), [])
         self.assertEqual(inside.missing("app", "v3"), [])

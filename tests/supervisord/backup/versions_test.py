@@ -9,6 +9,7 @@ import unittest
 
 import pytest
 
+import oci
 import registry
 import token_signer
 from paths import PROGRAMS
@@ -78,10 +79,6 @@ def push(store, tag):
 def push_schema1(store, tag):
     layers = [{"blobSum": f"sha256:{store.layer(tag)}"}]
     return store.manifest({"schemaVersion": 1, "name": "a/b", "tag": tag, "fsLayers": layers, "history": []}, tag)
-
-
-def upload_path(response):
-    return "/v2/" + response.headers["Location"].partition("/v2/")[2]
 
 
 def pull_with_tokens(signers):
@@ -227,11 +224,11 @@ class MixedVersions(Case):
         servers = [self.enterContext(real.Registry(version, store.yaml, "/run")) for version in (2, 3)]
         for order in (servers, servers[::-1]):
             turns, chunks = itertools.cycle(order), [os.urandom(size) for size in (100, 11 << 20, 6 << 20, 100)]
-            digest = real.digest_of(b"".join(chunks))
-            response = next(turns).request("POST", "/v2/a/b/blobs/uploads/", expect=202)
+            digest = oci.digest(chunks)
+            location = next(turns).start_upload("a/b")
             for chunk in chunks:
-                response = next(turns).request("PATCH", upload_path(response), chunk, expect=202)
-            next(turns).request("PUT", f"{upload_path(response)}&digest={digest}", expect=201)
+                location = next(turns).request("PATCH", location, chunk, expect=202).headers["Location"]
+            next(turns).request("PUT", f"{location}&digest={digest}", expect=201)
             self.assertTrue(all(server.has_blob("a/b", digest) for server in servers))
 
 

@@ -5,11 +5,11 @@ import os
 import pathlib
 import tempfile
 import unittest
-import urllib.parse
 
 import pytest
 
 import garage
+import oci
 from paths import PROGRAMS
 from supervisord.gc import garage_rows, real
 from supervisord.gc.pretended import Reghad
@@ -34,13 +34,6 @@ class AbortedRows(unittest.TestCase):
     def start_registry(self, version):
         self.registry = self.enterContext(real.Registry(version, self.store.yaml, self.directory))
 
-    def begin_push(self):
-        target = "/v2/app/blobs/uploads/"
-        for method, body in ("POST", None), ("PATCH", CONTENT):
-            url = urllib.parse.urlsplit(self.registry.request(method, target, body, expect=202).headers["Location"])
-            target = f"{url.path}?{url.query}"
-        return target
-
     def find_rows(self):
         return garage_rows.find_upload_rows(self.server)
 
@@ -54,17 +47,17 @@ class AbortedRows(unittest.TestCase):
 
     def test_registry_deletes_the_row_of_a_cancelled_upload_and_no_other(self):
         self.start_registry(3)
-        running = self.begin_push()
-        self.registry.request("DELETE", self.begin_push(), expect=204)
-        self.registry.request("PUT", f"{running}&digest={real.digest_of(CONTENT)}", expect=201)
-        self.assertTrue(self.registry.has_blob("app", real.digest_of(CONTENT)))
+        running = self.registry.start_upload("app", CONTENT)
+        self.registry.request("DELETE", self.registry.start_upload("app", CONTENT), expect=204)
+        self.registry.request("PUT", f"{running}&digest={oci.digest(CONTENT)}", expect=201)
+        self.assertTrue(self.registry.has_blob("app", oci.digest(CONTENT)))
         self.assertEqual(self.find_rows(), [])
 
     def test_gc_deletes_the_rows_that_distribution_2_leaves(self):
         self.start_registry(2)
         self.registry.image("app", "kept")
-        self.registry.request("DELETE", self.begin_push(), expect=204)
-        self.begin_push()
+        self.registry.request("DELETE", self.registry.start_upload("app", CONTENT), expect=204)
+        self.registry.start_upload("app", CONTENT)
         rows = self.find_rows()
         self.assertEqual(sum(key.endswith("/data") for key in rows), 2)
         self.collect(grace=3600)

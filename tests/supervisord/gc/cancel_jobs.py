@@ -2,10 +2,10 @@
 """Pairs of clients with the same content, of which one hangs up in each step."""
 
 import concurrent.futures
-import json
 import time
 import urllib.parse
 
+import oci
 from supervisord.gc import real
 from supervisord.gc.hang_up import Request, is_answered, pending
 
@@ -14,18 +14,12 @@ INLINE_BYTES = 3072  # Garage keeps a smaller object in its row.
 LAYER_WEIGHTS = {100: 10, 12_000: 85, 3 << 19: 4, 11 << 20: 1}  # By size: no block, one, two, and two parts.
 
 
-def describe(media_type, content):
-    return {"mediaType": media_type, "digest": real.digest_of(content), "size": len(content)}
-
-
 def make_manifest(layer, padding):
-    content = {"config": describe(real.CONFIG, CONFIG), "layers": [describe(real.LAYER, layer)]}
-    annotations = {"annotations": {"padding": "x" * padding}}
-    return json.dumps({"schemaVersion": 2, "mediaType": real.IMAGE} | content | annotations).encode()
+    return oci.image_of(CONFIG, layer, annotations={"padding": "x" * padding}).manifest
 
 
 def mount_request(source, repository, content):
-    return Request("POST", f"/v2/{repository}/blobs/uploads/?from={source}&mount={real.digest_of(content)}")
+    return Request("POST", f"/v2/{repository}/blobs/uploads/?from={source}&mount={oci.digest(content)}")
 
 
 class Job:
@@ -63,11 +57,11 @@ class Job:
     def _push_layer(self):
         patches = [Request("PATCH", self._start_upload(), self.layer) for _ in range(3)]
         responses = self.registry.request(*patches[0], expect=202), self._step("send layer", *patches[1:], 202)
-        commits = [Request("PUT", f"{self._location(each)}&digest={real.digest_of(self.layer)}") for each in responses]
+        commits = [Request("PUT", f"{self._location(each)}&digest={oci.digest(self.layer)}") for each in responses]
         self._step("commit layer", *commits)
 
     def _abandon_uploads(self):
-        target = f"{self._start_upload()}&digest={real.digest_of(self.abandoned_layer)}"
+        target = f"{self._start_upload()}&digest={oci.digest(self.abandoned_layer)}"
         self._step("abandon layer", Request("PUT", target, self.abandoned_layer))
         self._step("delete upload", Request("DELETE", self._start_upload()))
 
@@ -87,9 +81,9 @@ class Job:
             push_alias = self._manifest_request(self.copy, size, f"{size}-alias")
             self._step("delete tag", Request("DELETE", push_copy.target), push_alias)
             self.registry.request("GET", push_alias.target, expect=200)
-        target = f"/v2/{self.copy}/manifests/{real.digest_of(self.manifests[size])}"
+        target = f"/v2/{self.copy}/manifests/{oci.digest(self.manifests[size])}"
         self._step("delete manifest", Request("DELETE", target), push_again)
-        target = f"/v2/{self.copy}/blobs/{real.digest_of(self.layer)}"
+        target = f"/v2/{self.copy}/blobs/{oci.digest(self.layer)}"
         mount_again = mount_request(self.repository, self.repository, self.layer)
         self._step("delete layer", Request("DELETE", target), mount_again)
 
@@ -102,7 +96,7 @@ class Job:
             self._step(f"{size} manifest", request, request)
         self._abandon_uploads()
         self._copy_and_delete(self.generator.choice(list(self.manifests)), deletes_tags)
-        return {(self.repository, tag): real.digest_of(content) for tag, content in self.manifests.items()}
+        return {(self.repository, tag): oci.digest(content) for tag, content in self.manifests.items()}
 
 
 def cancel_overwrites(generator, bucket, servers, count):

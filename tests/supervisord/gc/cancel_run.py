@@ -26,6 +26,7 @@ import time
 import unittest
 
 import garage
+import oci
 from paths import BUILD, PROGRAMS
 from supervisord.gc import garage_rows, real
 from supervisord.gc.cancel_jobs import BASE, CONFIG, Job, cancel_overwrites
@@ -43,7 +44,7 @@ LIFECYCLE = b"""<LifecycleConfiguration><Rule><Status>Enabled</Status><AbortInco
 def pull(registry, image):
     """The digest of an image that is complete."""
     repository, tag = image
-    digest = real.digest_of(registry.request("GET", f"/v2/{repository}/manifests/{tag}").body)
+    digest = oci.digest(registry.request("GET", f"/v2/{repository}/manifests/{tag}").body)
     return None if registry.missing(repository, digest) else digest
 
 
@@ -89,7 +90,7 @@ class Scenario(contextlib.ExitStack):
         generator = random.Random(f"{self.options.seed} {name}")
         job = Job(generator, name, registry, interrupt)
         self.images.update(job.run(deletes_tags=self.options.version == 3))
-        self.abandoned_layers.append(real.digest_of(job.abandoned_layer))
+        self.abandoned_layers.append(oci.digest(job.abandoned_layer))
 
     def run_jobs(self, lane):
         """The two clients use different registries and servers."""

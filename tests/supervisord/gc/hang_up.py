@@ -4,7 +4,6 @@
 import concurrent.futures
 import contextlib
 import dataclasses
-import http.client
 import itertools
 import re
 import select
@@ -15,6 +14,7 @@ import time
 import typing
 
 from supervisord.gc.intercept import Proxy
+from supervisord.gc.real import client_of
 from waiting import wait_for
 
 TIMEOUT_S = 120
@@ -32,7 +32,7 @@ class Request(typing.NamedTuple):
 @contextlib.contextmanager
 def pending(port, method, target, body, headers):
     """Sends a request, yields its connection, and hangs up."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)) as connection:
+    with contextlib.closing(client_of(port, TIMEOUT_S).connect()) as connection:
         connection.request(method, target, body, headers)
         yield connection
 

@@ -4,9 +4,9 @@ import base64
 import collections
 import hashlib
 import json
-import urllib.parse
 
-from supervisord.gc.real import CONFIG, LAYER, digest_of
+import oci
+from supervisord.gc.real import CONFIG, LAYER
 
 OCI, OCI_INDEX = (f"application/vnd.oci.image.{kind}.v1+json" for kind in ("manifest", "index"))
 DOCKER, DOCKER_LIST, SCHEMA1 = (f"application/vnd.docker.distribution.manifest.{kind}"
@@ -81,19 +81,19 @@ class Client:
 
     def canonical(self, digest):
         """The sha256 digest under which the registry stores this content."""
-        return digest_of(self.contents[digest]) if digest in self.contents else digest
+        return oci.digest(self.contents[digest]) if digest in self.contents else digest
 
     def pull(self, repository, kind, reference, digest):
         body = self.registry.request("GET", f"/v2/{repository}/{kind}/{reference}", expect=200).body
         if kind == "manifests" and self.manifests[digest].media_type == SCHEMA1:
             body = strip_signature(body)
-        assert digest_of(body, digest.partition(":")[0]) == digest, f"{repository} {reference} is not {digest}"
+        assert oci.digest(body, digest.partition(":")[0]) == digest, f"{repository} {reference} is not {digest}"
 
     # Content, not yet pushed.
 
     def add(self, content, algorithm="sha256"):
-        self.contents[digest_of(content)] = self.contents[digest_of(content, algorithm)] = content
-        return digest_of(content, algorithm)
+        self.contents[oci.digest(content)] = self.contents[oci.digest(content, algorithm)] = content
+        return oci.digest(content, algorithm)
 
     def blob(self, reuse):
         if self.blobs and self.rng.random() < reuse:
@@ -114,9 +114,9 @@ class Client:
         if self.rng.random() < 0.25:
             i = self.rng.randrange(len(VARIATIONS))
             text = VARIATIONS[i](text)
-            self.note("unusual manifest", f"{i} {digest_of(text)}")
+            self.note("unusual manifest", f"{i} {oci.digest(text)}")
         self.manifests[self.add(text)] = manifest
-        return digest_of(text)
+        return oci.digest(text)
 
     def image(self, subject=None):
         media_type = OCI if subject else self.rng.choice((OCI, OCI, DOCKER))
@@ -126,7 +126,7 @@ class Client:
             self.note("foreign layer")
             layers.append({"mediaType": "application/vnd.docker.image.rootfs.foreign.diff.tar.gzip"
                            if media_type == DOCKER else "application/vnd.oci.image.layer.nondistributable.v1.tar",
-                           "digest": digest_of(self.rng.randbytes(8)), "size": 8, "urls": ["https://layers.invalid/a"]})
+                           "digest": oci.digest(self.rng.randbytes(8)), "size": 8, "urls": ["https://layers.invalid/a"]})
         config = self.descriptor(blobs[0], CONFIG)
         return self.manifest(Manifest(media_type, blobs, [], subject), {"config": config, "layers": layers})
 
@@ -143,7 +143,7 @@ class Client:
                            "architecture": "amd64", "fsLayers": [{"blobSum": blob} for blob in blobs],
                            "history": [{"v1Compatibility": "{}"}]}).encode()
         self.manifests[self.add(text)] = Manifest(SCHEMA1, blobs, [], None)
-        return digest_of(text)
+        return oci.digest(text)
 
     def known_manifest(self):
         """Any manifest so far, even a deleted or collected one."""
@@ -159,8 +159,7 @@ class Client:
         query = f"?mount={digest}&from={source}" if source else ""
         response = self.registry.request("POST", f"/v2/{repository}/blobs/uploads/{query}", expect=201 if source else 202)
         if not source:
-            url = urllib.parse.urlsplit(response.headers["Location"])
-            self.registry.request("PUT", f"{url.path}?{url.query}&digest={digest}", self.contents[digest], expect=201)
+            self.registry.request("PUT", f"{response.headers['Location']}&digest={digest}", self.contents[digest], expect=201)
         self.note("mount" if source else f"{digest[:6]} upload", f"{repository} {self.canonical(digest)}")
         self.layer_links.add((repository, digest))
 
@@ -228,7 +227,7 @@ class Client:
     def push_signature(self):
         repository, suffix = self.rng.choice(self.repositories), self.rng.choice(SIGNATURE_SUFFIXES)
         if self.rng.random() < 0.2 or not self.revision_links:
-            home, subject = None, digest_of(self.rng.randbytes(8))
+            home, subject = None, oci.digest(self.rng.randbytes(8))
         else:
             home, subject = self.rng.choice(sorted(self.revision_links))
             repository = self.rng.choice((home, repository))

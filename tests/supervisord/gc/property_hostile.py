@@ -16,8 +16,8 @@ import shutil
 import socket
 import threading
 import time
-import urllib.parse
 
+import oci
 from supervisord.gc import real
 from supervisord.gc.intercept import DROP, intercepted
 from supervisord.gc.pretended import IMAGE, INDEX, Rule, data, revision
@@ -73,24 +73,20 @@ class Refused(Exception):
     pass
 
 
-def descriptor(media_type, content):
-    return {"mediaType": media_type, "digest": real.digest_of(content.encode()), "size": len(content)}
-
-
 class Image:
     """A manifest with one blob."""
 
     def __init__(self, repository, tag, layer):
         self.repository, self.tag, self.layer = repository, tag, layer
         self.manifest = self.variant("")
-        self.layer_hex, self.manifest_hex = (real.digest_of(text.encode())[7:] for text in (layer, self.manifest))
+        self.layer_hex, self.manifest_hex = (oci.digest(text.encode())[7:] for text in (layer, self.manifest))
 
     def variant(self, name):
-        fields = {"config": descriptor(real.CONFIG, self.layer), "layers": [], "annotations": {"variant": name}}
-        return json.dumps({"schemaVersion": 2, "mediaType": IMAGE, **fields})
+        return oci.image_of(self.layer.encode(), annotations={"variant": name}).manifest.decode()
 
     def index(self):
-        return json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [descriptor(IMAGE, self.manifest)]})
+        child = oci.descriptor(IMAGE, self.manifest.encode())
+        return json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [child]})
 
     def write(self, store):
         store.layer(self.layer, self.repository)
@@ -131,8 +127,7 @@ class Pusher:
         query = f"?mount={digest}&from={image.repository}" if mounts else ""
         response = self.send("POST", f"/v2/{repository}/blobs/uploads/{query}", (201, 202))
         if response.status == 202:
-            url = urllib.parse.urlsplit(response.headers["Location"])
-            self.send("PUT", f"{url.path}?{url.query}&digest={digest}", (201,), image.layer)
+            self.send("PUT", f"{response.headers['Location']}&digest={digest}", (201,), image.layer)
 
     def push(self, image, way):
         """Returns the repository, the reference and the manifest of an acknowledged push."""

@@ -4,7 +4,6 @@ import contextlib
 import datetime
 import hashlib
 import hmac
-import http.client
 import itertools
 import json
 import os
@@ -21,12 +20,14 @@ import xml.etree.ElementTree
 import ceph
 import garage
 import golang
+import oci
 import registry
 from minio import ENVIRONMENT, PASSWORD, USER
+from registry_client import RegistryClient
 from supervisord.gc.pretended import IMAGE, INDEX, TREE, Folder, Store
 from waiting import wait_for
 
-LAYER, CONFIG = "application/vnd.oci.image.layer.v1.tar", "application/vnd.oci.image.config.v1+json"
+LAYER, CONFIG = oci.LAYER_TYPE, oci.CONFIG_TYPE
 ACCEPT = ", ".join((IMAGE, INDEX, "application/vnd.docker.distribution.manifest.v2+json",
                     "application/vnd.docker.distribution.manifest.list.v2+json"))
 
@@ -42,20 +43,13 @@ def find_registry(version):
     return registry.find_without_building(version)
 
 
-def digest_of(content, algorithm="sha256"):
-    return f"{algorithm}:{hashlib.new(algorithm, content).hexdigest()}"
+def client_of(port, timeout_s=120):
+    return RegistryClient(None, f"127.0.0.1:{port}", timeout_s=timeout_s, answers_challenge=False)
 
 
 def send(port, method, target, body=None, headers=None):
     """One request to loopback. The response has its content in `body`."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
-    try:
-        connection.request(method, target, body, headers or {})
-        response = connection.getresponse()
-        response.body = response.read()
-        return response
-    finally:
-        connection.close()
+    return client_of(port).send(method, target, body, headers)
 
 
 def sign(server, method, path, query, headers):
@@ -267,22 +261,32 @@ class Registry(Server):
                    self.config.with_suffix(".log"), lambda: self.request("GET", "/v2/").status == 200)
 
     def request(self, method, target, body=None, media_type="application/octet-stream", expect=None):
-        response = send(self.port, method, target, body, {"Accept": ACCEPT, "Content-Type": media_type})
+        """`target` may be a Location."""
+        response = client_of(self.port).request(method, target, body=body, media_type=media_type, headers={"Accept": ACCEPT})
         assert expect in (None, response.status), (method, target, response.status, response.body)
         return response
 
+    def start_upload(self, repository, first_chunk=None):
+        """Returns the location for the next step."""
+        location = self.request("POST", f"/v2/{repository}/blobs/uploads/", expect=202).headers["Location"]
+        return self.request("PATCH", location, first_chunk, expect=202).headers["Location"] if first_chunk else location
+
     def blob(self, repository, content, media_type=LAYER, algorithm="sha256"):
         """Uploads a blob and returns its descriptor."""
-        url = urllib.parse.urlsplit(self.request("POST", f"/v2/{repository}/blobs/uploads/", expect=202).headers["Location"])
-        self.request("PUT", f"{url.path}?{url.query}&digest={digest_of(content, algorithm)}", content, expect=201)
-        return {"mediaType": media_type, "digest": digest_of(content, algorithm), "size": len(content)}
+        self.request("PUT", f"{self.start_upload(repository)}&digest={oci.digest(content, algorithm)}", content, expect=201)
+        return oci.descriptor(media_type, content, algorithm)
+
+    def blob_unless_present(self, repository, content, media_type=LAYER):
+        if self.request("HEAD", f"/v2/{repository}/blobs/{oci.digest(content)}").status == 404:
+            self.blob(repository, content)
+        return oci.descriptor(media_type, content)
 
     def manifest(self, repository, content, tag=None, media_type=None):
         """Pushes a manifest, given as a dict or as bytes, and returns its descriptor."""
         if isinstance(content, dict):
             content, media_type = json.dumps(content).encode(), media_type or content.get("mediaType")
-        self.request("PUT", f"/v2/{repository}/manifests/{tag or digest_of(content)}", content, media_type or IMAGE, expect=201)
-        return {"mediaType": media_type or IMAGE, "digest": digest_of(content), "size": len(content)}
+        self.request("PUT", f"/v2/{repository}/manifests/{tag or oci.digest(content)}", content, media_type or IMAGE, expect=201)
+        return oci.descriptor(media_type or IMAGE, content)
 
     def image_body(self, repository, algorithm="sha256"):
         """Uploads a new config and a new layer, and returns a manifest for them without pushing it."""
@@ -297,7 +301,7 @@ class Registry(Server):
 
     def has_blob(self, repository, digest):
         response = self.request("GET", f"/v2/{repository}/blobs/{digest}")
-        return response.status == 200 and digest_of(response.body, digest.partition(":")[0]) == digest
+        return response.status == 200 and oci.digest(response.body, digest.partition(":")[0]) == digest
 
     def missing(self, repository, reference):
         """The manifests and blobs that a pull of this tag or digest does not get."""

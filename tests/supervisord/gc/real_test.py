@@ -14,6 +14,7 @@ import unittest
 
 import pytest
 
+import oci
 from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import IMAGE, Reghad, data, revision
@@ -201,7 +202,7 @@ class Listings(Case):
                     self.bucket.remove(key)
 
     def test_a_new_alias_is_hidden_just_before_the_deletion(self):
-        alias = real.digest_of(b"garbage", "sha512")
+        alias = oci.digest(b"garbage", "sha512")
         directory = f"repositories/other/_layers/sha512/{alias[7:]}"
 
         def push_and_hide():

@@ -7,11 +7,11 @@ import pathlib
 import subprocess
 import tempfile
 import unittest
-import urllib.parse
 
 import pytest
 
 import garage
+import oci
 import registry
 from s3_relay import Relay
 from supervisord.gc import real
@@ -60,19 +60,16 @@ class OnGarage(unittest.TestCase):
             if f"partNumber={number}&" in request.target:
                 request.body = request.body[:-1] + bytes([request.body[-1] ^ 1])
 
-        def send(method, previous, query="", body=None):
-            url = urllib.parse.urlsplit(previous.headers["Location"])
-            return server.request(method, f"{url.path}?{url.query}{query}", body)
-
         server = self.start(**self.created)
         for size, number, has_patch in (100, 1, False), (100, 1, True), (11 * MIB, 1, False), (11 * MIB, 2, True):
             print(f"{size=} {number=} {has_patch=}")
             layer, self.relay.fault, self.relay.requests = os.urandom(size), flip_bit, []
-            response, digest = server.request("POST", "/v2/app/blobs/uploads/"), real.digest_of(layer)
+            response, digest = server.request("POST", "/v2/app/blobs/uploads/"), oci.digest(layer)
             if has_patch:
-                response = send("PATCH", response, body=layer)
+                response = server.request("PATCH", response.headers["Location"], layer)
             if response.status == 202:
-                response = send("PUT", response, f"&digest={digest}", None if has_patch else layer)
+                target = f"{response.headers['Location']}&digest={digest}"
+                response = server.request("PUT", target, None if has_patch else layer)
             self.assertGreaterEqual(response.status, 400)
             self.assertIn(400, [request.status for request in self.unsigned_requests()])
             server.request("HEAD", f"/v2/app/blobs/{digest}", expect=404)
@@ -85,7 +82,7 @@ class OnGarage(unittest.TestCase):
             target = f"/v2/app/{kind.format(item['digest'])}"
             for _ in range(2):
                 self.relay.requests.clear()
-                self.assertEqual(real.digest_of(server.request("GET", target).body), item["digest"])
+                self.assertEqual(oci.digest(server.request("GET", target).body), item["digest"])
                 self.assertEqual(len(self.relay.requests), 3)
             self.store.remove(data(item["digest"].removeprefix("sha256:")))
             server.request("HEAD", target, expect=404)

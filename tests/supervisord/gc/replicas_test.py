@@ -13,6 +13,7 @@ import threading
 
 import pytest
 
+import oci
 from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.intercept import DROP, intercepted
@@ -103,8 +104,8 @@ def resume(directory, store):
 
 def push_on_garbage(registry, content, tag):
     """Like a real client, uploads the layer only if the registry lacks it. Returns whether the layer was reused."""
-    is_reused = registry.has_blob("app", real.digest_of(content))
-    layer = {"mediaType": real.LAYER, "digest": real.digest_of(content), "size": len(content)} if is_reused else registry.blob("app", content)
+    is_reused = registry.has_blob("app", oci.digest(content))
+    layer = oci.descriptor(real.LAYER, content) if is_reused else registry.blob("app", content)
     registry.manifest("app", json.dumps({**registry.image_body("app"), "layers": [layer]}).encode(), tag)
     return is_reused
 

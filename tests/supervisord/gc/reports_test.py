@@ -58,10 +58,7 @@ class Image:
         self.push()
 
     def push(self, size_error=0):
-        config, layer = ({"mediaType": real.LAYER, "digest": real.digest_of(b), "size": len(b)} for b in self.blobs)
-        for blob in self.blobs:
-            if self.registry.request("HEAD", f"/v2/{self.name}/blobs/{real.digest_of(blob)}").status == 404:
-                self.registry.blob(self.name, blob)
+        config, layer = (self.registry.blob_unless_present(self.name, blob) for blob in self.blobs)
         layer["size"] += size_error
         self.body = json.dumps({"schemaVersion": 2, "mediaType": IMAGE, "config": config, "layers": [layer]}).encode()
         self.digest = self.registry.manifest(self.name, self.body, self.tag)["digest"]

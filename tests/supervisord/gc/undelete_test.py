@@ -11,6 +11,7 @@ import unittest
 
 import pytest
 
+import oci
 from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import (
@@ -432,7 +433,7 @@ class Real(Jobs):
         for reference, digest in references.items():
             self.assertEqual(self.registry.missing(repository, reference), [])
             self.assertEqual(
-                real.digest_of(self.registry.request("GET", f"/v2/{repository}/manifests/{reference}").body), digest
+                oci.digest(self.registry.request("GET", f"/v2/{repository}/manifests/{reference}").body), digest
             )
         for reference in itertools.islice(references, 3):
             with tempfile.TemporaryDirectory() as target:
@@ -454,7 +455,7 @@ class Real(Jobs):
                     timeout=120,
                 )
                 self.assertEqual(
-                    real.digest_of(pathlib.Path(target, "manifest.json").read_bytes()), references[reference]
+                    oci.digest(pathlib.Path(target, "manifest.json").read_bytes()), references[reference]
                 )
 
     def test_every_way_of_removal_can_be_undone(self):

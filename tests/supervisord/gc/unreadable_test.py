@@ -56,11 +56,10 @@ class RealStore(Case):
 
     def push(self, name, config, layer):
         """Skips the blobs that the registry has, as clients do. Returns the hex digests of the image's parts."""
-        parts = {}
-        for part, kind, blob in (("config", real.CONFIG, config), ("layer", real.LAYER, layer)):
-            parts[part] = {"mediaType": kind, "digest": real.digest_of(blob), "size": len(blob)}
-            if self.registry.request("HEAD", f"/v2/{name}/blobs/{real.digest_of(blob)}").status == 404:
-                self.registry.blob(name, blob)
+        parts = {
+            "config": self.registry.blob_unless_present(name, config, real.CONFIG),
+            "layer": self.registry.blob_unless_present(name, layer),
+        }
         body = {"schemaVersion": 2, "mediaType": IMAGE, "config": parts["config"], "layers": [parts["layer"]]}
         parts["manifest"] = self.registry.manifest(name, {**body, "annotations": {"a": "x" * 4000}}, "t")
         return {part: descriptor["digest"][7:] for part, descriptor in parts.items()}

@@ -7,7 +7,6 @@ The registry sees a /proc/meminfo of this test, which needs root.
 
 import concurrent.futures
 import contextlib
-import http.client
 import os
 import pathlib
 import socket
@@ -18,6 +17,7 @@ import urllib.parse
 
 import pytest
 
+import oci
 import upstream
 from supervisord.gc import real
 from waiting import wait_for
@@ -35,7 +35,7 @@ class Upload(contextlib.ExitStack):
     def __init__(self, registry, size, has_length=False):
         super().__init__()
         self.registry, self.content, self.offset, self.has_length = registry, os.urandom(size), 0, has_length
-        self.connection = http.client.HTTPConnection("127.0.0.1", registry.port, timeout=300)
+        self.connection = real.client_of(registry.port, timeout_s=300).connect()
         self.callback(self.connection.close)
         target = self.find_target(registry.request("POST", "/v2/app/blobs/uploads/", expect=202))
         self.connection.putrequest("PUT" if has_length else "PATCH", target)
@@ -44,7 +44,7 @@ class Upload(contextlib.ExitStack):
 
     def find_target(self, response):
         url = urllib.parse.urlsplit(response.headers["Location"])
-        return f"{url.path}?{url.query}&digest={real.digest_of(self.content)}"
+        return f"{url.path}?{url.query}&digest={oci.digest(self.content)}"
 
     def send(self, size):
         data = self.content[self.offset : self.offset + size]
@@ -61,7 +61,7 @@ class Upload(contextlib.ExitStack):
         assert response.status == (201 if self.has_length else 202), response.read()
         if not self.has_length:
             self.registry.request("PUT", self.find_target(response), expect=201)
-        assert self.registry.has_blob("app", real.digest_of(self.content))
+        assert self.registry.has_blob("app", oci.digest(self.content))
 
 
 class Case(unittest.TestCase):

@@ -7,10 +7,10 @@ import re
 import tempfile
 import time
 import unittest
-import urllib.parse
 
 import pytest
 
+import oci
 from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import DAY, Bucket, Reghad, data, error
@@ -42,12 +42,7 @@ class WithRegistry:
 
     def begin_push(self, content):
         """Returns the key of the upload's data, and the URL that completes the upload."""
-
-        def follow(method, target, body=None):
-            url = urllib.parse.urlsplit(self.registry.request(method, target, body, expect=202).headers["Location"])
-            return f"{url.path}?{url.query}"
-
-        target = follow("PATCH", follow("POST", "/v2/app/blobs/uploads/"), content)
+        target = self.registry.start_upload("app", content)
         return f"{self.store.prefix}repositories/app/_uploads/{re.search(r'uploads/([^?]+)', target)[1]}/data", target
 
     def has_upload(self, key):
@@ -67,10 +62,8 @@ class WithRegistry:
         foreign = abandoned.removeprefix("root/")
         self.store.request("POST", foreign, {"uploads": ""})
         self.assertEqual(self.run_job(grace=1e-9), (0, 0))
-        self.registry.request("PUT", f"{target}&digest={real.digest_of(content)}", expect=201)
-        self.registry.image(
-            "app", "large", layers=[{"mediaType": real.LAYER, "digest": real.digest_of(content), "size": len(content)}]
-        )
+        self.registry.request("PUT", f"{target}&digest={oci.digest(content)}", expect=201)
+        self.registry.image("app", "large", layers=[oci.descriptor(real.LAYER, content)])
         self.wait_for_used_mib(11 + 13)
         time.sleep(2)  # uploads age only by the clock
         file_bytes = sum(size for key, (_, size) in self.store.objects().items() if "_uploads" in key)

@@ -14,6 +14,7 @@ import unittest
 
 import pytest
 
+import oci
 from paths import PROGRAMS
 from supervisord.gc import real
 from supervisord.gc.pretended import IMAGE, INDEX, Bucket, Folder, Reghad, Rule, data, error, revision
@@ -49,11 +50,8 @@ class Image:
         self.push()
 
     def push(self):
-        self.config, self.layer = ({"mediaType": kind, "digest": real.digest_of(blob), "size": len(blob)}
-                                   for kind, blob in zip((real.CONFIG, real.LAYER), self.blobs))
-        for blob in self.blobs:
-            if self.registry.request("HEAD", f"/v2/{self.name}/blobs/{real.digest_of(blob)}").status == 404:
-                self.registry.blob(self.name, blob)
+        self.config = self.registry.blob_unless_present(self.name, self.blobs[0], real.CONFIG)
+        self.layer = self.registry.blob_unless_present(self.name, self.blobs[1])
         self.child = self.registry.manifest(self.name, {"schemaVersion": 2, "mediaType": IMAGE, "config": self.config, "layers": [self.layer]})
         self.index = self.registry.index(self.name, [self.child], "t")
 
@@ -126,7 +124,7 @@ class WithRegistry:
         self.assertEqual(self.run_job(deep=True).offenders, [])
 
     def test_pushes_deletions_and_foreign_layers_are_no_damage(self):
-        foreign = {"mediaType": "application/vnd.oci.image.layer.nondistributable.v1.tar", "digest": real.digest_of(b"elsewhere"),
+        foreign = {"mediaType": "application/vnd.oci.image.layer.nondistributable.v1.tar", "digest": oci.digest(b"elsewhere"),
                    "size": 9, "urls": ["https://layers.invalid/a"]}
         self.registry.image("foreign", "t", layers=[foreign])
         self.registry.manifest("sha512", self.registry.image_body("sha512", "sha512"), "t")

@@ -12,6 +12,7 @@ import threading
 import pytest
 
 import engines
+import oci
 from supervisord.issuer import loopback
 from supervisord.issuer.loopback import (
     FILES,
@@ -23,19 +24,17 @@ from supervisord.issuer.loopback import (
     is_listening,
     shell,
 )
-from token_client import digest_of
 from waiting import wait_for
 
 pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain]
 
 STORE = pathlib.Path("/var/lib/images")
 SIGNS = {"works": "+", "fails": "!", "not verified": "?"}
-MANIFEST_TYPE = "application/vnd.oci.image.manifest.v1+json"
 EMPTY_IMAGE = {
     "schemaVersion": 2,
-    "mediaType": MANIFEST_TYPE,
+    "mediaType": oci.MANIFEST_TYPE,
     "layers": [],
-    "config": {"size": 2, "mediaType": "application/vnd.oci.image.config.v1+json", "digest": digest_of(b"{}")},
+    "config": {"size": 2, "mediaType": oci.CONFIG_TYPE, "digest": oci.digest(b"{}")},
 }
 
 
@@ -52,17 +51,17 @@ def write(path, content):
 
 
 def blob_path(content):
-    name = digest_of(content).removeprefix("sha256:")
+    name = oci.digest(content).removeprefix("sha256:")
     return f"blobs/sha256/{name[:2]}/{name}/data"
 
 
 def store_empty_image(repository):
     manifest = json.dumps(EMPTY_IMAGE, separators=(",", ":")).encode()
     for directory, content in (("_layers", b"{}"), ("_manifests/revisions", manifest)):
-        digest = digest_of(content)
+        digest = oci.digest(content)
         write(blob_path(content), content)
         write(f"repositories/{repository}/{directory}/{digest.replace(':', '/')}/link", digest.encode())
-    write(f"repositories/{repository}/_manifests/tags/latest/current/link", digest_of(manifest).encode())
+    write(f"repositories/{repository}/_manifests/tags/latest/current/link", oci.digest(manifest).encode())
 
 
 class Case(loopback.Case):

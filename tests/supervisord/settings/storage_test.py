@@ -6,9 +6,9 @@ Distribution 2.8 and 3, regha-gc and `reghad -t` run against an S3 mock that rec
 Every case that a registry accepts must have an endpoint at the mock and a complete pair of keys.
 """
 import collections
+import contextlib
 import hashlib
 import hmac
-import http.client
 import http.server
 import pathlib
 import re
@@ -22,6 +22,7 @@ import pytest
 
 from paths import PROGRAMS
 from supervisord.gc.pretended import TREE, Reghad
+from supervisord.gc.real import send
 from waiting import wait_for
 
 pytestmark = [pytest.mark.isolated("pid"), pytest.mark.plain, pytest.mark.needs("docker-registry", "openssl")]
@@ -198,14 +199,8 @@ class Comparison:
 
     def run_registry(self, environment):
         def upload():
-            connection = http.client.HTTPConnection("127.0.0.1", 5000, timeout=120)
-            try:
-                connection.request("POST", "/v2/app/blobs/uploads/")
-                return connection.getresponse().status
-            except ConnectionError:
-                return False
-            finally:
-                connection.close()
+            with contextlib.suppress(ConnectionError):
+                return send(5000, "POST", "/v2/app/blobs/uploads/").status
         process = subprocess.Popen([self.program, "serve", self.config], env=environment, stdout=subprocess.DEVNULL,
                                    stderr=subprocess.DEVNULL)
         try:
