@@ -5,16 +5,17 @@ import contextlib, json, socket, ssl, subprocess
 import pytest
 
 import registry
-from probes.servers import ACCOUNT, Server, ask, authority, bcrypt, issued, push_nothing, signed
+from probes.servers import ACCOUNT, Server, authority, bcrypt, issued, push_nothing, signed
 from probes.stage import Printer, Stage
 from processes import run
+from registry_client import RegistryClient
 from waiting import LabError
 
 pytestmark = [pytest.mark.isolated("net"), pytest.mark.sanitized, pytest.mark.steps]
 
 HERE = "192.0.2.1"  # no loopback address, as a virtual one is none
 PULL = "type=registry pull=true read=library/any tls_verify=false interval=300ms timeout=20s"
-IMAGE, INDEX = (f"application/vnd.docker.distribution.manifest.{kind}v2+json" for kind in ("", "list."))
+INDEX = "application/vnd.docker.distribution.manifest.list.v2+json"
 
 
 @pytest.fixture(scope="module")
@@ -46,13 +47,9 @@ def test_without_the_image(stage, minio):
     signed("PUT", "registry")
     printer.wait("empty", "without the image no blob is asked for", 60, health="up", text="library/any has no blob to pull")
     printer.stop()
-    push_nothing(f"http://{HERE}:5000")
-    manifests = f"http://{HERE}:5000/v2/library/any/manifests"
-    _, head = ask("HEAD", f"{manifests}/latest", headers={"Accept": IMAGE})
-    first = {"mediaType": IMAGE, "digest": head["Docker-Content-Digest"], "size": int(head["Content-Length"]),
-             "platform": {"architecture": "amd64", "os": "linux"}}
-    ask("PUT", f"{manifests}/index", json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [first]}).encode(),
-        {"Content-Type": INDEX})
+    first = push_nothing(f"{HERE}:5000") | {"platform": {"architecture": "amd64", "os": "linux"}}
+    with RegistryClient(None, f"{HERE}:5000").command("library/any") as command:
+        command.put_manifest("index", json.dumps({"schemaVersion": 2, "mediaType": INDEX, "manifests": [first]}).encode(), INDEX)
 
 
 def guarded(stage):

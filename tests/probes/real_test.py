@@ -60,7 +60,7 @@ def test_storage_and_registry(stage, minio):
         raise LabError("no bucket")
     registry = stage.registry("registry", 5000, s3)
     printer.wait("read", "an empty registry on it answers a read", health="up", text="404 in")
-    push_nothing("http://127.0.0.1:5000")
+    push_nothing("127.0.0.1:5000")
     printer.wait("read", "a manifest is read", health="up", text="200 in")
     leaves_no_errors(printer, stage.folder / "registry.log")
     printer.wait("swapped-minio", "a registry is no MinIO", health="unknown", reason="content")

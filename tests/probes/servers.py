@@ -3,19 +3,18 @@
 
 import hashlib
 import http.server
-import json
 import socket
 import threading
-import urllib.error
-import urllib.request
 import warnings
 
+import oci
 from processes import run
-from waiting import LabError
+from registry_client import RegistryClient
 
 with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
     import crypt
 
+IMAGE = "application/vnd.docker.distribution.manifest.v2+json"
 ACCOUNT = {"MINIO_ROOT_USER": "probe-test", "MINIO_ROOT_PASSWORD": "probe-test-password"}
 NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes")
 
@@ -78,28 +77,14 @@ class Server:
         self.listener.server_close()
 
 
-def ask(method, url, body=None, headers=(), seconds=30):
-    request = urllib.request.Request(url, data=body, method=method, headers=dict(headers))
-    try:
-        with urllib.request.urlopen(request, timeout=seconds) as answer:
-            return answer.status, dict(answer.headers)
-    except urllib.error.HTTPError as error:
-        return error.code, dict(error.headers)
-
-
-def push_nothing(base):
-    """An image of no layers, by the registry's own API."""
-    digest = "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"  # of {}
-    _, headers = ask("POST", f"{base}/v2/library/any/blobs/uploads/", b"")
-    _, headers = ask("PATCH", headers["Location"], b"{}", {"Content-Type": "application/octet-stream"})
-    place = headers["Location"]
-    ask("PUT", place + ("&" if "?" in place else "?") + "digest=" + digest, b"")
-    kind = "application/vnd.docker.distribution.manifest.v2+json"
-    config = {"mediaType": "application/vnd.docker.container.image.v1+json", "size": 2, "digest": digest}
-    body = json.dumps({"schemaVersion": 2, "mediaType": kind, "config": config, "layers": []}).encode()
-    status, _ = ask("PUT", f"{base}/v2/library/any/manifests/latest", body, {"Content-Type": kind})
-    if status != 201:
-        raise LabError(f"the registry took no manifest: {status}")
+def push_nothing(host):
+    """Pushes an image of no layers in Docker's format, and returns its descriptor."""
+    config = oci.descriptor("application/vnd.docker.container.image.v1+json", b"{}")
+    manifest = oci.manifest_of(config, [], mediaType=IMAGE)
+    with RegistryClient(None, host).command("library/any") as command:
+        command.finish_upload(command.patch(command.start_upload(), b"{}"), config["digest"])
+        command.put_manifest("latest", manifest, IMAGE)
+    return oci.descriptor(IMAGE, manifest)
 
 
 def signed(method, path, body="", headers=()):
