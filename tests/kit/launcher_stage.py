@@ -2,18 +2,19 @@
 """A real regha-launcher and a stand-in for reghad. tests/registry-launcher/conftest.py prepares their namespaces."""
 
 import contextlib
-import http.client
 import os
 import pathlib
 import signal
 import subprocess
 import threading
 
+from registry_client import CONNECTION_ERRORS, RegistryClient
 from waiting import PATIENCE_S, LabError, wait_for
 
 REGISTRY, PYTHON = "/usr/bin/docker-registry", "/usr/bin/python3"
 RUNTIME = pathlib.Path("/run/regha")
 PORT = 5055
+CLIENT = RegistryClient(None, f"127.0.0.1:{PORT}", timeout_s=PATIENCE_S, answers_challenge=False)
 OFTEN_S = 0.002  # for states that pass quickly, and for measurements
 
 
@@ -27,12 +28,11 @@ def check_loop(stalls):
     check("the loop was never held up", int(stalls.get("worst_ns", 0)) < 1_000_000_000, stalls)
 
 
-def is_there(port=PORT, timeout=PATIENCE_S):
+def is_there(port=PORT, timeout=PATIENCE_S, login=()):
+    client = CLIENT.using(host=f"127.0.0.1:{port}", timeout_s=timeout, login=login)
     try:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
-        connection.request("GET", "/v2/")
-        return connection.getresponse().status == 200
-    except (OSError, http.client.HTTPException):
+        return client.request("GET", "/v2/").status == 200
+    except CONNECTION_ERRORS:
         return False
 
 

@@ -3,7 +3,7 @@
 
 The command is that of etc/regha-container.conf. The image is made here, from files of this host, without any network.
 """
-import base64, http.client, os, pathlib, re, shutil, signal, subprocess, time, warnings
+import os, pathlib, re, shutil, signal, subprocess, time, warnings
 
 import pytest
 
@@ -11,7 +11,7 @@ import launcher_stage as real
 from launcher_stage import check
 from paths import ROOT
 from processes import run
-from waiting import PATIENCE_S, LabError, wait_for
+from waiting import LabError, wait_for
 
 with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
     import crypt
@@ -91,21 +91,11 @@ def goal(stage, home, **more):
 
 
 def ask(method, path, body=None, password=PASSWORD):
-    """The status and where it goes on; 0: nobody answers."""
-    word = base64.b64encode(f"puller:{password}".encode()).decode()
-    connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=PATIENCE_S)
-    try:
-        connection.request(method, path, body, {"Authorization": f"Basic {word}", "Content-Type": "application/octet-stream"})
-        answer = connection.getresponse()
-        return answer.status, re.sub("^http://[^/]*", "", answer.getheader("Location", ""))
-    except (OSError, http.client.HTTPException):
-        return 0, ""
-    finally:
-        connection.close()
+    return real.CLIENT.using(login=("puller", password)).request(method, path, body=body)
 
 
 def is_there():
-    return ask("GET", "/v2/")[0] == 200
+    return real.is_there(login=("puller", PASSWORD))
 
 
 def processes(name):
@@ -139,9 +129,9 @@ def test_container(stage, want, home):
     ready("the container serves", begun)
     inside = processes("docker-registry")
     check("it is the real registry, and nobody's root", len(inside) == 1 and real.proc_status(inside[0], "Uid") == [str(USER)] * 4)
-    check("who has a password of its htpasswd file is let in, others are not", ask("GET", "/v2/", password="no")[0] == 401)
-    status, upload = ask("POST", "/v2/lab/blobs/uploads/")
-    check("an upload begins", status == 202)
+    check("who has a password of its htpasswd file is let in, others are not", ask("GET", "/v2/", password="no").status == 401)
+    upload = ask("POST", "/v2/lab/blobs/uploads/")
+    check("an upload begins", upload.status == 202)
 
     print("the users change")
     former = want.status["registry"]["digest"]
@@ -150,7 +140,7 @@ def test_container(stage, want, home):
     digest = want.state("the files are read", read_serial=1)["captured_digest"]
     want.send({**wanted, "bundle": digest, "users_item": 1})
     want.state("the same process has the new users", pid=pid, digest=digest)
-    check("the removed user is refused", ask("GET", "/v2/")[0] == 401)
+    check("the removed user is refused", ask("GET", "/v2/").status == 401)
     (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
     want.send({**wanted, "bundle": former, "users_item": 1})
     want.state("the same process has the former users again", pid=pid, digest=former)
@@ -163,7 +153,7 @@ def test_container(stage, want, home):
     ready("it serves again", begun)
     inside = processes("docker-registry")
     check("one registry, not two", len(inside) == 1)
-    check("the upload goes on, for both have the secret", ask("PATCH", upload, b"layer")[0] == 202)
+    check("the upload goes on, for both have the secret", ask("PATCH", upload.headers["Location"], b"layer").status == 202)
 
     print("conmon is killed")
     for conmon in processes("conmon"):

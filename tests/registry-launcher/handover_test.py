@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A registry that drains while the next one serves: a restart with an upload under way, and what may come between."""
-import http.client, os, signal, socket, time
+import os, signal, socket, time
 
 import pytest
 
 import launcher_stage as real
 from launcher_stage import OFTEN_S, check, is_alive
-from waiting import PATIENCE_S, wait_for
+from registry_client import CONNECTION_ERRORS
+from waiting import wait_for
 
 pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized]
 
@@ -45,16 +46,11 @@ class Upload:
 
     def __init__(self):
         self.rest = self.BODY
-        self.connection = http.client.HTTPConnection("127.0.0.1", real.PORT, timeout=PATIENCE_S)
-        self.connection.request("POST", "/v2/x/blobs/uploads/")
-        begun = self.connection.getresponse()
-        begun.read()
-        self.connection.putrequest("PATCH", begun.getheader("Location").split(str(real.PORT), 1)[1])
-        self.connection.putheader("Content-Type", "application/octet-stream")
-        self.connection.putheader("Content-Length", str(len(self.BODY)))
+        command = real.CLIENT.command("x")
+        self.connection = command.connection
         # Until it has read the request, the connection is idle for the registry, and TERM closes it.
-        self.connection.putheader("Expect", "100-continue")
-        self.connection.endheaders()
+        headers = {"Content-Type": "application/octet-stream", "Content-Length": len(self.BODY), "Expect": "100-continue"}
+        command.begin_request("PATCH", command.start_upload(), headers=headers)
         check("an upload has begun", self.connection.sock.recv(64, socket.MSG_PEEK).startswith(b"HTTP/1.1 100"))
 
     def send_a_byte(self):
@@ -67,7 +63,7 @@ class Upload:
         try:
             self.connection.send(self.rest)
             return self.connection.getresponse().status
-        except (OSError, http.client.HTTPException) as failed:
+        except CONNECTION_ERRORS as failed:
             return failed
         finally:
             self.connection.close()

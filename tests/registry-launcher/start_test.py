@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """How a registry may be started: several on one node, with a file of secrets, read-only, without purging."""
-import http.client, os, shutil, signal, time
+import os, shutil, signal, time
 
 import pytest
 
@@ -18,12 +18,6 @@ USER = 990  # docker-registry on this stage
 @pytest.fixture(autouse=True)
 def default_config(stage):
     stage.write_config()
-
-
-def request(method, path, port=real.PORT):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
-    connection.request(method, path)
-    return connection.getresponse().status
 
 
 def other(stage, **more):
@@ -159,7 +153,7 @@ def test_variants(stage, want):
                        readonly=readonly, no_purging=no_purging, starts=serial - 1)
             wait_for("it serves", real.is_there)
             check("an upload may begin" if not readonly else "an upload is refused at its first request",
-                  request("POST", "/v2/x/blobs/uploads/") == (405 if readonly else 202))
+                  real.CLIENT.send("POST", "/v2/x/blobs/uploads/").status == (405 if readonly else 202))
             if no_purging:
                 check("it purges nothing", purges(stage) == before)
             else:
