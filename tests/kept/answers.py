@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What people and programs get from a node that runs: JSON, metrics, HTTP, hooks, the words of its commands."""
-import http.client
 import json
 import re
-import socket
+
+from registry_client import RegistryClient
 
 SHOWN = ("show info", "show health", "show nodes", "show routers", "show vips", "show guard", "show timers",
          "show probes", "show probes store", "show breakers", "show bundle", "bundle show", "bundle history",
@@ -65,14 +65,7 @@ def commands(node):
 
 def route(node, method, path, accept):
     """Its status and type, as in "200 text/html"."""
-    with node.inside_network():
-        plain = socket.create_connection(("127.0.0.1", 9651), 10)
-    connection = http.client.HTTPConnection("127.0.0.1", 9651)
-    connection.sock = plain
-    connection.request(method, path, headers={"Accept": accept})
-    answer = connection.getresponse()
-    answer.read()
-    connection.close()
+    answer = RegistryClient(node, "127.0.0.1:9651", timeout_s=10).send(method, path, headers={"Accept": accept})
     return f"{answer.status} {answer.getheader('Content-Type')}"
 
 

@@ -5,7 +5,8 @@ import urllib.parse
 import xml.etree.ElementTree
 
 import garage
-from gc_clients import Image, digest_of
+import oci
+from gc_clients import Image
 from kept import peers_stage, speaker, stage
 from lab import CLIENT
 
@@ -81,7 +82,7 @@ def blob_key(digest):
 
 def script_environment(images):
     """The variables that commands.txt uses."""
-    return {"S3": " ".join(CURL), "LAYER": f"{BUCKET_URL}/{blob_key(digest_of(images['team/app'].blobs[1]))}",
+    return {"S3": " ".join(CURL), "LAYER": f"{BUCKET_URL}/{blob_key(oci.digest(images['team/app'].blobs[1]))}",
             "MANIFEST": f"{BUCKET_URL}/{blob_key(images['ci/app'].digest)}"}
 
 

@@ -8,7 +8,8 @@ import time
 import pytest
 
 import garage
-from gc_clients import Client, digest_of
+import oci
+from gc_clients import Client
 from kept import garage_stage, node_checks, script, speaker
 from kept.garage_stage import (
     INTENT,
@@ -127,7 +128,7 @@ def test_lock_claims(nodes, former):
 def test_retention_file(nodes, former):
     """Only gc-retention shows that an untagged manifest has expired. The test moves its times to the present."""
     image = images(nodes)["expired"]
-    keys = {blob_key(digest) for digest in (image.digest, *map(digest_of, image.blobs))}
+    keys = {blob_key(digest) for digest in (image.digest, *map(oci.digest, image.blobs))}
     check("without gc-retention, gc keeps the image", keys <= set(nodes.keys()))
     nodes.put({RETENTION: re.sub(rb"(?<= )[1-9]\d{18}", b"%019d" % time.time_ns(), sample(nodes, "gc-retention"))})
     wait_for("gc to delete the image", lambda: gc(former.node)[0] == 0 and keys.isdisjoint(nodes.keys()), 60, every=0.2)

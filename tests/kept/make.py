@@ -21,7 +21,8 @@ import sys
 import tempfile
 
 import minio
-from gc_clients import Client, digest_of
+import oci
+from gc_clients import Client
 from kept import (
     answers,
     formats_record,
@@ -353,7 +354,7 @@ def write_removal(kept, tree):
             nodes, node, {removal_stage.tag_key(images["expired"])})
         files["bucket-unlinked.json"] = encode_bucket(nodes)
         former.orders.clear()
-        layers = {garage_stage.blob_key(digest_of(images[name].blobs[1])) for name in ("expired", "deleted")}
+        layers = {garage_stage.blob_key(oci.digest(images[name].blobs[1])) for name in ("expired", "deleted")}
         files["bucket-freeing.json"], _ = capture_removal(nodes, node, layers, "--keep-deleted", "0")
         wait_for("the release", lambda: "release" in removal_stage.name_requests(former.orders))
         binary.update({f"order-{name}": body for name, body in removal_stage.name_requests(former.orders).items()})

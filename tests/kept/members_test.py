@@ -7,7 +7,6 @@ The part has its history, audit trail, epoch, retired keys and token 2.
 import contextlib
 import ctypes
 import hmac
-import http.client
 import socket
 
 import pytest
@@ -18,6 +17,7 @@ from kept.releases import STAGE_MARKS, releases_with
 from kept.shared_stage import check_installed, check_renewal, ctl, erase, install_ticket, load, restore, sample
 from kept.stage import check
 from lab import VIP
+from registry_client import CONNECTION_ERRORS
 from token_client import TokenClient
 from waiting import wait_for
 
@@ -92,7 +92,7 @@ def test_roles(nodes):
     )
 
     def has_rights():
-        with contextlib.suppress(OSError, http.client.HTTPException):
+        with contextlib.suppress(*CONNECTION_ERRORS):
             allowed = alice.ping().push("other/app"), alice.catalog(), bob.ping().push("team/app")
             refused = bob.push("other/app"), bob.catalog(), unknown.ping().pull("team/app")
             return allowed == (201, 200, 201) and refused == (401, 401, 401)

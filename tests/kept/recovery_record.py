@@ -7,12 +7,12 @@ import pathlib
 import signal
 from collections.abc import Iterator
 
+import oci
 from kept import answers, script
 from kept.recovery_stage import (
     ADOPT,
     BACKUP,
     CONFIG,
-    INDEX,
     MOVE,
     PUBLIC_NAME,
     REBUILD,
@@ -24,7 +24,7 @@ from kept.recovery_stage import (
 )
 from kept.stage import check
 from lab import VIP
-from token_client import MANIFEST, TokenClient, digest_of
+from token_client import TokenClient
 from waiting import wait_for
 
 LARGE_LAYER_BYTES = 1 << 20
@@ -46,10 +46,6 @@ auth:
 """
 
 
-def describe(media_type: str, data: bytes) -> dict:
-    return {"mediaType": media_type, "digest": digest_of(data), "size": len(data)}
-
-
 class Pusher:
     """`images` has {"REPOSITORY REFERENCE": digest} of all that it has pushed."""
 
@@ -61,9 +57,9 @@ class Pusher:
         config, layer = b"{}", os.urandom(16).ljust(layer_bytes)
         check("the blobs", all(self.client.push_blob(repository, blob) == 201 for blob in (config, layer)))
         return {
-            "mediaType": MANIFEST,
-            "config": describe("application/vnd.oci.image.config.v1+json", config),
-            "layers": [describe("application/vnd.oci.image.layer.v1.tar", layer)],
+            "mediaType": oci.MANIFEST_TYPE,
+            "config": oci.descriptor(oci.CONFIG_TYPE, config),
+            "layers": [oci.descriptor(oci.LAYER_TYPE, layer)],
         }
 
     def push(self, repository: str, tag: str = "", manifest: dict | None = None, pause: Iterator | None = None) -> dict:
@@ -76,12 +72,12 @@ class Pusher:
 
         manifest = manifest or self.push_blobs(repository)
         data, media_type = json.dumps({"schemaVersion": 2, **manifest}).encode(), manifest["mediaType"]
-        reference, scopes = tag or digest_of(data), (f"repository:{repository}:pull,push",)
+        reference, scopes = tag or oci.digest(data), (f"repository:{repository}:pull,push",)
         path, body = f"/v2/{repository}/manifests/{reference}", send_slowly() if pause else data
         response = self.client.request("PUT", path, scopes, body, {"Content-Type": media_type})
         check("the manifest", response.status == 201, response.body)
-        self.images[f"{repository} {reference}"] = digest_of(data)
-        return describe(media_type, data)
+        self.images[f"{repository} {reference}"] = oci.digest(data)
+        return oci.descriptor(media_type, data)
 
     def push_each_kind(self) -> None:
         """Plain images, an index, a referrer and an untagged image."""
@@ -90,7 +86,7 @@ class Pusher:
         self.push("team/app", "large", self.push_blobs("team/app", LARGE_LAYER_BYTES))
         platforms = ({"os": "linux", "architecture": name} for name in ("amd64", "arm64"))
         children = [self.push("base/os") | {"platform": platform} for platform in platforms]
-        self.push("base/os", "multi", {"mediaType": INDEX, "manifests": children})
+        self.push("base/os", "multi", {"mediaType": oci.INDEX_TYPE, "manifests": children})
         self.push("base/os", "", self.push_blobs("base/os") | {"subject": self.push("base/os", "latest")})
         self.push("team/app")
         self.push("team/app", "latest")

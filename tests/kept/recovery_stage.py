@@ -11,11 +11,13 @@ import json
 import lzma
 import pathlib
 
+import oci
 from kept import shared_stage
 from kept.script import COMMAND_TIMEOUT_S
 from kept.stage import SANITIZER, check
 from lab import VIP
-from token_client import MANIFEST, TokenClient, digest_of
+from registry_client import CONNECTION_ERRORS
+from token_client import TokenClient
 from waiting import wait_for
 
 STORE, NEW_STORE, BACKUP = "/srv/registry", "/srv/moved", "/media/backup"
@@ -23,7 +25,6 @@ TREE = "docker/registry/v2"
 CONFIG, SITE_CERTIFICATE = "/etc/docker/registry/config.yml", "/etc/ssl/site.crt"
 PATHS = f"/etc/regha /etc/docker/registry /etc/ssl/site.* /var/lib/regha* {STORE} {NEW_STORE}"
 PUBLIC_NAME = "registry.example.org"
-INDEX = "application/vnd.oci.image.index.v1+json"
 
 SETUP = f"reghactl setup --yes --recommended --address {VIP} --nodes n1=192.0.2.11"
 ADOPT = f"{SETUP} --adopt --folder {NEW_STORE}"
@@ -83,7 +84,7 @@ class Stage(shared_stage.Stage):
         client = Client(self.client, f"https://{address}:5000", login, ca_file)
 
         def answers() -> bool:
-            with contextlib.suppress(OSError, http.client.HTTPException):
+            with contextlib.suppress(*CONNECTION_ERRORS):
                 return not client.ping().realm or client.ask().status in (200, 401)
             return False
 
@@ -92,9 +93,9 @@ class Stage(shared_stage.Stage):
 
 
 def read(client: TokenClient, repository: str, path: str, digest: str) -> bytes:
-    scopes, headers = (f"repository:{repository}:pull",), {"Accept": f"{MANIFEST}, {INDEX}"}
+    scopes, headers = (f"repository:{repository}:pull",), {"Accept": f"{oci.MANIFEST_TYPE}, {oci.INDEX_TYPE}"}
     body = client.request("GET", f"/v2/{repository}/{path}", scopes, headers=headers).body
-    check(f"{repository}/{path} is intact", digest_of(body) == digest, body[:200])
+    check(f"{repository}/{path} is intact", oci.digest(body) == digest, body[:200])
     return body
 
 

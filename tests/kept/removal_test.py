@@ -6,7 +6,8 @@ import json
 import pytest
 
 import garage
-from gc_clients import Client, digest_of
+import oci
+from gc_clients import Client
 from kept import garage_stage, node_checks, removal_stage, script, speaker
 from kept.garage_stage import blob_key, images, recorded, recorded_frame, sample, send_order, start_with_marker
 from kept.releases import STAGE_MARKS, releases_with
@@ -87,13 +88,13 @@ def test_trash(nodes, former):
     """A push has raced with the deletion of its layer, which is now only in gc-trash. The other layer stays deleted."""
     pushed, unused = images(nodes)["expired"], images(nodes)["deleted"]
     objects = bucket(nodes, "freeing")
-    check("the layer is gone", blob_key(digest_of(pushed.blobs[1])) not in objects)
+    check("the layer is gone", blob_key(oci.digest(pushed.blobs[1])) not in objects)
     for key, content in bucket(nodes, "pushed").items():
         if f"/repositories/{pushed.repository}/" in key or key == blob_key(pushed.digest):
             objects[key] = content
     resume(nodes, former.node, objects)
     Client(nodes).pull(pushed)
-    check("the unused layer stays deleted", not nodes.keys(blob_key(digest_of(unused.blobs[1]))))
+    check("the unused layer stays deleted", not nodes.keys(blob_key(oci.digest(unused.blobs[1]))))
 
 
 def test_requests(nodes, former):

@@ -7,7 +7,8 @@ import time
 import pytest
 
 import minio
-from gc_clients import Client, Image, digest_of
+import oci
+from gc_clients import Client, Image
 from kept import s3_stage, speaker
 from kept.releases import STAGE_MARKS, releases_with
 from kept.s3_stage import LOCK, UNTAGGED, gc, shown
@@ -55,7 +56,7 @@ def image(nodes, name):
 def is_stored(nodes, found):
     """Whether the manifest and the blobs are in the bucket. A partial image is an error."""
     keys = " ".join(key for key in nodes.listing() if key.endswith("/data"))
-    present = {digest.removeprefix("sha256:") in keys for digest in (found.digest, *map(digest_of, found.blobs))}
+    present = {digest.removeprefix("sha256:") in keys for digest in (found.digest, *map(oci.digest, found.blobs))}
     check("an image is complete or absent", len(present) == 1, found.digest)
     return present.pop()
 

@@ -8,9 +8,8 @@ import subprocess
 import threading
 import time
 
+import oci
 from lab import VIP
-from oci import MANIFEST_TYPE, image_of
-from oci import digest as digest_of
 from registry_client import CONNECTION_ERRORS, Command, RegistryClient
 from waiting import LabError
 
@@ -58,17 +57,17 @@ class Client:
         self.counts, self.longest_s = collections.Counter({REPEATED: 0, "mounted": 0}), 0
 
     def ask(self, method, path, statuses, body=None):
-        media_type = MANIFEST_TYPE if "/manifests/" in path else "application/octet-stream"
+        media_type = oci.MANIFEST_TYPE if "/manifests/" in path else "application/octet-stream"
         return TimedCommand(self).request(method, path, *statuses, body=body, media_type=media_type)
 
     def put_blob(self, repository, content, source=None):
         command = TimedCommand(self, repository)
         if not source:
             command.upload(content)
-        elif command.has_blob(digest_of(content)):
+        elif command.has_blob(oci.digest(content)):
             self.counts["reused"] += 1
-        elif location := command.mount(digest_of(content), source):
-            command.finish_upload(location, digest_of(content), content)
+        elif location := command.mount(oci.digest(content), source):
+            command.finish_upload(location, oci.digest(content), content)
         else:
             self.counts["mounted"] += 1
 
@@ -78,16 +77,16 @@ class Client:
         blobs = json.dumps({"tag": tag}).encode(), base.blobs[1] if base else os.urandom(2000)
         self.put_blob(repository, blobs[1], base and base.repository)
         self.put_blob(repository, blobs[0])
-        begun, manifest = time.monotonic(), image_of(*blobs).manifest
+        begun, manifest = time.monotonic(), oci.image_of(*blobs).manifest
         TimedCommand(self, repository).put_manifest(tag, manifest)
         self.manifest_push_s[tag] = time.monotonic() - begun
-        self.images.append(Image(repository, tag, digest_of(manifest), blobs))
+        self.images.append(Image(repository, tag, oci.digest(manifest), blobs))
         self.counts["pushed"] += 1
         return self.images[-1]
 
     def pull(self, image):
-        for path, digest in ((f"manifests/{image.tag}", image.digest), *((f"blobs/{each}", each) for each in map(digest_of, image.blobs))):
-            if digest_of(self.ask("GET", f"/v2/{image.repository}/{path}", (200,)).body) != digest:
+        for path, digest in ((f"manifests/{image.tag}", image.digest), *((f"blobs/{each}", each) for each in map(oci.digest, image.blobs))):
+            if oci.digest(self.ask("GET", f"/v2/{image.repository}/{path}", (200,)).body) != digest:
                 raise LabError(f"wrong image: {image.repository}/{path} has other bytes")
         self.counts["pulled"] += 1
 
@@ -113,7 +112,7 @@ class Client:
             self.push(base, repository)
             self.counts["pushed on garbage"] += 1
         except Refused as error:
-            if not error.lacks_only(digest_of(base.blobs[1])) or any(base.blobs[1] in image.blobs for image in self.images):
+            if not error.lacks_only(oci.digest(base.blobs[1])) or any(base.blobs[1] in image.blobs for image in self.images):
                 raise
             self.pull(self.push(base, repository))
             self.counts[REPEATED] += 1

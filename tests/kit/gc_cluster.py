@@ -6,9 +6,10 @@ REGHA_LAB_MODE=active-standby tries the other mode, and REGHA_LAB_STORE=garage t
 import os
 
 import garage
+import oci
 import registry
 from cluster import Cluster
-from gc_clients import Client, digest_of
+from gc_clients import Client
 from scenario import require
 from waiting import LabError, wait_for
 
@@ -105,7 +106,7 @@ def make_garbage(cluster):
 
 
 def is_offered(client, image):
-    return client.ask("HEAD", f"/v2/{image.repository}/blobs/{digest_of(image.blobs[1])}", (200, 404)).status == 200
+    return client.ask("HEAD", f"/v2/{image.repository}/blobs/{oci.digest(image.blobs[1])}", (200, 404)).status == 200
 
 
 def is_swept(cluster, client, gone):

@@ -8,9 +8,7 @@ import ssl
 import time
 import urllib.parse
 
-from oci import MANIFEST_TYPE as MANIFEST
-from oci import digest as digest_of
-from oci import image_of
+import oci
 from registry_client import RegistryClient, authorization, send_and_close
 
 
@@ -76,7 +74,7 @@ class TokenClient:
         if response.status == 202:
             response = self.request("PATCH", response.getheader("Location"), scopes, body or data)
         if response.status == 202:
-            response = self.request("PUT", f"{response.getheader('Location')}&digest={digest_of(data)}", scopes)
+            response = self.request("PUT", f"{response.getheader('Location')}&digest={oci.digest(data)}", scopes)
         return response.status
 
     def push(self, name, config=b"{}"):
@@ -84,11 +82,12 @@ class TokenClient:
         if status != 201:
             return status
         path, scopes = f"/v2/{name}/manifests/latest", (f"repository:{name}:pull,push",)
-        return self.request("PUT", path, scopes, image_of(config).manifest, {"Content-Type": MANIFEST}).status
+        image = oci.image_of(config)
+        return self.request("PUT", path, scopes, image.manifest, {"Content-Type": image.media_type}).status
 
     def get_manifest(self, name):
         return self.request(
-            "GET", f"/v2/{name}/manifests/latest", (f"repository:{name}:pull",), headers={"Accept": MANIFEST}
+            "GET", f"/v2/{name}/manifests/latest", (f"repository:{name}:pull",), headers={"Accept": oci.MANIFEST_TYPE}
         )
 
     def pull(self, name):
@@ -97,7 +96,7 @@ class TokenClient:
     def mount(self, name, source):
         return self.request(
             "POST",
-            f"/v2/{name}/blobs/uploads/?mount={digest_of(b'{}')}&from={source}",
+            f"/v2/{name}/blobs/uploads/?mount={oci.digest(b'{}')}&from={source}",
             (f"repository:{name}:pull,push", f"repository:{source}:pull"),
         ).status
 

@@ -6,7 +6,8 @@ import pytest
 
 import guide
 import minio
-from gc_clients import Client, digest_of
+import oci
+from gc_clients import Client
 from gc_cluster import SECONDS, Collected, collect, gc, is_offered, is_swept, make_garbage, patiently, shown, wait_open
 from lab import say
 from scenario import require
@@ -147,7 +148,7 @@ def test_repair(cluster):
     client, node = Client(cluster), cluster.nodes[1]
     image = patiently("a push", lambda: client.push(repository="team/app"))
     client.pull(image)
-    digits = digest_of(image.blobs[1]).partition(":")[2]
+    digits = oci.digest(image.blobs[1]).partition(":")[2]
     node.run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", f"{minio.USER}:{minio.PASSWORD}", "-X", "PUT", "-d", "x" * 2000,
              "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Type: application/octet-stream",
              f"{cluster.endpoint}/{minio.BUCKET}/docker/registry/v2/blobs/sha256/{digits[:2]}/{digits}/data")

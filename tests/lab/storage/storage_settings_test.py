@@ -13,9 +13,10 @@ import threading
 import pytest
 
 import minio
+import oci
 import registry
 from cluster import CLUSTER_KEY, Cluster
-from gc_clients import Client, digest_of
+from gc_clients import Client
 from lab import ADDRESSES, CLIENT, VIP
 from scenario import require
 from waiting import LabError, wait_for
@@ -136,7 +137,7 @@ def test_probes(cluster):
 def deletion_is_visible(cluster):
     """Whether n2 stops offering a blob that it has served and that was then deleted through n1."""
     content = os.urandom(100)
-    path = f"/v2/app/blobs/{digest_of(content)}"
+    path = f"/v2/app/blobs/{oci.digest(content)}"
     try:
         Client(cluster).put_blob("app", content)
     except LabError:
