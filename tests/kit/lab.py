@@ -19,6 +19,7 @@ import kernel
 from machine import Machine, start_ticks
 from base_machine import ENVIRONMENT
 from paths import ROOT
+from processes import run
 from waiting import LabError
 
 LATEST_RELEASE = "00b6d25a"  # The upgrade tests begin with it.
@@ -130,16 +131,12 @@ class Lab(contextlib.ExitStack):
 
     def _net(self, machine, *lines):
         """`ip` in the machine's network, seen from the host: pids are the host's."""
-        done = subprocess.run(["/usr/bin/nsenter", "--target", str(machine.pid), "--net", "ip", "-batch", "-"],
-                              input="\n".join(lines) + "\n", capture_output=True, text=True, env=ENVIRONMENT)
-        if done.returncode != 0:
-            raise LabError(f"{machine.name}: ip: {done.stderr.strip()}")
+        run("/usr/bin/nsenter", "--target", machine.pid, "--net", "ip", "-batch", "-",
+            text_in="\n".join(lines) + "\n", env=ENVIRONMENT, name=f"{machine.name}: ip")
 
     def nft(self, machine, text):
-        done = subprocess.run(["/usr/bin/nsenter", "--target", str(machine.pid), "--net", "nft", "-f", "-"],
-                              input=text, capture_output=True, text=True, env=ENVIRONMENT)
-        if done.returncode != 0:
-            raise LabError(f"{machine.name}: nft: {done.stderr.strip()}")
+        run("/usr/bin/nsenter", "--target", machine.pid, "--net", "nft", "-f", "-",
+            text_in=text, env=ENVIRONMENT, name=f"{machine.name}: nft")
 
     def switch_on(self, machine, address):
         """Power and a cable to the switch."""
@@ -218,6 +215,4 @@ def add_users(root, folder):
     """Users and groups of etc/sysusers.d into ROOT/etc."""
     files = sorted(str(path) for path in folder.glob("*.conf")) if folder.is_dir() else []
     if files:
-        done = subprocess.run(["systemd-sysusers", f"--root={root}", *files], capture_output=True, text=True)
-        if done.returncode != 0:
-            raise LabError(f"systemd-sysusers: {done.stderr.strip()}")
+        run("systemd-sysusers", f"--root={root}", *files)

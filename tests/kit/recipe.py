@@ -4,7 +4,6 @@ import fcntl
 import os
 import re
 import struct
-import subprocess
 
 import garage
 import guide
@@ -12,6 +11,7 @@ import minio
 from base_machine import PATH
 from lab import VIP, Lab
 from node import Node
+from processes import run
 from waiting import LabError, wait_for
 
 OPERATE = guide.PAGE.with_name("regha-operate.7.md")
@@ -86,10 +86,6 @@ def inline(heading, start, page=guide.STORAGE):
     """The first code span after `heading` that begins with `start`."""
     text = re.split(rf"^#+ {re.escape(heading)}\n", page.read_text(), flags=re.M)[1].partition("\n##")[0]
     return " ".join(re.search(rf"`({re.escape(start)}[^`]*)`", text)[1].split())
-
-
-def run(*words):
-    return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 class Disk:

@@ -11,24 +11,17 @@ import tempfile
 import pytest
 
 from paths import ROOT
+from processes import run
 
 # None is what Debian's packages say; RPM's macros define NDEBUG for Release.
 TYPES = {"": (), "Release": ("-DCMAKE_C_FLAGS_RELEASE=-DNDEBUG",), "RelWithDebInfo": (), "Debug": (), "None": ()}
 
 
-def run(*argv):
-    done = subprocess.run([str(word) for word in argv], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          check=False)
-    if done.returncode != 0:
-        pytest.fail(f"{' '.join(map(str, argv))}\n{done.stdout[-4000:]}")
-    return done.stdout
-
-
 def check(root, compiler, kind, options):
     with tempfile.TemporaryDirectory(prefix="regha-type-") as build:
         words = [f"-DCMAKE_BUILD_TYPE={kind}"] if kind else []
-        run("cmake", "-G", "Ninja", "-S", root, "-B", build, f"-DCMAKE_C_COMPILER={compiler}", *words, *options)
-        output = run("cmake", "--build", build, "--target", "base")
+        run("cmake", "-G", "Ninja", "-S", root, "-B", build, f"-DCMAKE_C_COMPILER={compiler}", *words, *options, seconds=None)
+        output = run("cmake", "--build", build, "--target", "base", stderr=subprocess.STDOUT, seconds=None)
         cache = (pathlib.Path(build) / "CMakeCache.txt").read_text()
         commands = (pathlib.Path(build) / "compile_commands.json").read_text()
         heap = run("nm", next(pathlib.Path(build).rglob("heap.c.o")))
