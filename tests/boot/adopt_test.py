@@ -10,8 +10,9 @@ import changing_tree
 from boot.move_load import Load, check_pulls
 from boot.operate import CONFIG_YML, REGHA_CONF, blocks
 from boot.recommended import COMMAND_TIMEOUT_S, FIRST_NODES, NAME, VIP
-from boot.run import ROOT, say
+from boot.run import say
 from oci import make_image
+from paths import ROOT
 from registry_client import REQUEST_ERRORS, RegistryClient, StatusError
 from waiting import wait_for
 

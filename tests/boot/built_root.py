@@ -9,7 +9,8 @@ import shutil
 
 from boot.first_pull import USER, add_user, readme
 from boot.nspawn_machine import cached, fresh_root, in_root, without_services
-from boot.run import ROOT, say
+from boot.run import say
+from paths import ROOT
 from processes import run
 
 CLONE = f"home/{USER}/regha"

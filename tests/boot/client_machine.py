@@ -21,7 +21,8 @@ import kubelet
 import real_clients
 from base_machine import BaseMachine
 from boot.nspawn_machine import NUMBERS
-from boot.run import ROOT, expect
+from boot.run import expect
+from paths import ROOT
 from processes import run
 from waiting import LabError, wait_for
 

@@ -12,7 +12,7 @@ from boot.old_registries import CERTIFICATE, KEY, USERS
 from boot.operate import blocks
 from boot.recommended import DIRECTORY, NAME, VIP
 from boot.rights import ALLOWED, DENIED
-from boot.run import ROOT
+from paths import ROOT
 from processes import run
 from waiting import wait_for
 

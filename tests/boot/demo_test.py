@@ -10,7 +10,8 @@ import threading
 import pytest
 
 import garage
-from boot.run import ROOT, say
+from boot.run import say
+from paths import ROOT
 from processes import run
 from waiting import wait_for
 

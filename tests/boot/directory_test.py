@@ -11,7 +11,8 @@ import pytest
 
 from boot import distribution
 from boot.nspawn_machine import Lan, Machine
-from boot.run import BUILD, expect, run_case, say
+from boot.run import expect, run_case, say
+from paths import BUILD
 from processes import run
 from waiting import wait_for
 

@@ -15,7 +15,7 @@ import tempfile
 import pytest
 
 from boot.recommended import ADDRESSES, DIRECTORY, FIRST_NODES, NAME, VIP, find_join_line, find_password, garage_package
-from boot.run import ROOT
+from paths import ROOT
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

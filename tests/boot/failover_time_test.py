@@ -14,9 +14,10 @@ import pytest
 
 from boot.package import make_build
 from boot.recommended import RecommendedCluster
-from boot.run import BUILD, say
+from boot.run import say
 from boot.takeover import time_power_off
 from oci import make_image
+from paths import BUILD
 
 FORMER_COMMIT = "5e29ecbc"
 TOLERANCE_S = 0.1  # About three standard errors of 20 rounds. With fewer rounds, the test can fail by chance.

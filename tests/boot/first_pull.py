@@ -20,7 +20,8 @@ import time
 
 from boot.asker import Asker, newer
 from boot.nspawn_machine import Lan, Machine, fresh_root, in_root
-from boot.run import ROOT, expect, say
+from boot.run import expect, say
+from paths import ROOT
 from processes import run
 from waiting import LabError, wait_for
 

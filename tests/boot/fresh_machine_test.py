@@ -22,7 +22,8 @@ import pytest
 
 from boot.built_root import HOST_CA_BUNDLE, add_security_updates
 from boot.nspawn_machine import codename, fresh_root
-from boot.run import ROOT, say
+from boot.run import say
+from paths import ROOT
 from processes import run
 
 pytestmark = pytest.mark.long

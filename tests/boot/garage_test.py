@@ -8,7 +8,8 @@ import pytest
 import garage
 import recipe
 from boot.nspawn_machine import Machine
-from boot.run import BUILD, say
+from boot.run import say
+from paths import BUILD
 from waiting import LabError, wait_for
 
 UNITS = "/usr/lib/systemd/system"

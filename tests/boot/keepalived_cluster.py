@@ -15,7 +15,8 @@ from boot.nspawn_machine import in_root, root_with
 from boot.old_registries import start_docker
 from boot.operate import CONFIG_YML
 from boot.recommended import VIP
-from boot.run import BUILD, say
+from boot.run import say
+from paths import BUILD
 from waiting import LabError, wait_for
 
 PAGE = guide.PAGE.with_name("regha-migrate.7.md")

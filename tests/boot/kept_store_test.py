@@ -7,8 +7,8 @@ import pytest
 
 from boot.kept_store import REPOSITORY, TAG, boot_from, make_upstream, pull_from_cache, renew_certificate
 from boot.recommended import FIRST_NODES, find_join_line
-from boot.run import ROOT
 from oci import make_image
+from paths import ROOT
 
 # The full check has time for one release, and the oldest differs most from this build.
 STORES = [

@@ -16,7 +16,7 @@ from boot.kept_store import (
     renew_certificate,
 )
 from boot.recommended import FIRST_NODES, VIP
-from boot.run import ROOT
+from paths import ROOT
 from waiting import wait_for
 
 pytestmark = pytest.mark.long

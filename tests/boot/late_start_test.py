@@ -13,7 +13,8 @@ from boot import distribution
 from boot.faults import starved_cpu
 from boot.nspawn_machine import Lan, make_root
 from boot.recommended import CLIENT_ADDRESS, VIP, BootedNode
-from boot.run import BUILD, say
+from boot.run import say
+from paths import BUILD
 from waiting import wait_for
 
 PROXY, UPDATE, REGISTRY = "regha-proxy.service", "regha-proxy-update.service", "regha-registry@.service"

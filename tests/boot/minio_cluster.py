@@ -14,9 +14,10 @@ from boot import distribution
 from boot.first_pull import minio
 from boot.nspawn_machine import Lan, in_root, make_root
 from boot.recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
-from boot.run import BUILD, expect, say
+from boot.run import expect, say
 from boot.traffic import LAYER_BYTES
 from oci import image_of, make_config
+from paths import BUILD
 from processes import run
 from registry_client import CONNECTION_ERRORS, RegistryClient, authorization
 from waiting import wait_for

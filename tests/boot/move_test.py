@@ -14,8 +14,9 @@ import pytest
 from boot.move_load import Load
 from boot.operate import REGHA_CONF, blocks
 from boot.recommended import ADDRESSES, FIRST_NODES, VIP
-from boot.run import ROOT, say
+from boot.run import say
 from oci import make_image
+from paths import ROOT
 from registry_client import REQUEST_ERRORS, RegistryClient, StatusError
 from waiting import wait_for
 

@@ -11,8 +11,9 @@ import changing_tree
 import engines
 import registry
 from boot.recommended import NAME, VIP
-from boot.run import ROOT, expect
+from boot.run import expect
 from boot.traffic import Traffic
+from paths import ROOT
 from processes import run
 from waiting import wait_for
 

@@ -28,10 +28,10 @@ from boot.operate import (
 )
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import CLIENT_ADDRESS, NAME
-from boot.run import ROOT
 from boot.system.cache import Cache
 from boot.system.history import CORRUPT, History
 from oci import make_image
+from paths import ROOT
 from processes import run
 from registry_client import StatusError, authorization
 from waiting import wait_for

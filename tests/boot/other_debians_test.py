@@ -18,8 +18,9 @@ import pytest
 from boot import nspawn_machine
 from boot.build_dependencies import PACKAGES
 from boot.run import CONFIG, REGISTRY, expect, wait_serving
+from paths import ROOT
+from processes import run
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CACHE = pathlib.Path("/var/cache/regha-lab")
 TYPES = ("", "Release", "RelWithDebInfo")
 # Debian 11 has the oldest libraries that regha is compiled with: older than those of any release it is for.
@@ -29,19 +30,10 @@ BOOTED = {"bullseye": "systemd systemd-sysv dbus policykit-1 iproute2 procps doc
 CHATTY = "-Wpadded"  # warns of nearly every struct
 
 
-def run(*argv, **options):
-    """Output of a command that must succeed."""
-    done = subprocess.run([str(word) for word in argv], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False, **options)
-    if done.returncode != 0:
-        raise SystemExit(f"FAILED {' '.join(map(str, argv))}\n{done.stdout[-6000:]}")
-    return done.stdout
-
-
 def in_root(root, *argv):
-    return run("chroot", root, *argv, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8",
-                                           "DEBIAN_FRONTEND": "noninteractive", "CCACHE_DIR": f"{CACHE}/ccache",
-                                           "CCACHE_BASEDIR": "/tmp", "CCACHE_NOHASHDIR": "1"})
+    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive",
+                   "CCACHE_DIR": f"{CACHE}/ccache", "CCACHE_BASEDIR": "/tmp", "CCACHE_NOHASHDIR": "1"}
+    return run("chroot", root, *argv, env=environment, stderr=subprocess.STDOUT, seconds=None)
 
 
 def make_root(release):
@@ -55,7 +47,7 @@ def make_root(release):
     print(f"    making a root of {release} in {root}: some minutes, once", flush=True)
     shutil.rmtree(root, ignore_errors=True)
     CACHE.mkdir(parents=True, exist_ok=True)
-    run("debootstrap", "--variant=minbase", release, root, nspawn_machine.debian_mirror())
+    run("debootstrap", "--variant=minbase", release, root, nspawn_machine.debian_mirror(), seconds=None)
     in_root(root, "apt-get", "install", "-q", "-y", "--no-install-recommends", *packages)
     in_root(root, "apt-get", "clean")
     stamp.write_text(" ".join(packages))

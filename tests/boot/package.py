@@ -15,8 +15,9 @@ from boot.asker import Asker, newer
 import registry
 from boot.nspawn_machine import Machine, cached, codename, in_root, without_services
 from boot.recommended import garage_package
-from boot.run import (CONFIG, REGISTRY, ROOT, UNITS, VIP, AddressWatch, answers, expect, has_address,
+from boot.run import (CONFIG, REGISTRY, UNITS, VIP, AddressWatch, answers, expect, has_address,
                  left_processes, pids, registry_pid, say, wait_serving)
+from paths import ROOT
 from processes import run
 from waiting import LabError, wait_for
 

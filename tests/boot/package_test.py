@@ -6,7 +6,8 @@ import pytest
 
 from boot.nspawn_machine import Machine
 from boot.package import CASES, an_upgrade_from_a_former_package, make_build, released_package
-from boot.run import BUILD, REGISTRY, run_case, say
+from boot.run import REGISTRY, run_case, say
+from paths import BUILD
 
 
 @contextlib.contextmanager

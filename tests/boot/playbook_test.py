@@ -15,7 +15,8 @@ from boot.nspawn_machine import root_with
 from boot.operate import REGHA_CONF, running_version, under_load
 from boot.package import make_self_contained
 from boot.recommended import FIRST_NODES, Node, garage_package
-from boot.run import ROOT, say
+from boot.run import say
+from paths import ROOT
 from processes import run
 
 PASSWORD = "a long password"

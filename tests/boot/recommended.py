@@ -19,9 +19,10 @@ import garage
 from boot import distribution
 from boot.disk import Disk
 from boot.nspawn_machine import Lan, Machine, cached, make_root
-from boot.run import BUILD, ROOT, expect, say
+from boot.run import expect, say
 from boot.traffic import LAYER_BYTES, in_namespace
 from oci import make_image
+from paths import BUILD, ROOT
 from processes import run
 from registry_client import REQUEST_ERRORS, RegistryClient
 from waiting import LabError, wait_for

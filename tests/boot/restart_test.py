@@ -8,7 +8,8 @@ import pytest
 from boot.nspawn_machine import Lan, root_with
 from boot.operate import follow, under_load
 from boot.recommended import CLIENT_ADDRESS, VIP, BootedNode
-from boot.run import BUILD, say
+from boot.run import say
+from paths import BUILD
 from waiting import wait_for
 
 DAEMONS = ("reghad", "regha-vrrp", "regha-net", "regha-launcher", "regha-issuer", "regha-registry@*")

@@ -16,11 +16,10 @@ import time
 
 from boot import distribution
 from boot.nspawn_machine import Machine
+from paths import BUILD
 from processes import run
 from waiting import PATIENCE_S, LabError, wait_for
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("REGHA_BUILD", ROOT / "build"))
 VIP = "10.77.0.100"
 MARKER = "127.77.0.1"  # on loopback, of no use but to be told about
 UNITS = {"reghad": "regha", "regha-vrrp": "regha-vrrp", "regha-net": "regha-net",

@@ -9,7 +9,8 @@ import signal
 from boot.asker import Asker
 from boot import distribution
 from boot.nspawn_machine import Lan, Machine
-from boot.run import BUILD, REGISTRY, SELECTED_CONFIG, VIP, expect, has_address, say
+from boot.run import REGISTRY, SELECTED_CONFIG, VIP, expect, has_address, say
+from paths import BUILD
 from processes import run
 from waiting import wait_for
 

@@ -14,8 +14,9 @@ from boot.move_load import LatestLoad, check_pulls
 from boot.nspawn_machine import root_with
 from boot.old_registries import CERTIFICATE, KEY
 from boot.recommended import FIRST_NODES, NAME, VIP, Node, RecommendedCluster
-from boot.run import BUILD, say
+from boot.run import say
 from oci import make_image, make_index
+from paths import BUILD
 from processes import run
 from registry_client import REQUEST_ERRORS, RegistryClient, authorization
 from waiting import LabError, wait_for

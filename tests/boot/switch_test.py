@@ -10,8 +10,8 @@ from boot.dialogue import CTRL_C, converse
 from boot.old_registries import CERTIFICATE, KEY, SOURCES, USERS, DockerContainer, ProxiedPackage, S3Container
 from boot.operate import blocks
 from boot.recommended import NAME, VIP
-from boot.run import ROOT
 from boot.switch_bed import SwitchBed
+from paths import ROOT
 from processes import run
 from registry_client import StatusError
 

@@ -7,11 +7,12 @@ import pytest
 
 import garage
 import planting
-from boot.run import BUILD, say
+from boot.run import say
 from boot.system import backups, checker, counts, report
 from boot.system.model import RETAINED_PREFIX
 from boot.system.rounds import Round
 from boot.system.runner import SERVICE_TIMEOUT_S, Runner
+from paths import BUILD
 
 IMAGE_RULES = ("lost", "returned", "wrong-value", "damaged", "not-restored")
 

@@ -13,7 +13,7 @@ import pytest
 
 from boot.build_dependencies import PACKAGES
 from boot.nspawn_machine import CACHE, debian_mirror, in_root
-from boot.run import ROOT
+from paths import ROOT
 from processes import run
 
 TOOLS = ("cmake", "ninja-build", "pkgconf", "python3", "openssl", "ca-certificates", "netbase")

@@ -14,7 +14,7 @@ import pytest
 from boot.operate import CLUSTER_KEY, blocks, follow, prepare_for_package, printed_password, running_version, under_load
 from boot.procedure_cluster import ProcedureCluster
 from boot.recommended import RecommendedCluster
-from boot.run import BUILD
+from paths import BUILD
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 
