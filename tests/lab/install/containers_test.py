@@ -9,7 +9,6 @@ import json
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 
 import pytest
@@ -20,10 +19,12 @@ import kernel
 import minio
 import registry
 from lab import ADDRESSES, NODES, VIP, Lab
-from machine import PYTHON, Machine
+from machine import Machine
 from scenario import require
 from base_machine import ENVIRONMENT
+from boot.nspawn_machine import codename, fresh_root
 from paths import ROOT
+from processes import run
 from waiting import LabError, wait_for
 
 REGISTRY = f"{VIP}:5000"
@@ -52,25 +53,18 @@ additionalimagestores = {others}
 """
 
 
-def run(*argv, cwd=None, environment=None):
-    done = subprocess.run([str(word) for word in argv], cwd=cwd, env={**ENVIRONMENT, **(environment or {})},
-                          capture_output=True, text=True, timeout=1800)
-    require(done.returncode == 0, f"{argv[0]} {argv[1]}: status {done.returncode}: {(done.stdout + done.stderr)[-800:]}")
-    return done.stdout
-
-
 def pack_build(lab, package):
     """A package of the programs in the build, with the real package's postinst and libraries."""
     tree = lab.ram / "package"
-    run("cmake", "--install", lab.build, "--prefix", "/usr", environment={"DESTDIR": str(tree)})
+    run("cmake", "--install", lab.build, "--prefix", "/usr", env=ENVIRONMENT | {"DESTDIR": str(tree)})
     programs = [path for path in tree.rglob("regha*") if path.is_file() and path.read_bytes().startswith(b"\x7fELF")]
-    libraries = run("dpkg-shlibdeps", "-O", *programs, cwd=ROOT).partition("=")[2]
+    libraries = run("dpkg-shlibdeps", "-O", *programs, cwd=ROOT, env=ENVIRONMENT, seconds=600).partition("=")[2]
     (tree / "DEBIAN").mkdir()
     shutil.copy(ROOT / "debian/postinst", tree / "DEBIAN")
     (tree / "DEBIAN/postinst").chmod(0o755)
     (tree / "DEBIAN/control").write_text("Package: regha\nVersion: 0\nArchitecture: all\nMaintainer: none\n"
                                          f"Description: test\nDepends: systemd, {libraries}")
-    run("dpkg-deb", "--build", "-Znone", tree, package)
+    run("dpkg-deb", "--build", "-Znone", tree, package, env=ENVIRONMENT)
 
 
 class Host(Machine):
@@ -114,7 +108,7 @@ class Example:
             pack_build(self.lab, context / "regha_0.deb")
         if registry.selected_version() == 3:
             shutil.copy(registry.package(), context)
-        root = run(PYTHON, "-Bc", "from nspawn_machine import *; print(fresh_root(print, codename()))", cwd=ROOT / "tests/boot").splitlines()[-1]
+        root = fresh_root(print, codename())
         # crun refuses a host with cgroups of both versions. This mount namespace is the lab's own.
         kernel.mount("none", "/sys/fs/cgroup", "cgroup2")
         (ram / "containers.conf").write_text(CONTAINERS_CONF + f'tmp_dir = "{ram}/libpod"\n')
@@ -125,9 +119,9 @@ class Example:
             tar -C {root} -c --exclude='./var/cache/apt/archives/*.deb' --exclude='./dev/*' . | podman import - {BASE_IMAGE}
             tar -C {program.parent} -ch {program.name} |
                 podman import --change 'ENTRYPOINT ["/{program.name}"]' - {MINIO_IMAGE}
-            {self.build}""", cwd=context,
-            environment={"CONTAINERS_CONF": str(ram / "containers.conf"), "TMPDIR": str(ram), "BUILDAH_ISOLATION": "chroot",
-                         "CONTAINERS_STORAGE_CONF": str(ram / "storage.conf"), "CONTAINERS_REGISTRIES_CONF": str(ram / "registries.conf")})
+            {self.build}""", cwd=context, seconds=1800,
+            env=ENVIRONMENT | {"CONTAINERS_CONF": str(ram / "containers.conf"), "TMPDIR": str(ram), "BUILDAH_ISOLATION": "chroot",
+                               "CONTAINERS_STORAGE_CONF": str(ram / "storage.conf"), "CONTAINERS_REGISTRIES_CONF": str(ram / "registries.conf")})
 
     def start_containers(self):
         first, last = self.hosts[0], self.hosts[-1]
