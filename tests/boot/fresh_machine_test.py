@@ -5,26 +5,19 @@ They run the last commit, with this host's access to the network. Their duration
 With -s, each line of output has its time.
 """
 
-import contextlib
 import itertools
-import os
-import pathlib
 import re
 import shlex
 import shutil
 import subprocess
-import tempfile
 import time
 import typing
-import uuid
 
 import pytest
 
-from boot.built_root import HOST_CA_BUNDLE, add_security_updates
-from boot.nspawn_machine import codename, fresh_root
+from boot.fresh_system import container_command, fresh_system, network_settings
 from boot.run import say
 from paths import ROOT
-from processes import run
 
 pytestmark = pytest.mark.long
 
@@ -36,7 +29,6 @@ mount -t tmpfs -o mode=755 tmpfs run
 mkdir -p host && pivot_root . host && umount -l /host
 exec "/srv/regha/$2"
 """
-CA_VARIABLES = ("SSL_CERT_FILE", "CARGO_HTTP_CAINFO", "PIP_CERT", "REQUESTS_CA_BUNDLE", "MAMBA_SSL_VERIFY")
 REFERENCE = "66119ef2"
 SILENCE_LIMIT_S = 20
 # With and without micromamba. If Garage cannot be fetched, the demo would run the lighter cluster in both cases.
@@ -52,31 +44,6 @@ class Timing(typing.NamedTuple):
         return f"{self.seconds:.0f} s, silent for at most {self.silence_s:.0f} s"
 
 
-@contextlib.contextmanager
-def fresh_system(commit, has_micromamba):
-    """Has no compiler, Go or store. micromamba provides Garage, so that the demo runs the recommended cluster."""
-    if has_micromamba and not shutil.which("micromamba"):
-        pytest.skip("needs micromamba")
-    with tempfile.TemporaryDirectory(prefix="regha-fresh-") as directory:
-        root = pathlib.Path(directory, "root")
-        run("cp", "-a", fresh_root(say, codename()), root, seconds=600)
-        add_security_updates(root, codename())
-        (root / "etc/machine-id").write_text(f"{uuid.uuid4().hex}\n")  # as after the first boot
-        run("cp", "--remove-destination", "/etc/resolv.conf", "/etc/hosts", root / "etc")
-        shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / HOST_CA_BUNDLE[1:])
-        if has_micromamba:
-            shutil.copy(shutil.which("micromamba"), root / "usr/bin")
-        run("git", "clone", "--quiet", "--no-local", ROOT, root / "srv/regha", seconds=600)
-        run("git", "-C", root / "srv/regha", "checkout", "--quiet", commit)
-        run("sync", "--file-system", root, seconds=600)
-        yield root
-
-
-def network_settings():
-    proxies = {name: value for name, value in os.environ.items() if name.lower().endswith("_proxy")}
-    return proxies | dict.fromkeys(CA_VARIABLES, HOST_CA_BUNDLE)
-
-
 def time_output(argv, environment):
     options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "errors": "replace"}
     times, line = [time.monotonic()], ""
@@ -90,6 +57,9 @@ def time_output(argv, environment):
 
 
 def time_cold_run(commit, command, has_micromamba):
+    """micromamba provides Garage, so that the demo runs the recommended cluster."""
+    if has_micromamba and not shutil.which("micromamba"):
+        pytest.skip("needs micromamba")
     environment = network_settings() | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
     with fresh_system(commit, has_micromamba) as root:
         timing = time_output(["unshare", "--mount", "sh", "-c", ENTER, "sh", root, command], environment)
@@ -114,14 +84,7 @@ def test_container():
     documented = re.search(r"sudo podman run (.*) \\\n +\S+ (tests/demo)", (ROOT / "tests/README.md").read_text())
     has_micromamba = bool(shutil.which("micromamba"))
     with fresh_system("HEAD", has_micromamba) as root:
-        podman = f"podman --root={root}.store --runroot={root}.run --storage-driver=vfs --cgroup-manager=cgroupfs"
-        variables = shlex.join(f"--env={name}={value}" for name, value in network_settings().items())
-        options = f"{documented[1].replace(' -it', '')} --network=host --cgroups=disabled {variables}"
-        config = root.with_suffix(".conf")
-        config.write_text("[containers]\ndefault_ulimits = []\n")  # podman's may exceed this host's.
-        # crun refuses a host with cgroups of both versions.
-        script = f"""[ -e /sys/fs/cgroup/cgroup.procs ] || mount -t cgroup2 none /sys/fs/cgroup
-            cd {root}/srv/regha; exec {podman} run {options} --rootfs {root} {documented[2]}"""
-        timing = time_output(["unshare", "--mount", "sh", "-ec", script], os.environ | {"CONTAINERS_CONF": config})
+        options = shlex.split(documented[1].replace(" -it", "").replace("$PWD", f"{root}/srv/regha"))
+        timing = time_output(container_command(root, options, documented[2]), None)
     assert timing.last_line == DEMO_ENDINGS[has_micromamba]
     return str(timing)
