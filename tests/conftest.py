@@ -56,15 +56,16 @@ def pytest_sessionfinish(session, exitstatus):
         session.exitstatus = SKIPPED
 
 
-@pytest.hookimpl(hookwrapper=True)
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     """`-m long` also selects the short steps that the long ones need."""
-    collected = list(items)
-    yield
-    if config.getoption("markexpr") == "long" and not config.getoption("keyword"):
-        parents = {item.parent for item in items if item.get_closest_marker("steps")}
-        items[:] = [item for item in collected
-                    if item in items or (item.parent in parents and item.get_closest_marker("steps"))]
+    if config.getoption("markexpr") != "long":
+        return
+    steps = [item for item in items if item.get_closest_marker("steps")]
+    parents = {item.parent for item in steps if item.get_closest_marker("long")}
+    for item in steps:
+        if item.parent in parents:
+            item.add_marker("long")
 
 
 def pytest_runtest_protocol(item):

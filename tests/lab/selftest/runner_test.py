@@ -100,6 +100,29 @@ def test_long_passes_with_the_steps_that_it_needs(tree):
     assert status == 0 and "test_first PASSED" in output and "test_figure" not in output, output
 
 
+GROUPED_TOY = """
+import pytest
+
+pytestmark = pytest.mark.long
+
+@pytest.fixture(scope="module", params=["old", "new"])
+def steps_done():
+    return []
+
+def test_first(steps_done):
+    steps_done.append("first")
+
+def test_second(steps_done):
+    assert steps_done == ["first"]
+"""
+
+
+def test_long_runs_the_tests_of_one_fixture_together(tree):
+    (tree / "tests/lab/toy/grouped_test.py").write_text(GROUPED_TOY)
+    status, output = run(tree, "tests/lab/long", "toy/grouped")
+    assert status == 0 and " 4 passed" in output, output
+
+
 def test_long_fails_with_a_scenario(tree):
     status, output = run(tree, "tests/lab/long", "toy_test", BROKEN="1")
     assert status == 1 and "as intended" in output and output.endswith("0 passed, 2 failed\n"), output
