@@ -1202,6 +1202,8 @@ class Buckets(MovesFromBuckets, InBuckets):
         """Garage counts a bucket's size with a delay, so the schedule's next attempt may be needed."""
 
         def get_used_bytes():
+            """Garage can drop the counts of a new bucket's first writes. The next write corrects them."""
+            self.archive.minio.request("PUT", f"/{self.archive.name}/empty")
             reply = self.archive.minio.run("json-api", "GetBucketInfo", json.dumps({"id": identity}))
             return json.loads(reply.stdout)["bytes"]
 
