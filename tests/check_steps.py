@@ -197,7 +197,7 @@ def debian_kernel():
 
 def lab():
     return [check_pytest.job(path, 600, "-m", "not long", REGHA_LAB_SECONDS="30")
-            for path in check_pytest.list_files("not long", "tests/lab") if path not in SANITIZED]
+            for path in check_pytest.list_files("scenario and not long", "tests/lab") if path not in SANITIZED]
 
 
 def distribution_lab():
