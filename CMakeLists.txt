@@ -45,9 +45,6 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET libcrypto>=1.1.1)
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libxcrypt)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-# Its pkg-config file would also link the LDAP libraries.
-pkg_check_modules(APRUTIL REQUIRED apr-util-1)
-find_library(APRUTIL_LIBRARY aprutil-1 HINTS ${APRUTIL_LIBRARY_DIRS} REQUIRED)
 if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
   if(CMOCKA_VERSION VERSION_GREATER_EQUAL 2) # cmocka 1 lacks the successors of the deprecated macros.

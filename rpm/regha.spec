@@ -17,7 +17,6 @@ BuildRequires:  ninja-build
 BuildRequires:  pkgconfig
 BuildRequires:  systemd-rpm-macros
 BuildRequires:  libev-devel
-BuildRequires:  pkgconfig(apr-util-1)
 BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(libcap-ng)
 BuildRequires:  pkgconfig(libconfig)

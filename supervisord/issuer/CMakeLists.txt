@@ -9,8 +9,7 @@ add_library(issuer_token STATIC token.c)
 target_link_libraries(issuer_token PUBLIC supervisord_issuer_pure base PkgConfig::CRYPTO PkgConfig::JSON
   PkgConfig::SODIUM)
 
-add_library(issuer STATIC forwarded.c login.c request.c service.c statistics.c)
-target_link_libraries(issuer PUBLIC issuer_message issuer_token http_listener PkgConfig::CRYPT PRIVATE ${APRUTIL_LIBRARY})
-target_include_directories(issuer SYSTEM PRIVATE ${APRUTIL_INCLUDE_DIRS})
+add_library(issuer STATIC apr1.c forwarded.c login.c request.c service.c statistics.c)
+target_link_libraries(issuer PUBLIC issuer_message issuer_token http_listener PkgConfig::CRYPT)
 regha_program(regha-issuer main.c)
 target_link_libraries(regha-issuer PRIVATE issuer)

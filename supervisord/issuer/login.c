@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <apr_md5.h>
 #include <sodium.h>
 
 #include "base/net/node_proxy.h"
 #include "base/os/system.h"
 #include "base/strbuf.h"
+#include "supervisord/issuer/apr1.h"
 
 /* A bucket holds this many failures, and loses one in each interval. */
 #define USER_FAILURES_MAX           10
@@ -101,15 +101,6 @@ static bool matches_bcrypt(const struct issuer_login *login)
     return is_correct;
 }
 
-/* apr_password_validate() would also accept SHA-1 and DES, and does not compare in constant time. */
-static bool matches_apr1(const struct issuer_login *login)
-{
-    char hash[sizeof(login->hash)] = "";
-
-    return apr_md5_encode(login->password, login->hash, hash, sizeof(hash)) == APR_SUCCESS &&
-           sodium_memcmp(hash, login->hash, sizeof(hash)) == 0;
-}
-
 static bool is_apr1(const char *hash)
 {
     return string_has_prefix(hash, HTPASSWD_APR1_PREFIX);
@@ -117,7 +108,8 @@ static bool is_apr1(const char *hash)
 
 static enum issuer_login_result verify_password(const struct issuer_login *login)
 {
-    const bool is_correct = is_apr1(login->hash) ? matches_apr1(login) : matches_bcrypt(login);
+    const bool is_correct = is_apr1(login->hash) ? issuer_apr1_matches(login->password, login->hash)
+                                                 : matches_bcrypt(login);
 
     return is_correct && login->is_known_user ? ISSUER_LOGIN_ACCEPTED : ISSUER_LOGIN_REJECTED;
 }

@@ -21,7 +21,6 @@ PACKAGES = [
     "libyaml-dev",
     "libssl-dev",
     "libcrypt-dev",
-    "libaprutil1-dev",
     "libjson-c-dev",
     "libsodium-dev",
     "libmicrohttpd-dev",

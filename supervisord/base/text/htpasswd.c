@@ -8,7 +8,6 @@
 #define WHITE_SPACE " \t\r\v\f"
 
 #define APR1_SALT_LENGTH_MAX 8
-#define APR1_DIGEST_LENGTH   22
 
 const char *htpasswd_get_role_name(enum htpasswd_role role)
 {
@@ -96,10 +95,10 @@ bool htpasswd_is_apr1(const char *hash, size_t length)
 {
     const size_t salt_start = strlen(HTPASSWD_APR1_PREFIX);
 
-    if (length <= salt_start + APR1_DIGEST_LENGTH ||
+    if (length <= salt_start + HTPASSWD_APR1_DIGEST_LENGTH ||
         memcmp(hash, HTPASSWD_APR1_PREFIX, salt_start) != 0)
         return false;
-    const size_t salt_end = length - APR1_DIGEST_LENGTH - 1;
+    const size_t salt_end = length - HTPASSWD_APR1_DIGEST_LENGTH - 1;
     /* Some generators take the salt from the alphabet of base64. */
     for (size_t i = salt_start; i < length; i++)
         if (i != salt_end && !ascii_is_alnum_or(hash[i], i < salt_end ? "./+=_-" : "./"))

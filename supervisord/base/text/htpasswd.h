@@ -27,8 +27,9 @@
 #define HTPASSWD_ADOPTED_MARK "{ADOPTED}"
 #define HTPASSWD_APR1_PREFIX  "$apr1$"
 
-#define HTPASSWD_NAME_LENGTH_MAX 255
-#define HTPASSWD_HASH_LENGTH     60
+#define HTPASSWD_APR1_DIGEST_LENGTH 22
+#define HTPASSWD_NAME_LENGTH_MAX    255
+#define HTPASSWD_HASH_LENGTH        60
 /* bcrypt uses only the first 72 bytes of a password. */
 #define HTPASSWD_PASSWORD_BYTES 73
 
