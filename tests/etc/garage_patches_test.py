@@ -59,10 +59,21 @@ def test_patches_return_unchanged_from_the_branch(source):
     (repository / "main.rs").write_text("\n")
     assert "uncommitted" in save().stderr
     commit("-m", "Subject")
-    assert "Patch: short-name" in save().stderr
-    commit("--amend", "-m", "Subject\n\nPatch: name")
+    assert "Patch: fix-NAME" in save().stderr
+    commit("--amend", "-m", "Subject\n\nPatch: fix-name")
+    assert "before those for speed" in save().stderr
+    commit("--amend", "-m", "Subject\n\nPatch: speed-name")
     assert "changes main.rs" in save().stderr
     assert read_patches(etc / "garage-patches") == patches
+
+
+def test_shown_fixes_are_ordinary_diffs_for_the_plain_crates(source, tmp_path):
+    show = [ROOT / "etc/garage-branch", "show"]
+    diffs = subprocess.check_output([*show, "fix"])
+    assert diffs.count(b"\nSubject: ") == len(list(source.glob("patched/*-fix-*.edits")))
+    plain = subprocess.check_output([SCRIPT, "--unpack-plain"], cwd=tmp_path, text=True).strip()
+    subprocess.run(["patch", "-p1", "--fuzz=0"], input=diffs, cwd=tmp_path / plain / "patched", check=True)
+    assert subprocess.run([*show, "missing"], capture_output=True, check=False).returncode == 1
 
 
 @pytest.mark.long
