@@ -10,6 +10,7 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import re
 import shutil
 import ssl
@@ -38,6 +39,8 @@ CLIENT_ERROR = re.compile(r"^.*\[clients-(?:failing|refused)\]", re.M)
 
 def garage_package(program=None):
     program, script = program or garage.find(), ROOT / "etc/garage-package"
+    if (directory := pathlib.Path(program).parents[1]) == garage.cache_directory("crate"):
+        return next(directory.glob("*.deb"))  # Only this package lists the crates.
 
     def fill(directory):
         directory.mkdir()

@@ -45,8 +45,10 @@ STAND_INS = {
 MAIN = r"""fn main() {
     println!("garage {} [{}]", env!("GIT_VERSION"), garage_table::TEXT.concat());
     println!("    \"version\": \"v2.5.0\"");
+    println!("{}", other::FILE);
 }"""
 LIBRARY = 'pub const TEXT: &[&str] = &[\n"a",\n"b",\n"c",\n];\n'
+LOSS = "can destroy the manifest"
 
 
 def sha256(text):
@@ -66,14 +68,24 @@ def write_files(directory, files):
         (directory / name).write_text(text)
 
 
-def publish_crate(mirror, name, files):
+def publish_crate(mirror, name, files, version="2.5.0"):
     """Returns the crate's checksum."""
-    write_files(mirror / f"{name}-2.5.0", files)
-    archive = pathlib.Path(shutil.make_archive(mirror / name, "gztar", mirror, f"{name}-2.5.0"))
+    write_files(mirror / f"{name}-{version}", files)
+    archive = pathlib.Path(shutil.make_archive(mirror / f"{name}-{version}", "gztar", mirror, f"{name}-{version}"))
     checksum = hashlib.sha256(archive.read_bytes()).hexdigest()
-    entry = {"name": name, "vers": "2.5.0", "deps": [], "features": {}, "cksum": checksum}
-    write_files(mirror, {f"ga/ra/{name}": json.dumps(entry)})
+    entry = {"name": name, "vers": version, "deps": [], "features": {}, "cksum": checksum}
+    index = mirror / name[:2] / name[2:4] / name
+    index.parent.mkdir(parents=True, exist_ok=True)
+    with index.open("a") as file:
+        print(json.dumps(entry), file=file)
     return checksum
+
+
+def publish_other(mirror, version):
+    """A crate of another project. Returns its checksum."""
+    manifest = f'[package]\nname = "other"\nversion = "{version}"\nlicense = "MIT/Zlib"\n'
+    files = {"Cargo.toml": manifest, "src/lib.rs": "pub const FILE: &str = file!();", "LICENSE-MIT": "Its notice\n"}
+    return publish_crate(mirror, "other", files, version)
 
 
 def fill_mirror(mirror, url):
@@ -81,14 +93,15 @@ def fill_mirror(mirror, url):
     garage, table = (f'name = "{name}"\nversion = "2.5.0"\n' for name in ("garage", "garage_table"))
     checksum = publish_crate(mirror, "garage_table", {"Cargo.toml": f"[package]\n{table}", "src/lib.rs": LIBRARY})
     features = "".join(f"{name} = []\n" for name in ("system-libs", "lmdb", "sqlite", "metrics"))
-    origin = f'source = "registry+https://github.com/rust-lang/crates.io-index"\nchecksum = "{checksum}"\n'
+    origin = 'source = "registry+https://github.com/rust-lang/crates.io-index"\nchecksum = "{}"\n'.format
     files = {
-        "Cargo.toml": f'[package]\n{garage}[dependencies]\ngarage_table = "2.5.0"\n[features]\n{features}',
-        "Cargo.lock": f'version = 3\n[[package]]\n{garage}dependencies = ["garage_table"]\n\n'
-        f"[[package]]\n{table}{origin}",
+        "Cargo.toml": f'[package]\n{garage}[dependencies]\ngarage_table = "2.5.0"\nother = "1"\n[features]\n{features}',
+        "Cargo.lock": f'version = 3\n[[package]]\n{garage}dependencies = ["garage_table", "other"]\n\n'
+        f"[[package]]\n{table}{origin(checksum)}\n"
+        f'[[package]]\nname = "other"\nversion = "1.1.0"\n{origin(publish_other(mirror, "1.1.0"))}',
         "src/main.rs": MAIN,
     }
-    write_files(mirror, {"config.json": json.dumps({"dl": url + "{crate}.tar.gz"})})
+    write_files(mirror, {"config.json": json.dumps({"dl": url + "{crate}-{version}.tar.gz"})})
     return publish_crate(mirror, "garage", files)
 
 
@@ -141,7 +154,8 @@ class GaragePackage(unittest.TestCase):
         self.machine["ARCHITECTURE"] = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
         subprocess.run(["cc", "-o", self.program, "-x", "c", "-", "-lsodium"], input=LINKED, text=True, check=True)
         done = self.run_script(self.program, hashlib.sha256(self.program.read_bytes()).hexdigest())
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("libraries", done.stderr)
         self.assertIn("libsodium", self.read_depends())
 
     def test_unknown_libraries_are_only_a_warning(self):
@@ -207,6 +221,8 @@ class GaragePackage(unittest.TestCase):
         self.script = pathlib.Path(shutil.copy(SCRIPT, self.inputs))
         self.script.write_text(re.sub(r"(?<=\nCRATE_SHA256=)\w+", checksum, SCRIPT.read_text()))
         write_files(self.inputs, {f"garage-patches/{number}.edits": text for number, text in enumerate(patches)})
+        for name in ("collect-notices", "dependency-updates", "list-updates", "make-archive", "update-crates"):
+            shutil.copy(SCRIPT.with_name(name), self.inputs)
         for name in ("apply", "apply.awk", "LICENSE"):
             shutil.copy(SCRIPT.with_name("garage-patches") / name, self.inputs / "garage-patches")
         files = {
@@ -223,6 +239,7 @@ class GaragePackage(unittest.TestCase):
         """Returns the first line that the packaged program prints, and the copyright file."""
         done = self.run_script(source)
         self.assertEqual(done.stdout, f"garage_{version}_amd64.deb\n", done.stderr)
+        self.assertEqual(LOSS in done.stderr, source != "--crate")
         package, root = self.output / done.stdout.strip(), self.inputs / "root"
         self.assertEqual(set(self.output.iterdir()), {package, self.output / f"garage_{version}.tar.gz"})
         self.assertEqual(subprocess.check_output(["dpkg-deb", "-f", package, "Version"], text=True), version + "\n")
@@ -250,6 +267,50 @@ class GaragePackage(unittest.TestCase):
         self.assertIn(f"garage_{version}.tar.gz", notice)
         self.assertIn(line, self.compile_source_archive(version))
 
+    def test_raised_crate_is_built_listed_and_gives_a_higher_version(self):
+        self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
+        before = self.run_script("--version").stdout.strip()
+        checksum = publish_other(self.inputs / "mirror", "1.2.0")
+        publish_other(self.inputs / "mirror", "1.3.0")
+        (self.inputs / "dependency-updates").write_text(f"go a.test/b v1.0.0\r\ncrate other 1.2.0 {checksum} # why\r\n")
+        self.build("--crate", f"{before}.1")
+        documents = self.inputs / "root/usr/share/doc/garage"
+        self.assertIn("cargo other 1.2.0 MIT OR Zlib\n", (documents / "contents").read_text())
+        self.assertIn("other-1.2.0/LICENSE-MIT ====\n\nIts notice", (documents / "notices").read_text())
+        self.assertIn(b"/other-1.2.0/", (self.inputs / "root/usr/bin/garage").read_bytes())
+
+    def test_wrong_update_is_refused(self):
+        self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
+        older, newer = (publish_other(self.inputs / "mirror", version) for version in ("1.0.0", "1.2.0"))
+        for line, message in (
+            ("crate other 1.2.0", f"needs these lines:\ncrate other 1.2.0 {newer}"),
+            (f"crate other 1.2.0 {older}", "needs these lines"),
+            (f"crate other 1.0.0 {older}", "would lower other from 1.1.0 to 1.0.0"),
+            ("crate other 1.9.0", "cannot raise other"),
+            ("crate unused 1.0.0", "cannot raise unused"),
+            ("other 1.2.0", "dependency-updates:1: expected"),
+        ):
+            (self.inputs / "dependency-updates").write_text(line)
+            self.assert_refused(["--crate"], message)
+
+    def test_two_builds_are_identical(self):
+        self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
+        self.machine["SOURCE_DATE_EPOCH"] = "1000000000"
+        results = []
+        for name in ("first", "second"):
+            self.output = self.inputs / name
+            self.output.mkdir()
+            self.run_script("--crate").check_returncode()
+            results.append({path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in self.output.iterdir()})
+        self.assertEqual(*results)
+
+    def test_only_a_garage_without_the_fix_gets_the_warning(self):
+        for version in ("2.2.0", "2.5.0", "2.5.0+regha3", "2.6.0"):
+            self.assertIn(LOSS, self.run_script("--warn", version).stderr)
+        for version in ("2.5.0+regha4", "2.5.0+regha4.1", "2.6.0+regha10"):
+            self.assertEqual(self.run_script("--warn", version).stderr, "")
+        self.assertIn(LOSS, self.run_script(self.program, sha256(GARAGE)).stderr)
+
     def test_plain_crate_is_not_patched(self):
         self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
         line, notice = self.build("--plain-crate", "2.5.0")
@@ -271,7 +332,7 @@ class GaragePackage(unittest.TestCase):
             self.assert_refused(["--crate"], message)
 
     def test_unattended_build_warns_unless_it_names_the_source(self):
-        self.assert_refused([], "(?s)full disk.*warning: using prebuilt.*/conda/bin/garage")
+        self.assert_refused([], f"(?s)full disk.*{LOSS}.*warning: using prebuilt.*/conda/bin/garage")
         for option in ("--prebuilt", "--build-depends"):
             self.assertNotIn("warning", self.run_script(option).stderr)
 

@@ -56,14 +56,16 @@ def block_files(directory, min_bytes=0):
 
 
 def cache_directory(build):
-    """For a key of BUILDS. Another pin in etc/garage-package, or another patch, gets another directory."""
+    """For a key of BUILDS. Another pin in etc/garage-package, another edit or a raised crate gets another directory."""
     if build == "former":
         return golang.FOLDER / f"garage-{FORMER_COMMIT}"
     source, _ = BUILDS[build]
     sha256 = re.search(rf"^{source.removeprefix('plain-').upper()}_\w*SHA256=(\w+)", PACKAGE_SCRIPT.read_text(), re.M)[1]
     if source == "crate":
         patches = sorted(PACKAGE_SCRIPT.with_name("garage-patches").glob("*.edits"))
-        sha256 = hashlib.sha256(sha256.encode() + b"".join(patch.read_bytes() for patch in patches)).hexdigest()
+        edits = [patch.read_text().partition("\nFile: ")[2] for patch in patches]
+        updates = re.findall(r"^crate .*", PACKAGE_SCRIPT.with_name("dependency-updates").read_text(), re.M)
+        sha256 = hashlib.sha256("".join((sha256, *edits, *updates)).encode()).hexdigest()
     return golang.FOLDER / f"garage-{build}-{sha256[:12]}"
 
 
@@ -78,7 +80,7 @@ def export_former_script(directory):
 
 
 def fill_cache(build):
-    """Takes the program from the package that users get."""
+    """Takes the program from the package that users get, and keeps that package beside the directory bin."""
     source, cargo_config = BUILDS[build]
     golang.FOLDER.mkdir(parents=True, exist_ok=True)
     with open(golang.FOLDER / "garage.lock", "w") as lock, tempfile.TemporaryDirectory(dir=golang.FOLDER) as work:
@@ -94,6 +96,7 @@ def fill_cache(build):
             say(done.stderr.strip()[-400:])
             return
         subprocess.run(["dpkg-deb", "--extract", done.stdout.strip(), "root"], cwd=work, check=True)
+        pathlib.Path(work, done.stdout.strip()).rename(pathlib.Path(work, "root/usr", done.stdout.strip()))
         pathlib.Path(work, "root/usr").rename(cache_directory(build))
 
 

@@ -10,7 +10,7 @@ import unpacked
 from lab import say
 
 FOLDER = unpacked.CACHE
-TOOLCHAIN = "go1.26.8"
+TOOLCHAIN = "go1.26.12"
 
 
 def _can_fetch_toolchain(go):

@@ -24,7 +24,8 @@ MAIN_PACKAGE = ROOT / "registry-launcher/registry"
 def cache_directory(is_quick=False):
     """Has the script's output, and the unpacked package in root/. Any other input gets another directory."""
     sources = sorted(path for path in MAIN_PACKAGE.glob("*.go") if not path.name.endswith("_test.go"))
-    inputs = b"".join(path.read_bytes() for path in (PACKAGE_SCRIPT, ROOT / "etc/registry-user", *sources))
+    others = (ROOT / "etc" / name for name in ("registry-user", "dependency-updates", "collect-notices", "make-archive"))
+    inputs = b"".join(path.read_bytes() for path in (PACKAGE_SCRIPT, *others, *sources))
     return golang.FOLDER / f"distribution-{hashlib.sha256(inputs).hexdigest()[:12]}{'-quick' * is_quick}"
 
 
