@@ -8,6 +8,10 @@
 %global _build_id_links none
 %global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 %global source_date_epoch_from_changelog 0
+# With SOURCE_DATE_EPOCH, the same tree always gives the same package.
+%global use_source_date_epoch_as_buildtime 1
+%global clamp_mtime_to_source_date_epoch 1
+%global _buildhost localhost
 
 Name:           regha
 Version:        %{regha_version}

@@ -165,7 +165,8 @@ def deep_lint(summary):
 
 
 KERNEL = "tests/boot/debian_kernel_test.py"
-PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py")
+PACKAGED = ("tests/boot/package_test.py", "tests/boot/first_pull_test.py", "tests/boot/first_pull_garage_test.py",
+            "tests/boot/inventory_test.py")
 UPGRADE = "tests/boot/rolling_upgrade_test.py"
 MIGRATION = "tests/boot/keepalived_test.py"
 MAIN_SCENARIOS = ("tests/boot/system_test.py", "tests/boot/operate_test.py")

@@ -20,6 +20,7 @@ VERSIONS = {
     "seaweedfs": "4.18",
     "syft": "1.44.0",
     "traefik": "3.6.12",
+    "trivy": "0.70.0",
 }
 
 
