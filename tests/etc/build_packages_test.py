@@ -20,14 +20,18 @@ SCRIPT = ROOT / "etc/build-packages"
 STAND_INS = {
     "apt-get": "exit 100",
     "dpkg-checkbuilddeps": "",
-    "dpkg-buildpackage": "version=$(cat version) && touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
+    "dpkg-parsechangelog": "echo 1000000000",
+    "self-contained/outdated.py": '[ -f "$1" ] && [ ! -e outdated ]',
+    "dpkg-buildpackage": "version=$(cat version)$REGHA_BUILD_REVISION &&"
+    " touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
     "garage-package": """case $1 in --choose) echo default ;; --build-depends) ;;
+        --version) echo 9 ;; --warn) echo "loss with $2" >&2 ;;
         *crate) touch "garage_${1#--}.deb" "garage_${1#--}.tar.gz" ;; *) touch "garage_${1#--}.deb" ;; esac""",
     "distribution-package": """version=$(cat "${0%/*}/../pin")
         case $1 in --version) echo "$version" ;; --build-depends) ;;
-        *) [ -n "$version" ] && touch "regha-distribution_${version}_all.deb" ;; esac""",
+        *) echo "options: $*" >&2; [ -n "$version" ] && touch "regha-distribution_${version}_all.deb" ;; esac""",
     "self-contained-package": """[ "$1" = --build-depends ] ||
-        { ls "$@" >"regha_${1#*_}" && touch regha-1.x86_64.rpm components_all.txt; }""",
+        { ls "$@" >"regha_${1#*_}" && touch regha-1.x86_64.rpm components_all.txt inventory_all.cdx.json; }""",
 }
 
 
@@ -37,8 +41,9 @@ class BuildPackages(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.tree = pathlib.Path(directory.name)
         self.etc = self.tree / "etc"
-        self.etc.mkdir()
+        (self.etc / "self-contained").mkdir(parents=True)
         shutil.copy(SCRIPT, self.etc)
+        shutil.copy(SCRIPT.with_name("make-archive"), self.etc)
         for name, body in STAND_INS.items():
             (self.etc / name).write_text(f"#!/bin/sh\n{body}\n")
             (self.etc / name).chmod(0o755)
@@ -86,12 +91,34 @@ class BuildPackages(unittest.TestCase):
 
     def test_self_contained_package_takes_the_name_of_the_native_one(self):
         (self.tree / "pin").write_text("3")
-        extras = {"regha-native_1.deb", "regha-1.x86_64.rpm", "components_all.txt"}
+        extras = {"regha-native_1.deb", "regha-1.x86_64.rpm", "components_all.txt", "inventory_all.cdx.json"}
         self.assertLess(extras, self.build("--self-contained"))
         (package,) = self.tree.glob("regha_*.deb")
         self.assertIn("regha-native_1.deb", package.read_text())
         self.assertLess(extras, self.build())
         self.assertFalse(extras & self.build("--native"))
+
+    def test_outdated_library_stops_only_a_release(self):
+        (self.tree / "pin").write_text("3")
+        self.build("--self-contained", "--release")
+        self.assertEqual(self.errors, "options: --release\n")
+        (self.tree / "outdated").touch()
+        self.assertNotIn("regha_12.deb", self.build("--release", "--revision", "2", status=1))
+        self.assertIn("must not bundle outdated libraries", self.errors)
+        self.assertIn("regha_12.deb", self.build("--revision", "2"))
+        self.assertIn("warning: the package may lack security fixes", self.errors)
+
+    def test_kept_garage_is_named_unless_it_is_current(self):
+        (self.tree / "garage_8_all.deb").touch()
+        self.build()
+        self.assertRegex(self.errors, "keeping garage_8_all.deb; .* builds 9\nloss with 8\n")
+        (self.tree / "garage_8_all.deb").rename(self.tree / "garage_9_all.deb")
+        self.build()
+        self.assertNotIn("keeping", self.errors)
+
+    def test_revision_must_be_a_small_number(self):
+        for revision in ("", "0", "1a", "1000"):
+            self.assertEqual(self.build("--revision", revision, status=2), set())
 
     def test_self_contained_package_needs_garage(self):
         self.assertEqual(self.build("--self-contained", "--garage", "none", status=1), set())

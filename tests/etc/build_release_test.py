@@ -17,6 +17,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.plain]
 BUILD_PACKAGES = """#!/bin/sh -e
 cd "$(dirname "$0")/.."
 [ "$2" != broken ]
+[ "$2:$5" != stale:--release ]
 for file in "regha_$(etc/build-version).deb" "garage_$2.deb" "garage_$2.tar.gz"; do echo "$file" >"$file"; done
 if [ "$3" = --self-contained ]; then echo "$2" >components_all.txt; fi
 if [ "$4" = --manual ]; then touch manual_1.tar.gz; fi
@@ -104,6 +105,11 @@ class BuildRelease(unittest.TestCase):
             self.commit("1.3.0~dev")
         self.assertIn("not a release", self.build())
         self.assertLessEqual({"regha-1.3.0~dev.tar.gz", "regha_1.3.0~dev.deb"}, self.files())
+
+    def test_only_a_release_refuses_what_is_outdated(self):
+        self.build("--garage", "stale", status=1)
+        self.commit("1.3.0~dev")
+        self.build("--garage", "stale")
 
     def test_release_without_garage_has_only_native_packages(self):
         self.build("--garage", "none")

@@ -17,6 +17,10 @@ def version(tree):
     return run("etc/build-version", cwd=tree).strip()
 
 
+def rebuilt_version(tree, revision):
+    return run("env", f"REGHA_BUILD_REVISION={revision}", "etc/build-version", cwd=tree).strip()
+
+
 def commit(tree, changelog):
     (tree / "debian/changelog").write_text(changelog)
     run("git", "add", ".", cwd=tree)
@@ -50,8 +54,9 @@ def test_versions_increase(tmp_path):
     assert archive_version(tree) == "1.3.0~dev"
     versions.append(commit(tree, released))
     assert archive_version(tree) == clone_version(tree) == clone_version(tree, "--depth=1") == "1.3.0"
-    versions.append(commit(tree, released))
-    assert versions == ["1.2.3", "1.2.3+1", "1.3.0~dev", "1.3.0~dev+1", "1.3.0", "1.3.0+1"], versions
+    versions += [rebuilt_version(tree, 2), rebuilt_version(tree, 10), commit(tree, released), rebuilt_version(tree, 1)]
+    assert versions[:5] == ["1.2.3", "1.2.3+1", "1.3.0~dev", "1.3.0~dev+1", "1.3.0"], versions
+    assert versions[5:] == ["1.3.0+0.2", "1.3.0+0.10", "1.3.0+1", "1.3.0+1.1"], versions
     if shutil.which("dpkg"):
         for earlier, later in itertools.pairwise(versions):
             run("dpkg", "--compare-versions", earlier, "lt", later)
