@@ -89,7 +89,7 @@ fi
 
 %files
 %license LICENSE
-%doc README.md NEWS.md ARCHITECTURE.md
+%doc README.md NEWS.md SECURITY.md ARCHITECTURE.md
 %{_docdir}/regha/examples
 %dir %{_sysconfdir}/regha
 %dir %attr(0700,root,root) %{_sysconfdir}/regha/credentials

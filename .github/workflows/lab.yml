@@ -8,6 +8,10 @@ on:
       commands:
         type: string
         required: true
+      artifact:
+        description: A directory that is kept if the commands succeed
+        type: string
+        default: ""
 permissions:
   contents: read
 jobs:
@@ -45,6 +49,12 @@ jobs:
           key: ${{ steps.month.outputs.key }}-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: ${{ steps.month.outputs.key }}-
       - run: ${{ inputs.commands }}
+      - if: ${{ inputs.artifact }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ inputs.artifact }}
+          path: ${{ inputs.artifact }}
+          if-no-files-found: error
       # The builds are also good after a failed test. Every branch can read the cache of main.
       - if: ${{ !cancelled() && steps.cache.outcome == 'success' && github.ref == 'refs/heads/main' }}
         uses: actions/cache/save@v4

@@ -17,7 +17,12 @@ import typing
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FRONT_PAGE = ROOT / "man/README.md"
 METRICS = ROOT / "man/regha-metrics.7.md"
-OTHER_DOCUMENTS = {ROOT / "README.md": "about", ROOT / "NEWS.md": "news", ROOT / "tests/bench/README.md": "benchmarks"}
+OTHER_DOCUMENTS = {
+    ROOT / "README.md": "about",
+    ROOT / "NEWS.md": "news",
+    ROOT / "SECURITY.md": "security-policy",
+    ROOT / "tests/bench/README.md": "benchmarks",
+}
 FRONT_CHAPTERS = ("NAME", "SYNOPSIS", "DESCRIPTION")
 LONG_PAGE_WORDS = 2000
 LINK = re.compile(r"\[([^][]+)\]\(([^():#]*)(?:#([\w-]+))?\)")

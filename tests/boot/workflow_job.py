@@ -5,6 +5,7 @@ The container has the job's options. A command replaces each action, and this ho
 """
 
 import argparse
+import re
 import shlex
 import subprocess
 import sys
@@ -34,12 +35,19 @@ def read_jobs(name):
     return yaml.safe_load((ROOT / name).read_text())["jobs"]
 
 
+def expand(text, inputs):
+    return re.sub(r"\$\{\{ inputs\.(\w+) }}", lambda match: inputs.get(match[1], ""), text)
+
+
 def list_commands(job, inputs):
+    """Of the conditions, only a missing input leaves out a step."""
     for step in job["steps"]:
+        if not expand(step.get("if", "true"), inputs):
+            continue
         if "uses" in step:
-            yield ACTIONS[step["uses"].partition("@")[0]].format_map(step.get("with", {}))
+            yield expand(ACTIONS[step["uses"].partition("@")[0]].format_map(step.get("with", {})), inputs)
         else:
-            yield step["run"].replace("${{ inputs.commands }}", inputs.get("commands", ""))
+            yield expand(step["run"], inputs)
 
 
 def run_job(job, run_number):
