@@ -27,7 +27,7 @@ option(BUILD_TESTING "The C tests, and the programs that the Python tests use; n
 option(REGHA_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(REGHA_FUZZ "Fuzz targets of tests/fuzz, with clang and what REGHA_SANITIZE adds" OFF)
 if(REGHA_FUZZ)
-  set(REGHA_SANITIZE ON) # a decoder that reads a byte too far goes on as if nothing were
+  set(REGHA_SANITIZE ON) # Without them, a fuzzer would miss a read past the end of a buffer.
 endif()
 
 find_package(PkgConfig REQUIRED)
