@@ -19,6 +19,8 @@ Component = dict[str, Any]
 LIBEXEC = "/usr/lib/regha"
 LICENSES = "usr/share/doc/regha/licenses"
 DISTRIBUTION_MODULE = "github.com/distribution/distribution/v3"
+OS_RELEASE = platform.freedesktop_os_release()
+SYSTEM, SYSTEM_VERSION = OS_RELEASE["ID"], OS_RELEASE.get("VERSION_ID", "unstable")
 SPDX_EXPRESSION = re.compile(r"\(?[\w.+-]+\)?( (AND|OR|WITH) \(?[\w.+-]+\)?)*")
 
 
@@ -59,7 +61,7 @@ def describe_regha(root: pathlib.Path, version: str) -> Component:
     """The tree still has the native package's checksums, which name regha's own files."""
     names = [line.split(maxsplit=1)[1] for line in (root / "DEBIAN/md5sums").read_text().splitlines()]
     programs = [f"/{name}" for name in names if is_elf(root / name)]
-    component = make_component("deb/regha", "regha", version, "GPL-2.0-or-later")
+    component = make_component(f"deb/{SYSTEM}", "regha", version, "GPL-2.0-or-later")
     return with_files(component, *programs, f"{LIBEXEC}/runtime/no-openssl-config.so")
 
 
@@ -80,20 +82,21 @@ def describe_garage(root: pathlib.Path, version: str) -> list[Component]:
     program = with_files(make_component("cargo", "garage", version, "AGPL-3.0-only"), f"{LIBEXEC}/garage")
     contents = root / LICENSES / "garage/contents"
     lines = contents.read_text().splitlines() if contents.exists() else []
-    parts = (make_component(*line.split(maxsplit=3)) for line in lines)
+    # Trivy skips generic package URLs. It knows C libraries, such as LMDB, by their names in Conan.
+    parts = (make_component(*re.sub("^generic ", "conan ", line).split(maxsplit=3)) for line in lines)
     return [program, *(part for part in parts if part["name"] != "garage")]
 
 
 def describe_libraries(libraries: list[Library], architecture: str) -> list[Component]:
     """The system, followed by its packages. Debian's advisories name source packages, which each scanner reads
     from another place."""
-    system = platform.freedesktop_os_release()
-    name, release = system["ID"], system.get("VERSION_ID", "unstable")
-    components: list[Component] = [{"type": "operating-system", "bom-ref": name, "name": name, "version": release}]
+    components: list[Component] = [
+        {"type": "operating-system", "bom-ref": SYSTEM, "name": SYSTEM, "version": SYSTEM_VERSION}
+    ]
     for package, library in sorted({library.package: library for library in libraries}.items()):
         upstream = quote(f"{library.source}@{library.source_version}")
-        qualifiers = f"?arch={architecture}&distro={name}-{release}&upstream={upstream}"
-        component = make_component(f"deb/{name}", package, library.version, library.license, qualifiers)
+        qualifiers = f"?arch={architecture}&distro={SYSTEM}-{SYSTEM_VERSION}&upstream={upstream}"
+        component = make_component(f"deb/{SYSTEM}", package, library.version, library.license, qualifiers)
         component["properties"] = [
             {"name": "aquasecurity:trivy:SrcName", "value": library.source},
             {"name": "aquasecurity:trivy:SrcVersion", "value": library.source_version},

@@ -29,6 +29,7 @@ COMPATIBLE = {
         frozenset({GPL_2, GPL_3}),
     ),
 }
+ONLY_IN_FILE = {"kuska-handshake": "AGPL-3.0"}  # Their manifests name a file instead of a license.
 
 
 @pytest.fixture(scope="module")
@@ -81,7 +82,7 @@ def list_linked(root, path):
 
 
 def read_license(component):
-    (entry,) = component["licenses"]
+    (entry,) = component.get("licenses") or [{"expression": ONLY_IN_FILE[component["name"]]}]
     return entry.get("expression") or entry["license"]["name"]
 
 
@@ -119,7 +120,7 @@ def test_each_library_has_the_version_and_the_notice_of_its_package(root, owners
 
 def test_go_parts_are_those_that_the_registry_reports(root, inventory, owners):
     program = (root / REGISTRY[1:]).read_bytes()
-    modules = {tuple(map(bytes.decode, match)) for match in re.findall(rb"\ndep\t(\S+)\t(\S+)\th1:", program)}
+    modules = {tuple(map(bytes.decode, match)) for match in re.findall(rb"\ndep\t(\S+)\t(\S+)\t", program)}
     toolchain = re.search(rb"\xff Go buildinf:.{18}.go([\d.]+)", program, re.S)[1].decode()
     parts = {(part["name"], part["version"]) for part in list_parts(inventory, owners[REGISTRY])}
     assert parts == modules | {("stdlib", f"v{toolchain}")}
@@ -132,7 +133,7 @@ def test_crates_include_those_that_garage_names_in_its_messages(root, owners, cr
     assert len(named) > 50
     assert named <= {f"{crate['name']}-{crate['version']}" for crate in crates}
     versions = {crate["name"]: crate["version"] for crate in crates}
-    assert f"LMDB {versions['lmdb']}".encode() in program or b"mdb.c" in program
+    assert "lmdb" in versions and b"MDB_MAP_FULL" in program
     assert versions["std"].encode() in program
     assert f"v{owners[GARAGE]['version']}".encode() in program
 
@@ -166,7 +167,7 @@ def test_no_program_links_incompatible_licenses(root, owners, crates):
 
 
 def scan_with_syft(program, file):
-    report = run(program, "scan", "--quiet", f"sbom:{file}", "--output=json", env={"SYFT_CHECK_FOR_APP_UPDATE": "0"})
+    report = run(program, "convert", "--quiet", file, "--output=json", env={"SYFT_CHECK_FOR_APP_UPDATE": "0"})
     return {artifact["purl"] for artifact in json.loads(report)["artifacts"]}
 
 
