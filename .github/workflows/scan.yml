@@ -23,5 +23,10 @@ jobs:
           GH_TOKEN: ${{ github.token }}
       - name: List the assessed advisories
         run: cut -s -d '|' -f 2 SECURITY.md | grep -Eo '(CVE|GHSA|GO|RUSTSEC)-[a-z0-9-]+' >assessed || true
-      - run: trivy sbom --exit-code 1 --ignore-unfixed --ignorefile assessed inventory_amd64.cdx.json
+      - name: Scan the libraries, and then the modules and crates
+        run: |
+          status=0
+          trivy sbom --exit-code 1 --ignorefile assessed --pkg-types os --ignore-unfixed inventory_*.json || status=1
+          trivy sbom --exit-code 1 --ignorefile assessed --pkg-types library inventory_*.json || status=1
+          exit $status
         shell: micromamba-shell {0}

@@ -7,6 +7,7 @@ its Garage is not optimized.
 
 import json
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -70,16 +71,17 @@ def read_versions(root):
 
 
 def list_programs(node):
-    """The directories in /proc of the processes that run a program of the package, by that program's name."""
+    """The name and the directory in /proc of each process that runs a program of the package."""
     found = node.shell("find /proc -maxdepth 2 -name exe -lname '*regha*' -printf '%h %l\\n' 2>/dev/null || :")
-    return {pathlib.Path(line.split()[1]).name: line.split()[0] for line in found.splitlines()}
+    return [(pathlib.Path(line.split()[1]).name, line.split()[0]) for line in found.splitlines()]
 
 
 def list_old_code(node):
+    """A process may end meanwhile."""
     return {
         name
-        for name, process in list_programs(node).items()
-        if node.status("grep", "-E", r" /usr/.*\(deleted\)$", f"{process}/maps") == 0
+        for name, process in list_programs(node)
+        if re.search(r" /usr/.*\(deleted\)$", node.shell(f"cat {process}/maps || test ! -e {process}"), re.M)
     }
 
 
@@ -117,7 +119,7 @@ def test_restart_leaves_no_old_code(cluster):
     with under_load(cluster) as traffic:
         cluster.members[0].run("sh", "-ec", RESTART, seconds=3600)
     for node in cluster.members:
-        programs = list_programs(node)
+        programs = dict(list_programs(node))
         assert list_old_code(node) == set()
         node.run("grep", "-qF", f"{MODULE}\t{MODULE_VERSION}", f"{programs['registry']}/exe")
         node.run("grep", "-qF", f"/{CRATE}-{CRATE_VERSION}/", f"{programs['garage']}/exe")

@@ -48,6 +48,7 @@ class BuildPackages(unittest.TestCase):
             (self.etc / name).write_text(f"#!/bin/sh\n{body}\n")
             (self.etc / name).chmod(0o755)
         (self.tree / "version").write_text("1")
+        (self.tree / "pin").touch()
 
     def build(self, *arguments, status=0):
         """Returns all packages and source archives in the tree."""
@@ -115,6 +116,17 @@ class BuildPackages(unittest.TestCase):
         (self.tree / "garage_8_all.deb").rename(self.tree / "garage_9_all.deb")
         self.build()
         self.assertNotIn("keeping", self.errors)
+
+    def test_release_bundles_no_existing_package(self):
+        (self.tree / "pin").write_text("3")
+        self.build("--self-contained", "--garage", "prebuilt")
+        self.assertLess({"garage_crate.deb", "old-packages/regha-distribution_3_all.deb"}, self.build("--release"))
+        for option in ("--garage", "--distribution"):
+            self.build("--release", option, "none", status=1)
+            self.assertIn("cannot bundle an existing", self.errors)
+        (self.tree / "pin").write_text("4")
+        self.build("--distribution", "none")
+        self.assertIn("keeping regha-distribution_3_all.deb", self.errors)
 
     def test_revision_must_be_a_small_number(self):
         for revision in ("", "0", "1a", "1000"):

@@ -23,8 +23,9 @@ if [ "$3" = --self-contained ]; then echo "$2" >components_all.txt; fi
 if [ "$4" = --manual ]; then touch manual_1.tar.gz; fi
 """
 LIBRARY_SOURCES = """#!/bin/sh
-grep -v outdated "$1" >"$2"
+grep -v outdated "$1" >"$2" && echo "$SOURCE_DATE_EPOCH" >>"$2"
 """
+TRAILER = " -- Test <test@localhost>  Thu, 01 Jan 1970 00:01:00 +0000\n"
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "GIT_CONFIG_NOSYSTEM": "1"}
 
 
@@ -51,7 +52,7 @@ class BuildRelease(unittest.TestCase):
         subprocess.run(command, cwd=self.tree, env=ENVIRONMENT, capture_output=True, check=True)
 
     def commit(self, version):
-        (self.tree / "debian/changelog").write_text(f"regha ({version}) stable; urgency=medium\n")
+        (self.tree / "debian/changelog").write_text(f"regha ({version}) stable; urgency=medium\n{TRAILER}")
         self.git("add", "debian")
         self.git("commit", "--allow-empty", "--message=change")
 
@@ -74,6 +75,7 @@ class BuildRelease(unittest.TestCase):
         self.assertEqual(self.files(), expected | {"SHA256SUMS"})
         verified = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=self.output, text=True)
         self.assertEqual({line.partition(":")[0] for line in verified.splitlines()}, expected)
+        self.assertEqual((self.output / "library-sources_all.tar").read_text(), "crate\n60\n")
         with tarfile.open(self.output / "regha-1.2.0.tar.gz") as archive:
             self.assertIn("regha-1.2.0/README.md", archive.getnames())
             self.assertNotIn("regha-1.2.0/garage_local.deb", archive.getnames())

@@ -47,6 +47,7 @@ def test_only_the_signed_files_are_verified(shell):
     [
         ("echo other >regha.deb", "have changed since the build"),
         ("echo sources are missing >DO-NOT-PUBLISH", "sources are missing"),
+        ("mv regha.deb regha_1~dev.deb; sha256sum *.deb >SHA256SUMS", "not of a release"),
         ("rm SHA256SUMS", "has no SHA256SUMS"),
         ("rm -r $GNUPGHOME/private-keys-v1.d/*", "cannot sign with the key"),
     ],
