@@ -85,6 +85,20 @@ static void test_each_kind_is_defined_once(void **state)
     }
 }
 
+static void test_each_kind_has_a_text_or_changes_nothing(void **state)
+{
+    (void)state;
+    for (enum setup_action_kind kind = 0; kind < SETUP_ACTION_COUNT; kind++) {
+        const struct setup_action_type *type = find_type(kind);
+        const bool has_text = type->text || type->describe;
+
+        if (has_text == type->changes_nothing)
+            fail_msg("%s needs either a text or changes_nothing", type->name);
+        if (type->changes_nothing && type->undo)
+            fail_msg("%s has an undo, so it changes something", type->name);
+    }
+}
+
 static void test_repetition_changes_nothing_but_finishes(void **state)
 {
     (void)state;
@@ -240,6 +254,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_kind_is_defined_once),
+        cmocka_unit_test(test_each_kind_has_a_text_or_changes_nothing),
         cmocka_unit_test_setup(test_repetition_changes_nothing_but_finishes, use_running_node),
         cmocka_unit_test_setup(test_garage_and_backup_precede_the_sharing, use_new_node),
         cmocka_unit_test_setup(test_other_storage_is_tested_first_and_noted, use_running_node),

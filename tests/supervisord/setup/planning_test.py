@@ -15,7 +15,7 @@ import pytest
 
 import processes
 from paths import BUILD, ROOT
-from setup_machine import ADOPT, CONFIG, GARAGE, NODE, OLD_CONFIG, SECOND, SETUP, STAND_INS, THIRD, VIP
+from setup_machine import ADOPT, CONFIG, GARAGE, NODE, OLD_CONFIG, PLACE, SECOND, SETUP, STAND_INS, THIRD, VIP
 from waiting import wait_for
 
 pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.needs("openssl")]
@@ -213,6 +213,34 @@ class TestStorage:
         host.refuse("join /usr/local/join --yes", "is its file system mounted")
         host.shell("mkdir -p /var/lib/images/docker/registry/v2")
         host.plan("join /usr/local/join --yes", "node n2", f"write {CONF}")
+
+
+def without(text: str) -> str:
+    """A pattern for an output that lacks `text`."""
+    return rf"(?s)\A(?!.*{text})"
+
+
+class TestLines:
+    def test_only_the_full_plan_has_the_answers_and_the_token(self, host: Host) -> None:
+        line = f"setup {PLACE},{SECOND}"
+        host.plan(line, without("save the answers"), without("join token"))
+        host.plan(f"{line} --shared-config", "save the answers in /etc/regha/local/draft.json", "issue a join token")
+        host.check(f"{line} --shared-config", "Make these", without("save the answers"), without("token"), status=1)
+
+    def test_join_file_is_named_unless_it_stays(self, host: Host) -> None:
+        host.check(f"{SETUP},{SECOND} --verbose", "write /run/regha/join")
+        host.shell("cp /run/regha/join /usr/local")
+        host.erase(SECOND)
+        host.shell("mkdir -p /var/lib/images/docker/registry/v2")
+        host.plan("join /usr/local/join", "remove the file /usr/local/join", without("revoke"))
+        host.plan("join /usr/local/join --keep-join-file", without("remove the file"))
+
+    def test_following_the_firewall_alone_is_no_change(self, host: Host) -> None:
+        host.plan(f"{SETUP} --open-firewall", without("its rules"))
+        host.shell("touch /etc/ufw-rules")
+        host.check(f"{SETUP} --open-firewall", "add rules to ufw")
+        host.check("setup --open-firewall", "Nothing to change", without("its rules"), without("Make these"))
+        host.plan("setup --open-firewall --vrid 7", "let regha update its rules in ufw")
 
 
 class TestVersions:

@@ -31,7 +31,8 @@ CASES = {
         "!touch /etc/ufw-rules",
         f"{SETUP},{SECOND} --dry-run",
         f"{SETUP},{SECOND} --shared-config --open-firewall",
-        "!: >/etc/ufw-rules; rm /run/test/units/regha-drain.service",
+        "!reghactl setup --check-node; : >/etc/ufw-rules; rm /run/test/units/regha-drain.service",
+        "setup --prepare --dry-run",
         "setup --prepare --yes --open-firewall",
         "reset --yes",
     ],
@@ -43,6 +44,7 @@ CASES = {
         LIVE,
         "!mkdir /run/backup",
         (f"setup {PLACE}", {}),
+        (f"setup {PLACE} --dry-run", {"Daily backup": "/run/backup"}),
         (f"setup {PLACE}", {"Daily backup": "/run/backup", "Make these": "y"}),
     ],
     "move": [

@@ -25,12 +25,13 @@ struct setup_execution {
     struct setup_secrets secrets;
 };
 
-/* Only the name is required. The functions print to standard output. */
+/* Each kind needs a name, and `text`, `describe` or `changes_nothing`. Texts go to standard output. */
 struct setup_action_type {
     const char *name; /* For the trace of --verbose. */
 
     const char *text; /* The line in the plan, if it is constant. */
-    void (*describe)(const struct setup_facts *facts);
+    void (*describe)(const struct setup_facts *facts); /* Omits what the facts rule out. */
+    bool changes_nothing; /* It only waits or checks, so it has no line. */
     /* A new node's short plan has these texts, because they concern security or other programs. */
     bool is_always_shown;
     void (*summarize)(const struct setup_facts *facts); /* Another text for that plan. */

@@ -25,6 +25,11 @@
 
 /* The backup. */
 
+static void describe_backup(const struct setup_facts *facts)
+{
+    printf("  initialize the backup in %s\n", facts->choices->backup_location);
+}
+
 static int run_init(struct admin_call *call, const char *location, struct err *err)
 {
     CLEANUP(admin_backup_task_fini)
@@ -116,6 +121,13 @@ static int await_registry(struct setup_execution *run, struct err *err)
     return 0;
 }
 
+static void describe_probe_image(const struct setup_facts *facts)
+{
+    if (!facts->registry.readonly)
+        puts(
+            "  push the empty probe image regha/any:latest, if the registry responds and lacks it");
+}
+
 static int push_probe_image(struct setup_execution *run, struct err *err)
 {
     (void)err;
@@ -161,19 +173,37 @@ static int await_peer(struct setup_execution *run, struct err *err)
     return 0;
 }
 
+static bool removes_join_file(const struct setup_options *options)
+{
+    return strcmp(options->join_source, "-") != 0 && !options->keeps_join_file;
+}
+
+static void describe_end_of_join(const struct setup_facts *facts)
+{
+    if (facts->machine->join->token_server.family != 0)
+        puts("  revoke the join token for this node");
+    if (removes_join_file(facts->options))
+        printf("  remove the file %s, because it contains secrets\n", facts->options->join_source);
+}
+
 static int end_join(struct setup_execution *run, struct err *err)
 {
     const struct setup_options *options = run->facts->options;
 
     (void)err;
     admin_join_finish(run->facts->machine->join, run->call->out);
-    if (strcmp(options->join_source, "-") != 0 && !options->keeps_join_file &&
-        unlink(options->join_source) == 0)
+    if (removes_join_file(options) && unlink(options->join_source) == 0)
         printf("Removed %s, because it contains secrets.\n", options->join_source);
     return 0;
 }
 
 /* The other nodes. */
+
+static void describe_proxy_offer(const struct setup_facts *facts)
+{
+    if (setup_ssh_join_can_prepare_nodes(facts->options, facts->settings))
+        puts("  offer to prepare the other nodes for nginx, over ssh");
+}
 
 static int prepare_proxies(struct setup_execution *run, struct err *err)
 {
@@ -185,12 +215,24 @@ static int prepare_proxies(struct setup_execution *run, struct err *err)
     return 0;
 }
 
+static bool may_prepare_nodes(const struct setup_facts *facts)
+{
+    return setup_ssh_join_can_prepare_nodes(facts->options, facts->settings) &&
+           access(PROCESS_DRAFT_PATH, F_OK) < 0;
+}
+
+static void describe_node_offer(const struct setup_facts *facts)
+{
+    if (may_prepare_nodes(facts))
+        puts("  offer to prepare the other nodes over ssh, if they may lack a requirement");
+}
+
 static int prepare_nodes(struct setup_execution *run, struct err *err)
 {
     const struct setup_facts *facts = run->facts;
     CLEANUP(cleanup_free_string) char *health = NULL;
 
-    if (!setup_prompt_is_interactive(facts->options) || access(PROCESS_DRAFT_PATH, F_OK) == 0)
+    if (!may_prepare_nodes(facts))
         return 0;
     /* The other nodes probably lack what this node has lacked. */
     if (facts->needs.package_count + facts->needs.unit_count > 0 || facts->opens_firewall ||
@@ -234,6 +276,15 @@ static bool have_all_nodes_joined(const struct setup_execution *run)
     return true;
 }
 
+static void describe_invitation(const struct setup_facts *facts)
+{
+    if (facts->is_shared || facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG])
+        printf("  issue a join token for the other nodes, valid for %d minutes\n",
+               ADMIN_INVITE_LIFETIME_MINUTES);
+    else
+        puts("  write " JOIN_PATH ", with the configuration and secrets for the other nodes");
+}
+
 static int invite_nodes(struct setup_execution *run, struct err *err)
 {
     struct admin_call call = *run->call;
@@ -257,12 +308,18 @@ static int invite_nodes(struct setup_execution *run, struct err *err)
 }
 
 const struct setup_action_type setup_actions_for_cluster[SETUP_ACTION_COUNT] = {
-    [SETUP_ACTION_INIT_BACKUP] = {"init-backup", .execute = init_backup},
-    [SETUP_ACTION_AWAIT_REGISTRY] = {"await-registry", .execute = await_registry},
-    [SETUP_ACTION_PUSH_PROBE_IMAGE] = {"push-probe-image", .execute = push_probe_image},
-    [SETUP_ACTION_AWAIT_PEER] = {"await-peer", .execute = await_peer},
-    [SETUP_ACTION_END_JOIN] = {"end-join", .execute = end_join},
-    [SETUP_ACTION_PREPARE_PROXIES] = {"prepare-proxies", .execute = prepare_proxies},
-    [SETUP_ACTION_PREPARE_NODES] = {"prepare-nodes", .execute = prepare_nodes},
-    [SETUP_ACTION_INVITE_NODES] = {"invite-nodes", .execute = invite_nodes},
+    [SETUP_ACTION_INIT_BACKUP] = {"init-backup", .describe = describe_backup,
+                                  .execute = init_backup},
+    [SETUP_ACTION_AWAIT_REGISTRY] = {"await-registry", .changes_nothing = true,
+                                     .execute = await_registry},
+    [SETUP_ACTION_PUSH_PROBE_IMAGE] = {"push-probe-image", .describe = describe_probe_image,
+                                       .execute = push_probe_image},
+    [SETUP_ACTION_AWAIT_PEER] = {"await-peer", .changes_nothing = true, .execute = await_peer},
+    [SETUP_ACTION_END_JOIN] = {"end-join", .describe = describe_end_of_join, .execute = end_join},
+    [SETUP_ACTION_PREPARE_PROXIES] = {"prepare-proxies", .describe = describe_proxy_offer,
+                                      .execute = prepare_proxies},
+    [SETUP_ACTION_PREPARE_NODES] = {"prepare-nodes", .describe = describe_node_offer,
+                                    .execute = prepare_nodes},
+    [SETUP_ACTION_INVITE_NODES] = {"invite-nodes", .describe = describe_invitation,
+                                   .execute = invite_nodes},
 };

@@ -60,6 +60,12 @@ static bool founds_draft(const struct setup_facts *facts)
            !setup_step_is_takeover(facts->step) && setup_command_has_systemd();
 }
 
+static void describe_answers(const struct setup_facts *facts)
+{
+    if (founds_draft(facts))
+        puts("  save the answers in " SETUP_RECORD_PATH);
+}
+
 /* Also removes the records of another command that was interrupted before it wrote regha.conf. */
 static int save_answers(struct setup_execution *run, struct err *err)
 {
@@ -433,9 +439,11 @@ static int share_config(struct setup_execution *run, struct err *err)
 const struct setup_action_type setup_actions_for_files[SETUP_ACTION_COUNT] = {
     [SETUP_ACTION_TAKE_OVER] = {"take-over", .describe = describe_takeover, .is_always_shown = true,
                                 .execute = take_over},
-    [SETUP_ACTION_SAVE_ANSWERS] = {"save-answers", .execute = save_answers},
-    [SETUP_ACTION_BEGIN_ADOPTION] = {"begin-adoption", .execute = begin_adoption,
-                                     .undo = abandon_adoption},
+    [SETUP_ACTION_SAVE_ANSWERS] = {"save-answers", .describe = describe_answers,
+                                   .execute = save_answers},
+    [SETUP_ACTION_BEGIN_ADOPTION] =
+        {"begin-adoption", .text = "record the adoption's progress in " SETUP_ADOPT_RECORD_PATH,
+         .execute = begin_adoption, .undo = abandon_adoption},
     [SETUP_ACTION_KEEP_CONFIG] =
         {"keep-config", .describe = describe_copy, .execute = keep_copy,
          .remaining_files = {"{" SETUP_CONFIG_REGISTRY_DIR "/*," GARAGE_TOML_PATH "}.before-setup*",
@@ -449,7 +457,8 @@ const struct setup_action_type setup_actions_for_files[SETUP_ACTION_COUNT] = {
                                     .execute = restore_files, .undo = remove_restored_files,
                                     .undo_moves_files = true},
     [SETUP_NOTE_ROLES] = {"roles", .describe = describe_roles, .is_always_shown = true},
-    [SETUP_ACTION_TEST_PROXY_RULES] = {"test-proxy-rules", .execute = test_proxy_rules},
+    [SETUP_ACTION_TEST_PROXY_RULES] = {"test-proxy-rules", .changes_nothing = true,
+                                       .execute = test_proxy_rules},
     [SETUP_ACTION_SHARE_CONFIG] =
         {"share-config",
          .text = "share the configuration: root on any node can then change it for all",

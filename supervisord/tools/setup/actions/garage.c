@@ -27,6 +27,8 @@ static void describe_server(const struct setup_facts *facts)
     setup_garage_server_print_metadata_plan(server, stdout);
     if (server->writes_config)
         puts("  write " GARAGE_TOML_PATH "");
+    else if (server->has_new_peers)
+        puts("  update the list of storage servers in " GARAGE_TOML_PATH);
     if (server->writes_unit)
         printf("  write " SETUP_GARAGE_UNIT_PATH ", which runs %s\n", server->program);
     if (server->starts)
@@ -179,6 +181,12 @@ static int join_layout(struct setup_execution *run, struct err *err)
     return r == 0 && is_recovery ? finish_recovery(run->call, err) : r;
 }
 
+static void describe_bucket(const struct setup_facts *facts)
+{
+    printf("  create the bucket %s and its access key in Garage, unless they exist\n",
+           facts->choices->answers.bucket);
+}
+
 static int create_bucket(struct setup_execution *run, struct err *err)
 {
     const struct setup_answers *answers = &run->facts->choices->answers;
@@ -197,5 +205,6 @@ const struct setup_action_type setup_actions_for_garage[SETUP_ACTION_COUNT] = {
         {"join-layout",
          .text = "give the storage server its share of the images, once all nodes have joined",
          .execute = join_layout},
-    [SETUP_ACTION_CREATE_GARAGE_BUCKET] = {"create-garage-bucket", .execute = create_bucket},
+    [SETUP_ACTION_CREATE_GARAGE_BUCKET] = {"create-garage-bucket", .describe = describe_bucket,
+                                           .execute = create_bucket},
 };

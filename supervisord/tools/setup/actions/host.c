@@ -99,6 +99,17 @@ static int open_firewall(struct setup_execution *run, struct err *err)
     return setup_firewall_record_open(&run->facts->firewall, err);
 }
 
+static void describe_following(const struct setup_facts *facts)
+{
+    const struct setup_firewall *firewall = &facts->firewall;
+
+    if (firewall->name && facts->options->opens_firewall)
+        printf("  let regha update its rules in %s when the cluster changes\n", firewall->name);
+    else if (setup_firewall_record_is_followed(firewall))
+        printf("  add any rules to %s that a change of the cluster has made necessary\n",
+               firewall->name);
+}
+
 /* With the option, the rules follow the cluster from now on, even if none was missing. */
 static int follow_firewall(struct setup_execution *run, struct err *err)
 {
@@ -232,6 +243,18 @@ static int start_units(struct setup_execution *run, struct err *err)
     return enable_each_unit(&run->facts->needs, true, err);
 }
 
+/* The check also adds missing rules, and deletes those for former nodes. */
+static void describe_check(const struct setup_facts *facts)
+{
+    const struct setup_firewall *firewall = &facts->firewall;
+
+    if (firewall->name && setup_node_has_report() &&
+        (facts->opens_firewall || facts->options->opens_firewall ||
+         setup_firewall_record_is_followed(firewall)))
+        printf("  repeat this node's periodic check, which updates regha's rules in %s\n",
+               firewall->name);
+}
+
 static int check_node(struct setup_execution *run, struct err *err)
 {
     (void)run;
@@ -256,7 +279,8 @@ const struct setup_action_type setup_actions_for_host[SETUP_ACTION_COUNT] = {
                                     .is_always_shown = true, .execute = open_firewall,
                                     .describe_undo = describe_firewall_undo, .undo = close_firewall,
                                     .describe_remains = describe_remaining_rules},
-    [SETUP_ACTION_FOLLOW_FIREWALL] = {"follow-firewall", .execute = follow_firewall},
+    [SETUP_ACTION_FOLLOW_FIREWALL] = {"follow-firewall", .describe = describe_following,
+                                      .execute = follow_firewall},
     [SETUP_ACTION_DISABLE_REGISTRY_UNIT] =
         {"disable-registry-unit",
          .text = "systemctl disable --now " SETUP_CONFIG_REGISTRY_UNIT
@@ -269,5 +293,5 @@ const struct setup_action_type setup_actions_for_host[SETUP_ACTION_COUNT] = {
                                    .execute = enable_units},
     [SETUP_ACTION_START_UNITS] = {"start-units", .describe = describe_units,
                                   .execute = start_units},
-    [SETUP_ACTION_CHECK_NODE] = {"check-node", .execute = check_node},
+    [SETUP_ACTION_CHECK_NODE] = {"check-node", .describe = describe_check, .execute = check_node},
 };

@@ -204,10 +204,15 @@ static int check_once(struct err *err)
                  : 0;
 }
 
+bool setup_node_has_report(void)
+{
+    return access(REQUIREMENTS_REPORT_PATH, F_OK) == 0;
+}
+
 int setup_node_check(struct err *err)
 {
     /* This becomes stale if no check ever ends. */
-    if (access(REQUIREMENTS_REPORT_PATH, F_OK) < 0)
+    if (!setup_node_has_report())
         (void)requirements_report_save(&(struct peer_status_requirements){.gap_count = 0});
     /* The path unit misses a change while its service runs. */
     for (;;) {
@@ -223,6 +228,6 @@ void setup_node_refresh_report(void)
 {
     struct err ignored_err;
 
-    if (access(REQUIREMENTS_REPORT_PATH, F_OK) == 0)
+    if (setup_node_has_report())
         (void)check_once(&ignored_err);
 }

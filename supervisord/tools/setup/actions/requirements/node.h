@@ -12,6 +12,8 @@ int setup_node_load(struct admin_state **ret_state, struct setup_facts *facts, s
 /* For regha-requirements.service: updates regha's firewall rules and the report for reghad. */
 int setup_node_check(struct err *err);
 
+bool setup_node_has_report(void);
+
 /* Repeats an earlier check, so that health drops what has just been corrected. */
 void setup_node_refresh_report(void);
 

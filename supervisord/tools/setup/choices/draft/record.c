@@ -15,7 +15,6 @@
 #include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/setup/model/nodes.h"
 
-#define RECORD_PATH      ADMIN_LOCAL_DIR "/draft.json"
 #define RECORD_BYTES_MAX 65536
 
 enum field_type {
@@ -215,11 +214,11 @@ struct json_object *setup_record_load(void)
     struct err ignored_err;
 
     if (access(PROCESS_DRAFT_PATH, F_OK) < 0 ||
-        file_read(RECORD_PATH, RECORD_BYTES_MAX, &file, &ignored_err) < 0)
+        file_read(SETUP_RECORD_PATH, RECORD_BYTES_MAX, &file, &ignored_err) < 0)
         return NULL;
     struct json_object *record = json_tokener_parse(file.bytes);
     if (setup_record_apply(record, &choices, &ignored_err) < 0) {
-        fputs("Warning: " RECORD_PATH " is damaged, so setup cannot correct this cluster.\n",
+        fputs("Warning: " SETUP_RECORD_PATH " is damaged, so setup cannot correct this cluster.\n",
               stderr);
         setup_record_free(&record);
     }
@@ -233,7 +232,7 @@ static int write_file(const char *path, const char *text, struct err *err)
 
 int setup_record_write(struct json_object *record, struct err *err)
 {
-    const int r = write_file(RECORD_PATH,
+    const int r = write_file(SETUP_RECORD_PATH,
                              json_object_to_json_string_ext(
                                  record, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_NOSLASHESCAPE),
                              err);
@@ -257,5 +256,5 @@ int setup_record_save(const struct setup_choices *choices, struct err *err)
 void setup_record_remove(void)
 {
     (void)unlink(PROCESS_DRAFT_PATH);
-    (void)unlink(RECORD_PATH);
+    (void)unlink(SETUP_RECORD_PATH);
 }

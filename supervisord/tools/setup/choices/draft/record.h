@@ -9,7 +9,10 @@
 #define SUPERVISORD_SETUP_CHOICES_DRAFT_RECORD_H
 
 #include "base/err.h"
+#include "supervisord/tools/admin/config/snapshot.h"
 #include "supervisord/tools/setup/model/choices.h"
+
+#define SETUP_RECORD_PATH ADMIN_LOCAL_DIR "/draft.json"
 
 struct json_object;
 

@@ -205,6 +205,11 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
     return r;
 }
 
+bool setup_firewall_record_is_followed(const struct setup_firewall *firewall)
+{
+    return has_record(firewall) || has_earlier_rules(firewall);
+}
+
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err)
 {
     return firewall->name ? add_rules(firewall, true, err) : 0;
@@ -212,8 +217,7 @@ int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err)
 
 int setup_firewall_record_follow(struct setup_firewall *firewall, struct err *err)
 {
-    return has_record(firewall) || has_earlier_rules(firewall) ? add_rules(firewall, false, err)
-                                                               : 0;
+    return setup_firewall_record_is_followed(firewall) ? add_rules(firewall, false, err) : 0;
 }
 
 static bool is_for_former_node(const char *command, const struct settings *settings)

@@ -26,6 +26,9 @@ void setup_firewall_record_inspect(const struct settings *settings, const struct
 
 bool setup_firewall_record_exists(void);
 
+/* Whether setup has opened this firewall, so that its rules follow the cluster. */
+bool setup_firewall_record_is_followed(const struct setup_firewall *firewall);
+
 /* Adds all missing rules, at the operator's request. */
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err);
 

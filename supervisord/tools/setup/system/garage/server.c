@@ -337,6 +337,7 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
     if (r < 0)
         return r;
     server->writes_config = config.has_new_settings;
+    server->has_new_peers = config.has_new_peers;
     server->writes_unit =
         !setup_command_query(ignored, sizeof(ignored), "%s check %s %s", server->unit_script,
                              server->program, admin_garage_files_get_directory(server->settings));

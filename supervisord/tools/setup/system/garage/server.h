@@ -28,6 +28,7 @@ struct setup_garage_server {
     char
         metadata_directory[PATH_MAX]; /* Has "meta". The store's directory unless it is separate. */
     bool creates_directories, writes_config, writes_unit, starts;
+    bool has_new_peers; /* garage.toml lists other servers than the cluster has. */
 };
 
 /* `directory` is that of the Garage, and NULL or "" without one. */

@@ -104,6 +104,22 @@ int setup_ssh_join_run(const struct setup_options *options, struct admin_invite 
     return 0;
 }
 
+static bool find_preparation_script(const struct setup_options *options,
+                                    const struct settings *settings, struct script *script)
+{
+    struct err ignored_err;
+
+    return settings->node_count > 1 && !options->prints_json &&
+           setup_prompt_is_interactive(options) &&
+           process_find_program("", "join-nodes", script->path, &ignored_err) >= 0;
+}
+
+bool setup_ssh_join_can_prepare_nodes(const struct setup_options *options,
+                                      const struct settings *settings)
+{
+    return find_preparation_script(options, settings, &(struct script){.token = ""});
+}
+
 bool setup_ssh_join_prepare_nodes(const struct setup_options *options,
                                   const struct settings *settings, bool opens_firewall)
 {
@@ -111,10 +127,8 @@ bool setup_ssh_join_prepare_nodes(const struct setup_options *options,
     char addresses[SETTINGS_NODES_MAX][ADDRESS_TEXT_BYTES];
     struct script script = {.token = ""};
     char **argument = script.argv;
-    struct err ignored_err;
 
-    if (settings->node_count < 2 || options->prints_json || !setup_prompt_is_interactive(options) ||
-        process_find_program("", "join-nodes", script.path, &ignored_err) < 0)
+    if (!find_preparation_script(options, settings, &script))
         return false;
     *argument++ = script.path;
     *argument++ = prepare;

@@ -19,6 +19,10 @@ int setup_ssh_join_offer(const struct setup_options *options, struct admin_invit
 int setup_ssh_join_run(const struct setup_options *options, struct admin_invite *invite,
                        struct err *err);
 
+/* Otherwise the next function offers nothing. */
+bool setup_ssh_join_can_prepare_nodes(const struct setup_options *options,
+                                      const struct settings *settings);
+
 /* Offers to run `reghactl setup --prepare` on the other nodes. Returns true if all have succeeded. */
 bool setup_ssh_join_prepare_nodes(const struct setup_options *options,
                                   const struct settings *settings, bool opens_firewall);
