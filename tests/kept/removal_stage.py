@@ -7,6 +7,7 @@ JOURNAL, TRASH = (f"{garage_stage.ROOT}/regha/gc-{name}/" for name in ("journal"
 MARKER = "var/lib/regha/gc-removal"
 REQUEST_NAMES = {7: "hold", 8: "begin", 9: "end"}  # enum gc_request_kind
 KIND_OFFSET, DURATION = 4, slice(14, 22)
+STORAGE_HASH = slice(170, 178)  # Zero means that the sender does not know it yet.
 
 
 class Stage(garage_stage.Stage):

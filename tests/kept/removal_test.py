@@ -11,7 +11,7 @@ from gc_clients import Client
 from kept import garage_stage, node_checks, removal_stage, script, speaker
 from kept.garage_stage import blob_key, images, recorded, recorded_frame, sample, send_order, start_with_marker
 from kept.releases import STAGE_MARKS, releases_with
-from kept.removal_stage import DURATION, JOURNAL, MARKER, TRASH
+from kept.removal_stage import DURATION, JOURNAL, MARKER, STORAGE_HASH, TRASH
 from kept.s3_stage import gc, wait_ready
 from kept.stage import check
 from waiting import wait_for
@@ -109,7 +109,9 @@ def test_requests(nodes, former):
     wait_for("a removal", has_removed, 120, every=0.5)
     sent = removal_stage.name_requests(former.orders)
     for name in ("hold", "begin", "end"):
-        kept, found = recorded(nodes, f"order-{name}"), sent.get(name, b"")
+        kept, found = recorded(nodes, f"order-{name}"), bytearray(sent.get(name, b""))
+        if not any(kept[STORAGE_HASH]):
+            found[STORAGE_HASH] = bytes(8)
         is_same = found[:2] == kept[:2] and found[DURATION.stop :].startswith(kept[DURATION.stop :])
         check(f"the request {name}", is_same, f"{found.hex()}, was {kept.hex()}")
 
