@@ -58,6 +58,7 @@ def pulls(cluster):
 def test_clients_use_the_server(cluster):
     node, cluster.servers = cluster.nodes[0], start_servers(cluster)
     section = guide.blocks("EXTERNAL TOKEN SERVER", "yaml", page=SECURITY)[0].replace(":5001/auth", ":5001/token/")
+    section = section.replace("/etc/regha/ldap", DIRECTORY)
     text = path_of(node, registry.PATH).read_text()
     edit(node, registry.PATH, text[text.index("auth:") :], section)
     node.write("/etc/regha/credentials/tokens", f"regha:{PASSWORD}\n", 0o600)
