@@ -28,7 +28,7 @@ configure_file(cache-login ${CMAKE_BINARY_DIR}/bin/cache-login COPYONLY) # regha
 install(PROGRAMS systemd/regha-credentials systemd/regha-registry-slots DESTINATION /usr/lib/systemd/system-generators)
 install(FILES journal/regha.catalog DESTINATION /usr/lib/systemd/catalog)
 install(FILES regha.conf regha-container.conf registry-minio.yml systemd/regha-container-unit.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
-install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(DIRECTORY ansible docker_auth DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
 install(DIRECTORY container DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples USE_SOURCE_PERMISSIONS PATTERN *.deb EXCLUDE)
 

@@ -95,7 +95,7 @@ def test_recipe_leaves_a_healthy_cluster(cluster, ldap):
     (probes,), (auth,) = blocks(HEADING, "text", PAGE), blocks(HEADING, "yaml", PAGE)
     first = cluster.members[0]
     first.write("/root/ldap-ca.crt", ldap.ca)
-    first.shell(replicate_files)
+    first.shell(f"editor() {{ :; }}\n{replicate_files}")  # The example already names the test's server.
     for node in cluster.members:
         shutil.copy(PROGRAM, node.path("/usr/local/bin/docker_auth"))
         node.shell(start_server)
