@@ -96,6 +96,8 @@ static bool check_fragment(const char *where, const char *block)
         if (!config_key_find(keys, name))
             continue;
         const char *before = strstr(block, "virtual_routers = ") ? NODES : surroundings[i].before;
+        if (strstr(block, "depends = \"bucket\"")) /* Only a registry has that derived probe. */
+            before = OPEN_REGISTRY "} );\n";
         snprintf(text, sizeof(text), "%s%s%s", before, block, surroundings[i].after);
         check_configuration(where, text);
         return true;
