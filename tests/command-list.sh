@@ -31,8 +31,12 @@ python() (
     exec tests/python "$@"
 )
 
+is_selected() {
+    case "$*" in *"$word"*) ;; *) return 1 ;; esac
+}
+
 run() {
-    case "$*" in *"$word"*) ;; *) return 0 ;; esac
+    is_selected "$@" || return 0
     matched=$((matched + 1))
     [ $(((matched - 1) % part_count + 1)) -eq "$part" ] || return 0
     printf '\n== %s: %s\n' "$code" "$*"
