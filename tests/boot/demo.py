@@ -5,6 +5,7 @@ import argparse
 import concurrent.futures
 import contextlib
 import pathlib
+import re
 import signal
 import sys
 import tempfile
@@ -109,6 +110,8 @@ class Demo:
 
     def save_status_page(self, path):
         url = f"http://{self.cluster.active().address}:9651/"
+        fetch = ("ip", "netns", "exec", self.cluster.lan.name, "curl", "--silent", "--noproxy", "*", url)
+        wait_for("the page to count the push", lambda: re.search(r"Pushes</dt><dd[^>]*>[1-9]", run(*fetch)))
         options = "--headless --no-sandbox --no-proxy-server --disable-background-networking --disable-component-update"
         with tempfile.TemporaryDirectory() as profile:
             browser = f"ip netns exec {self.cluster.lan.name} chromium {options} --user-data-dir={profile}"
