@@ -27,7 +27,10 @@
 #define RECEIVE_BUFFER_BYTES (1024 * 1024)
 #define LOG_INTERVAL_NS      (60 * 60 * NS_PER_S)
 
-/* The libnftables context is freed after being idle this long, because it caches 1 MB or more. */
+/*
+ * The libnftables context gives up its cache after being idle this long. The cache needs 512 KiB for
+ * each table of the host, including those of other programs.
+ */
 #define LIBNFTABLES_IDLE_TIMEOUT_NS (500 * NS_PER_MS)
 
 #define PROCESS_NAME_BYTES 16
@@ -42,7 +45,7 @@ struct net_nft {
      * removed rules.
      */
     struct loop_timer table_loss_timer;
-    struct loop_timer idle_timer; /* Frees the context when it is idle. */
+    struct loop_timer idle_timer; /* Frees the context's cache when it is idle. */
     struct nft_ctx
         *libnftables_context; /* The libnftables context; NULL while it is freed to save memory. */
     int libnftables_fd;       /* The descriptor that the context's socket is expected to have. */
@@ -202,13 +205,8 @@ int net_nft_run(struct net_nft *nft, const char *commands, struct monotime now)
         r = -EIO;
     }
     read_own_transaction_events(nft);
-    /*
-     * Free the libnftables context when it is idle. A table with `flags owner` needs it, because
-     * the kernel deletes that table when the context's socket closes.
-     */
-    if (!nft->params.has_owner_flag)
-        (void)loop_timer_set(nft->loop, &nft->idle_timer,
-                             monotime_add(now, LIBNFTABLES_IDLE_TIMEOUT_NS));
+    (void)loop_timer_set(nft->loop, &nft->idle_timer,
+                         monotime_add(now, LIBNFTABLES_IDLE_TIMEOUT_NS));
     if (nft->is_table_lost || nft->has_lost_events)
         /* If the timer cannot be set (-ENOMEM), the removal is reported with the next event. */
         (void)loop_timer_set(nft->loop, &nft->table_loss_timer, now);
@@ -313,10 +311,28 @@ static void free_libnftables_context(struct net_nft *nft)
     nft->libnftables_context = NULL;
 }
 
+/*
+ * libnftables has no function for this, but it frees the cache whenever a command fails. A syntax
+ * error never reaches the kernel.
+ */
+static void free_libnftables_cache(struct net_nft *nft)
+{
+    if (nft->libnftables_context == NULL)
+        return;
+    (void)nft_run_cmd_from_buffer(nft->libnftables_context, "}");
+    (void)nft_ctx_get_error_buffer(nft->libnftables_context); /* Discards the message. */
+}
+
 static void handle_idle_timer(struct loop_timer *timer, struct monotime now)
 {
+    struct net_nft *nft = timer->owner;
+
     (void)now;
-    free_libnftables_context(timer->owner);
+    /* The kernel deletes a table with `flags owner` when the context's socket closes. */
+    if (nft->params.has_owner_flag)
+        free_libnftables_cache(nft);
+    else
+        free_libnftables_context(nft);
     (void)malloc_trim(0);
 }
 
