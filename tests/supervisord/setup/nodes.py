@@ -103,8 +103,15 @@ class OldNode(Node):
     def is_listening(self):
         return bool(self.shell("ss -Hltn sport 5000"))
 
+    def end_process(self, name):
+        """Waits for the process itself, because regha-init outlives its ports and excludes a second one."""
+        pid = self.shell(f"cat /run/test/{name}.pid; rm /run/test/{name}.pid").strip()
+        self.shell(f"kill {pid} || true")
+        wait_for(f"the end of {name}", lambda: self.shell(f"kill -0 {pid} || echo ended"), 60)
+
     def stop(self):
-        self.shell("for file in /run/test/*.pid; do if [ -e $file ]; then kill $(cat $file); rm $file; fi; done")
+        for file in self.shell("find /run -path '/run/test/*.pid'").split():
+            self.end_process(pathlib.Path(file).stem)
         listeners = "ss -Hltn sport 5000 or sport 9651 or sport 9652"
         wait_for("the end of the registry", lambda: not self.shell(listeners), 60)
 

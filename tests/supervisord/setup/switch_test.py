@@ -83,12 +83,10 @@ class SwitchingNode(OldNode):
         self.push("v1")
 
     def stop_old(self):
-        self.shell("kill $(cat /run/test/old.pid); rm /run/test/old.pid")
-        wait_for("the end of the old registry", lambda: not self.is_listening(), 30)
+        self.end_process("old")
 
     def stop_regha(self):
-        self.shell("pid=$(cat /run/test/regha.pid); rm /run/test/regha.pid; kill $pid")
-        wait_for("the end of regha", lambda: not self.shell("ss -Hltn sport 5003 or sport 9651 or sport 9652"), 60)
+        self.end_process("regha")
 
     def set_proxy(self, backend="http://127.0.0.1:5000", login=LOGIN, denies=False):
         self.write("proxy.json", json.dumps({"backend": backend, "login": login, "denies": denies}))
