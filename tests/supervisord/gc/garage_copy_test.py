@@ -139,7 +139,8 @@ def free_unused_blocks(trio):
         wait_for(
             "the repair", lambda: re.search(r"Done +Block repair", node.run("worker", "list").stdout), 600, every=1
         )
-        wait_for("every block's check", lambda: read_metric(node, "block_resync_queue_length") == 0, 600, every=1)
+        # A server that learns of a deletion only after its restart checks those blocks ten minutes later.
+        wait_for("every block's check", lambda: read_metric(node, "block_resync_queue_length") == 0, 1500, every=1)
     assert not any(file.exists() for file in files)
 
 
