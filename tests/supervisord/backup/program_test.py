@@ -1304,9 +1304,11 @@ class RemoteTarget(BehindProxy):
     def test_lost_responses(self):
         self.keep(1)
         push(self.store, "v1", size=11 * MIB)
-        for trigger in ("POST .*uploadId", "DELETE .*/snapshots/"):
-            with self.outage(unreliable.LOST_RESPONSE, 0, trigger):
-                admin("backup")
+        with self.outage(unreliable.LOST_RESPONSE, 0, "POST .*uploadId"):
+            admin("backup")
+        admin("backup")  # A backup prunes a bucket only once a day, so both snapshots remain.
+        with self.outage(unreliable.LOST_RESPONSE, 0, "DELETE .*/snapshots/"):
+            admin("backup", "prune")
         self.assertEqual(pullable_tags(self.restore_elsewhere()), pullable_tags(self.store))
 
     def test_only_an_object_that_fails_alone_is_damaged(self):
