@@ -73,7 +73,7 @@ class NfsCluster:
 
         before = [accepted(node) for node in self.nodes]
         for _ in range(32):
-            self.vip.request("GET", "/v2/")
+            self.vip.api.request("GET", "/v2/")
         return {node.name for node, count in zip(self.nodes, before, strict=True) if accepted(node) - count >= 6}
 
     def push_and_pull(self, repository, count, first=0):
