@@ -77,8 +77,16 @@ class State:
             pending |= {digest for digest in edges if is_generous and manifests[digest].subject in found | set(roots)}
             pending |= {digest for _, name, digest in self.client.tag_pushes if is_generous and digest in edges
                         and (match := SIGNATURE.fullmatch(name)) and f"sha256:{match[1]}" in found}  # even a replaced signature
+            pending |= {digest for digest in edges if is_generous and self.lists_only_referrers(digest, found | set(roots))}
             pending -= found
         return found | set(roots)
+
+    def lists_only_referrers(self, digest, subjects):
+        """Whether the manifest is like the index that a client leaves behind when it adds a referrer."""
+        manifests = self.client.manifests
+        index = manifests[digest]
+        return bool(index.children) and not index.subject and all(
+            child in manifests and manifests[child].subject in subjects for child in index.children)
 
     def only_under(self, rules, digests):
         """Those of the manifests that are in no repository without a rule."""

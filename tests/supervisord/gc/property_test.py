@@ -20,6 +20,7 @@ def check(store, options):
     ("store", "options"),
     [
         ("minio", "--count 12"),
+        ("minio", "--count 1 --version 3 --seed 365"),  # has an untagged index of an expired image's referrer
         ("ceph", "--count 1 --version 3"),
         long("minio", 500),
         long("garage", 100),
