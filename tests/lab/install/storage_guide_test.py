@@ -4,6 +4,7 @@ import os
 import pty
 import re
 import subprocess
+import time
 
 import pytest
 
@@ -58,6 +59,7 @@ def test_replace_a_garage_node(cluster):
     repair, workers, errors = (inline("Replace a Garage server", f"garage {word}")
                                for word in ("repair", "worker", "block"))
     n3.shell(repair)
+    time.sleep(60 * int(re.search(r"nodes running for (\d+) minutes", guide.STORAGE.read_text())[1]))  # as printed
     wait_for("the blocks on the new node", lambda: re.search("Done.*Block repair", output := n3.shell(workers))
              and "Busy" not in output, 120, 1)
     assert not re.search("[0-9a-f]{64}", n3.shell(errors))
