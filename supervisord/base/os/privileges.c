@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <grp.h>
 #include <pwd.h>
+#include <stdbool.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -133,11 +134,11 @@ static int drop_capabilities(const struct capability_state *capability_state, st
     return 0;
 }
 
-static int harden_process(const struct privileges_params *params, struct err *err)
+static int harden_process(struct err *err)
 {
     const struct rlimit zero_limit = {0, 0};
 
-    if (!params->allow_new_privileges && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return err_set_from_errno(err, "cannot set no_new_privs");
     /* A core dump, or a debugger of the same user, would expose the cluster key. */
     if (setrlimit(RLIMIT_CORE, &zero_limit) < 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0)
@@ -160,6 +161,6 @@ int privileges_drop(const struct privileges_params *params, struct err *err)
     else if (r == 0)
         r = drop_capabilities(&capability_state, err);
     if (r == 0)
-        r = harden_process(params, err);
+        r = harden_process(err);
     return r;
 }

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_BASE_OS_PRIVILEGES_H
 #define SUPERVISORD_BASE_OS_PRIVILEGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -24,11 +23,6 @@ struct privileges_params {
     int optional_capabilities[PRIVILEGES_CAPABILITIES_MAX];
     size_t optional_capability_count;
     const char *group; /* A supplementary group to keep, or NULL. */
-    /*
-     * Do not set no_new_privs. Only regha-launcher needs this, because it starts children as other
-     * users.
-     */
-    bool allow_new_privileges;
 };
 
 /*

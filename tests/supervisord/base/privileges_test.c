@@ -6,6 +6,7 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -172,18 +173,6 @@ static void drops_all_capabilities_by_default(void **state)
     assert_int_equal(child_state.group_count, 0);
 }
 
-static void no_new_privs_can_be_left_unset(void **state)
-{
-    const struct scenario scenario = {.params = {.user = USER, .allow_new_privileges = true}};
-    struct child_state child_state;
-
-    (void)state;
-    skip_unless_root();
-    confine_in_child(&scenario, &child_state);
-    check_confined(&child_state);
-    assert_int_equal(child_state.no_new_privileges, 0);
-}
-
 /* Simulates a start by systemd with User= and AmbientCapabilities=. */
 static void simulate_systemd_start(void)
 {
@@ -257,7 +246,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(root_drops_to_user_with_listed_caps),
         cmocka_unit_test(drops_all_capabilities_by_default),
-        cmocka_unit_test(no_new_privs_can_be_left_unset),
         cmocka_unit_test(non_root_keeps_ambient_capabilities),
         cmocka_unit_test(error_names_missing_capability),
         cmocka_unit_test(error_names_unknown_user_or_group),
