@@ -10,6 +10,7 @@ import ssl
 
 import pytest
 
+import certificates
 from boot.nspawn_machine import root_with
 from boot.operate import blocks
 from boot.pebble import SERVER, Pebble
@@ -21,13 +22,8 @@ from waiting import wait_for
 TURN_ON, RENEW_NOW, REHEARSE = (block.strip() for block in blocks("Renew with certbot", "sh"))
 TAKE_OVER = f"reghactl certificate certbot --from /etc/letsencrypt/renewal/{NAME}.conf"
 # Pebble cannot backdate a certificate, so this one stands for a certificate of 90 days with 20 days left.
-MAKE_DUE_CERTIFICATE = f"""
-touch index; echo 01 >serial
-printf '[ca]\\ndatabase=index\\nserial=serial\\npolicy=any\\ncopy_extensions=copy\\n[any]\\nCN=optional\\n' >ca.cnf
-openssl req -new -nodes -newkey rsa:2048 -subj /CN={NAME} -addext subjectAltName=DNS:{NAME} -keyout due.key -out due.csr
-openssl ca -batch -config ca.cnf -name ca -md sha256 -outdir . -selfsign -keyfile due.key -in due.csr -out due.crt \\
-    -startdate "$(date -ud '-70 days' +%y%m%d%H%M%SZ)" -days 20
-"""
+INSTALL_DUE_CERTIFICATE = f"""{certificates.aged_script(f"DNS:{NAME}", 70, "/root/due")}
+reghactl certificate install /root/due.crt /root/due.key"""
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not shutil.which("pebble"), reason="needs pebble")]
 
@@ -101,7 +97,7 @@ def test_turning_on_needs_no_challenge(cluster, pebble):
     first = cluster.nodes["n1"]
     options = "--non-interactive --agree-tos --register-unsafely-without-email --elliptic-curve secp384r1"
     first.shell(f"certbot certonly {options} --standalone --server {SERVER} -d {NAME}")
-    first.shell(f"{MAKE_DUE_CERTIFICATE}\nreghactl certificate install due.crt due.key")
+    first.shell(INSTALL_DUE_CERTIFICATE)
     first.write("/etc/letsencrypt/cli.ini", "no-such-option = 1\n")
     first.shell(TAKE_OVER)
     assert pebble.count_orders() == 1
@@ -175,7 +171,7 @@ def test_rehearsal_answers_a_challenge_and_changes_nothing(cluster, pebble):
 
 def test_another_node_stands_in_and_reuses_the_key(cluster, pebble):
     active = cluster.active()
-    active.shell(f"rm -f index*\n{MAKE_DUE_CERTIFICATE}\nreghactl certificate install due.crt due.key")
+    active.shell(INSTALL_DUE_CERTIFICATE)
     active.shell("echo 'reuse-key = True' >>/etc/regha/certbot/registry.ini; reghactl apply")
     cluster.wait_healthy()
     active, order_count, handover_count = cluster.active(), pebble.count_orders(), count_handovers(cluster)

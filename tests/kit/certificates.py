@@ -34,6 +34,21 @@ def make(directory):
     subprocess.run(["bash", "-c", SCRIPT], cwd=directory, check=True, capture_output=True)
 
 
+def aged_script(name, age_days, stem):
+    """A shell script that writes `stem`.key and `stem`.crt: self-signed, for 90 days from `age_days` ago.
+
+    `name` is a subjectAltName. Of OpenSSL 3.0's commands, only `ca` can set the start.
+    """
+    return rf"""(set -e; cd "$(mktemp -dp /run)"; touch index; echo 01 >serial
+        printf '[ca]\ndatabase=index\nserial=serial\npolicy=any\ncopy_extensions=copy\n[any]\nCN=optional\n' >ca.cnf
+        openssl req -new -nodes -newkey rsa:2048 -subj /CN=test -addext subjectAltName={name} \
+            -keyout {stem}.key -out request
+        openssl ca -batch -notext -config ca.cnf -name ca -md sha256 -outdir . -selfsign \
+            -keyfile {stem}.key -in request -out {stem}.crt \
+            -startdate "$(date -ud '{-age_days} days' +%y%m%d%H%M%SZ)" \
+            -enddate "$(date -ud '{90 - age_days} days' +%y%m%d%H%M%SZ)")"""
+
+
 def shifted_clock(build, directory, days, mounted_at=None):
     """The environment of a program whose clock is `days` ahead. It sees `directory` at `mounted_at`."""
     library = directory / "libshifted_clock.so"

@@ -225,15 +225,10 @@ def test_gc_after_a_change_of_users(cluster):
 def test_served_expiry(cluster):
     """Health follows the served certificate, whatever a node's file holds."""
     node = cluster.primary()
-    # The certificate has 10 of 90 days left. Only `openssl ca` can set the start.
-    node.run("sh", "-ec", f"""cd /tmp; mkdir -p demoCA/newcerts; : >demoCA/index.txt
-        printf 'subjectAltName=IP:{VIP}\\nbasicConstraints=CA:TRUE\\n' >extensions
-        openssl req -new -newkey rsa:2048 -nodes -subj /CN=r -keyout own.key -out request
-        openssl ca -batch -notext -selfsign -rand_serial -policy policy_anything -keyfile own.key -extfile extensions \\
-            -in request -out /media/own.crt -startdate "$(date -ud '-80 days' +%y%m%d%H%M%SZ)" -days 10""")
+    node.run("sh", "-ec", certificates.aged_script(f"IP:{VIP}", 80, "/media/own"))
     cluster.ca_file.write_text(cluster.ca_file.read_text() + (cluster.shared / "own.crt").read_text())
     with undisturbed(cluster):
-        change(node, "certificate", "install", "/media/own.crt", "/tmp/own.key")
+        change(node, "certificate", "install", "/media/own.crt", "/media/own.key")
     wait_for("the note", lambda: "certificate" in node.ctl("show", "health", check=False).stdout, 30, every=0.3)
     require(not change(node, "certificate", "renew", "--if-due")["changed"], "the user's certificate was replaced")
     with undisturbed(cluster):

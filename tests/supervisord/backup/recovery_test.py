@@ -8,6 +8,7 @@ import subprocess
 
 import pytest
 
+import certificates
 import upgrade
 from paths import PROGRAMS
 from supervisord.backup import one_node
@@ -54,14 +55,8 @@ def secure(*words):
 
 
 def use_certbot(age_days=1):
-    """The certificate has a lifetime of 90 days."""
-    shell(rf"""cd "$(mktemp -dp /run)"; touch index; echo 01 >serial; echo token >/run/dns.ini; exec 2>errors
-        printf '[ca]\ndatabase=index\nserial=serial\npolicy=any\ncopy_extensions=copy\n[any]\nCN=optional\n' >ca.cnf
-        openssl req -new -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=test \
-            -addext subjectAltName=DNS:{NAME} -keyout /run/own.key -out request
-        openssl ca -batch -notext -config ca.cnf -name ca -md sha256 -outdir . -selfsign -keyfile /run/own.key \
-            -in request -out /run/own.crt -startdate "$(date -ud '{-age_days} days' +%y%m%d%H%M%SZ)" \
-            -enddate "$(date -ud '{90 - age_days} days' +%y%m%d%H%M%SZ)" """)
+    shell(certificates.aged_script(f"DNS:{NAME}", age_days, "/run/own"))
+    shell("echo token >/run/dns.ini")
     admin("certificate", "install", "/run/own.crt", "/run/own.key", "--force")
     admin("certificate", "certbot", "--name", NAME, "--authenticator", "dns-ovh", "--credentials", "/run/dns.ini")
 
