@@ -13,6 +13,17 @@ from boot.package import SelfContained, make_package, make_self_contained, relea
 from boot.recommended import RecommendedCluster
 from lab import LATEST_RELEASE
 
+open_clusters = []
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    """A fixture outlives a failed test, and pytest would not show what it prints when it ends."""
+    report = (yield).get_result()
+    if report.failed:
+        for cluster in open_clusters:
+            report.sections.append(("last lines of the nodes' journals", cluster.journal_tails()))
+
 
 @pytest.fixture(scope="session")
 def work():
@@ -46,22 +57,22 @@ def former():
 
 
 @pytest.fixture(scope="session")
-def open_cluster(request):
+def open_cluster():
     """A context manager for a RecommendedCluster without machines. It prints their journals after a failure."""
     if not garage.find():
         pytest.skip(garage.MISSING)
 
     @contextlib.contextmanager
     def open_cluster(make=RecommendedCluster, **options):
-        failed_before = request.session.testsfailed
         with make(**options) as cluster:
+            open_clusters.append(cluster)
             try:
                 yield cluster
             except Exception:
                 cluster.print_journals()
                 raise
-            if request.session.testsfailed > failed_before:
-                cluster.print_journals()
+            finally:
+                open_clusters.remove(cluster)
 
     return open_cluster
 

@@ -245,10 +245,16 @@ class BootedCluster(contextlib.ExitStack):
         output = run("journalctl", f"--root={node.root}", "--output=short-precise", "--no-hostname", seconds=300)
         return "\n".join(line for line in output.splitlines() if not re.search(r"level=(info|warning)|HTTP/\d", line))
 
+    def journal_tails(self):
+        count = int(os.environ.get("REGHA_LAB_LINES", "15"))
+        return "\n".join(
+            f"    {node.node_name}: {line[:300]}"
+            for node in self.nodes.values()
+            for line in self.journal_text(node).splitlines()[-count:]
+        )
+
     def print_journals(self):
-        for node in self.nodes.values():
-            lines = self.journal_text(node).splitlines()[-int(os.environ.get("REGHA_LAB_LINES", "15")) :]
-            say("\n".join(f"    {node.node_name}: {line[:300]}" for line in lines))
+        say(self.journal_tails())
 
 
 class RecommendedCluster(BootedCluster):
