@@ -138,6 +138,20 @@ def test_setup_creates_the_store(cluster):
     return f"{killed_count} runs killed"
 
 
+@pytest.mark.long
+def test_power_fails_after_a_repeated_setup(cluster):
+    """A run that is killed while Garage starts leaves regha off and two files unflushed, which Garage needs."""
+    n2 = cluster.nodes["n2"]
+    n2.shell("systemctl disable --now reghad")
+    for path in (f"{DIRECTORY}/meta/node_key", f"{DIRECTORY}/data/garage-marker"):
+        n2.shell(f"cp -p {path} /root/copy; rm {path}; cp -p /root/copy {path}")
+    n2.shell("reghactl setup --yes")
+    n2.cut_power()
+    n2.power_on()
+    assert path_of(n2, f"{DIRECTORY}/meta/node_key").stat().st_size > 0
+    cluster.wait_healthy()
+
+
 def change_under_load(cluster, change, members):
     """Every block that was there before must have three copies as soon as the command has ended."""
     with under_load(cluster) as traffic:

@@ -437,6 +437,23 @@ static int start(const struct setup_garage_server *server, struct err *err)
     return r < 0 ? r : setup_command_run(err, "systemctl --quiet restart " MANAGED_STORE_UNIT);
 }
 
+/*
+ * Garage does not flush its key or the marker of its data directory, and does not start if they are
+ * empty. A server that already runs may come from an interrupted setup, which has not flushed them.
+ */
+static void flush_directories(const struct setup_garage_server *server)
+{
+    char path[PATH_MAX];
+
+    for (size_t i = 0; i < ARRAY_SIZE(subdirectories); i++) {
+        CLEANUP(cleanup_close)
+        const int fd = open(format_path(server, subdirectories[i], path), O_RDONLY | O_CLOEXEC);
+
+        if (fd >= 0)
+            (void)syncfs(fd);
+    }
+}
+
 int setup_garage_server_install(const struct setup_garage_server *server,
                                 struct admin_layout_status *ret_status, struct err *err)
 {
@@ -448,9 +465,7 @@ int setup_garage_server_install(const struct setup_garage_server *server,
     while ((r = admin_api_get_status(&server->files.api, NULL, ret_status, err)) == -ECONNREFUSED &&
            !monotime_is_deadline_reached(deadline, monotime_now()))
         admin_daemon_pause();
-    /* Garage does not flush the key that identifies the server. */
-    if (server->starts)
-        sync();
+    flush_directories(server);
     return r;
 }
 
