@@ -209,6 +209,30 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
     return store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s", parent);
 }
 
+/* Queues a listing of one tag's directory, unless the tag is already known. */
+static int visit_tag_directory(struct gc_mark_state *mark, const char *directory)
+{
+    char key[STORE_KEY_BYTES + sizeof("current/link")];
+
+    snprintf(key, sizeof(key), "%scurrent/link", directory);
+    const struct gc_link_file *link = gc_graph_find_link(mark, key);
+    return link && link->fingerprint != 0
+               ? 0
+               : store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
+}
+
+/*
+ * MinIO's recursive listings can omit tags (see "Listings" in README.md), but its listings of
+ * directories cannot. A versioned bucket would show the directory of every deleted tag.
+ */
+static int queue_omitted_tag_check(struct store *store, const struct gc_repository *repository)
+{
+    if (!store->is_minio || store->is_versioned || !repository->is_watched)
+        return 0;
+    return store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%s" STORE_KEY_TAGS_DIR,
+                         repository->prefix);
+}
+
 /* Queues a listing of a layer link's directory if the link would keep condemned data. */
 static int visit_layer_directory(struct gc_mark_state *mark, const char *directory)
 {
@@ -238,10 +262,11 @@ static int visit_manifests_directory(struct gc_mark_state *mark, const char *par
 
     if (!repository)
         return gc_graph_fail_no_memory(mark);
+    int r = queue_omitted_tag_check(store, repository);
     /* Deeper rescans list these links again, because only that finds objects that hide some. */
-    if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS)
-        return 0;
-    int r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
+    if (r < 0 || (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS))
+        return r;
+    r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
     if (r == 0 && store->is_minio && mark->depth != GC_RESCAN_MANIFESTS)
         r = store_enqueue(store, STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256", directory);
@@ -258,6 +283,8 @@ static int visit_directory(struct gc_mark_state *mark, const char *parent, const
         return visit_revision_directory(mark, parent, directory);
     if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_LAYERS_DIR "sha256/") == 0)
         return visit_layer_directory(mark, directory);
+    if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_TAGS_DIR) == 0)
+        return visit_tag_directory(mark, directory);
     if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
         return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(mark->store, directory);
     if (name[0] != '_')

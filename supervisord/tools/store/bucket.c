@@ -2,7 +2,6 @@
 #include "supervisord/tools/store/bucket.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,38 +13,19 @@
 #include "supervisord/tools/store/copy.h"
 #include "supervisord/tools/store/listing_lock.h"
 #include "supervisord/tools/store/lock.h"
+#include "supervisord/tools/store/transfers.h"
 
-#define TEST_TIMEOUT_NS (5 * NS_PER_S)
-
-#define CONCURRENT_REQUESTS_MAX   8 /* Maximum number of concurrent S3 requests. */
-#define RANGE_HEADER_BYTES        64
-#define POLL_TIMEOUT_MS           100
-#define RETRY_TIMEOUT_NS          (90 * NS_PER_S) /* Leaves room for MinIO's Retry-After of 60 s. */
-#define DAMAGE_ATTEMPTS_MIN       8               /* They take about 5 s. */
+#define TEST_TIMEOUT_NS           (5 * NS_PER_S)
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
-
-struct request_slot {
-    struct bucket *bucket;
-    struct store_http_client http;
-    struct store_request *request; /* The running request; NULL if this slot is free. */
-    struct store_page_cursor cursor;
-    bool has_entries; /* The listing has returned at least one key below the requested directory. */
-    unsigned attempt_count;
-    unsigned lone_failure_count; /* Failed reads in a row after which the bucket has answered. */
-    struct monotime first_attempt_at;
-    struct monotime retry_at; /* 0 unless the request is waiting to be repeated. */
-};
 
 struct bucket {
     struct store store; /* Must be first: the driver casts struct store to this struct. */
     enum store_kind kind;
     char prefix[STORE_KEY_BYTES];
     bool may_have_versions; /* Bucket versioning is enabled, suspended or unknown. */
-    CURLM *curl_multi;
-    const struct store_handlers *handlers;
-    struct request_slot slots[CONCURRENT_REQUESTS_MAX];
+    struct store_transfers *transfers;
     /*
      * Clients for blocking requests. The second one deletes objects while a listing from the first
      * one is being parsed.
@@ -56,414 +36,9 @@ struct bucket {
     struct store_listing_lock listing_lock; /* Replaces `lock` without conditional writes. */
 };
 
-/*
- * Removes the registry's root prefix from the entry's key. Returns false if the key does not start
- * with the requested prefix.
- */
-static bool strip_registry_key_prefix(const struct bucket *bucket,
-                                      struct store_listing_entry *entry,
-                                      const char *requested_prefix)
-{
-    if (!string_has_prefix(entry->key, bucket->prefix))
-        return false;
-    entry->key += strlen(bucket->prefix);
-    return string_has_prefix(entry->key, requested_prefix);
-}
-
-static int fail_incomplete_listing(const struct bucket *bucket, const char *key)
-{
-    return err_set(bucket->store.err, EBADMSG, "the listing of %s is incomplete", key);
-}
-
-/* Returns the kind of S3 listing that the slot's request needs, if any. */
-
-static enum store_http_listing_kind get_listing_kind(const struct request_slot *slot)
-{
-    const enum store_operation operation = slot->request->verb;
-
-    if (operation == STORE_LIST_VERSIONS ||
-        (operation == STORE_LIST_ONE_LEVEL && slot->bucket->store.must_list_versions))
-        return STORE_HTTP_LIST_VERSIONS;
-    return operation == STORE_LIST_RECURSIVE || operation == STORE_LIST_ONE_LEVEL
-               ? STORE_HTTP_LIST_OBJECTS
-               : STORE_HTTP_NO_LISTING;
-}
-
-/* Returns the request's Range header, or NULL if it needs none. */
-static const char *format_range_header(const struct store_request *request,
-                                       char ret_header[RANGE_HEADER_BYTES])
-{
-    const uint64_t length = store_get_range_length(request);
-
-    if (length == 0)
-        return NULL;
-    snprintf(ret_header, RANGE_HEADER_BYTES, "Range: bytes=%" PRIu64 "-%" PRIu64, request->offset,
-             request->offset + length - 1);
-    return ret_header;
-}
-
-static const char *get_method(enum store_operation operation)
-{
-    if (operation == STORE_WRITE || operation == STORE_WRITE_PART)
-        return "PUT";
-    return operation == STORE_DELETE ? "DELETE" : "GET";
-}
-
-static int send_request_in_slot(struct request_slot *slot)
-{
-    char range_header[RANGE_HEADER_BYTES], part_number[24];
-    struct store *store = &slot->bucket->store;
-    const enum store_operation operation = slot->request->verb;
-    struct store_http_request request = {
-        .method = get_method(operation),
-        .key = slot->request->key,
-        .body = slot->request->content,
-        .listing_kind = get_listing_kind(slot),
-        .is_non_recursive = operation == STORE_LIST_ONE_LEVEL,
-        .cursor = &slot->cursor,
-        .extra_header = format_range_header(slot->request, range_header),
-        .expires_at_storage_deadline = operation == STORE_DELETE,
-        .buffer = slot->request->buffer,
-        .data_bytes = slot->request->length,
-    };
-
-    if (operation == STORE_WRITE_PART) {
-        const struct store_upload *upload = slot->request->context;
-
-        snprintf(part_number, sizeof(part_number), "%" PRIu64,
-                 slot->request->offset / upload->part_bytes + 1);
-        request.query_parameter = (struct s3_parameter){"uploadId", upload->id};
-        request.more_parameters[0] = (struct s3_parameter){"partNumber", part_number};
-    }
-    int r = store_begin_request(store);
-    if (r == 0)
-        r = store_http_prepare(&slot->http, &request);
-    if (r < 0)
-        return r;
-    if (curl_multi_add_handle(slot->bucket->curl_multi, slot->http.curl) != CURLM_OK)
-        return err_set(store->err, ENOMEM, "out of memory");
-    if (slot->attempt_count++ == 0)
-        slot->first_attempt_at = monotime_now();
-    slot->retry_at.ns = 0;
-    store->unanswered_delete_count += operation == STORE_DELETE;
-    return 0;
-}
-
-static void release_slot(struct request_slot *slot)
-{
-    if (slot->http.curl)
-        curl_multi_remove_handle(slot->bucket->curl_multi, slot->http.curl);
-    free(slot->request);
-    slot->request = NULL;
-    slot->cursor.token[0] = '\0';
-    slot->has_entries = false;
-    slot->retry_at.ns = 0;
-    slot->attempt_count = slot->lone_failure_count = 0;
-}
-
-static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
-{
-    struct request_slot *slot = owner;
-    const struct store_handlers *handlers = slot->bucket->handlers;
-
-    if (!strip_registry_key_prefix(slot->bucket, entry, slot->request->key))
-        return -EBADMSG;
-    slot->has_entries |= strcmp(entry->key, slot->request->key) != 0;
-    return handlers->on_entry(handlers->owner, slot->request, entry);
-}
-
-static int handle_listing_page(struct request_slot *slot)
-{
-    const struct store_http_response *response = &slot->http.response;
-    const struct store_listing_page page = {response->body, response->body_bytes,
-                                            get_listing_kind(slot) == STORE_HTTP_LIST_VERSIONS};
-    const struct bucket *bucket = slot->bucket;
-    struct store_page_cursor next_cursor;
-
-    if (response->status != 200)
-        return store_http_set_error(&slot->http, slot->request->key, "listed");
-    const int r = store_page_parse(&page, handle_listing_entry, slot, &next_cursor);
-    if (r < 0)
-        return r == -EBADMSG ? fail_incomplete_listing(bucket, slot->request->key) : r;
-    if (next_cursor.token[0] != '\0' && strcmp(next_cursor.token, slot->cursor.token) == 0 &&
-        strcmp(next_cursor.version_id, slot->cursor.version_id) == 0)
-        return fail_incomplete_listing(bucket, slot->request->key);
-    slot->cursor = next_cursor;
-    slot->attempt_count = 0;
-    if (next_cursor.token[0] != '\0' || slot->has_entries || !bucket->store.may_hide_directories ||
-        !bucket->handlers->on_empty_listing)
-        return 0;
-    return bucket->handlers->on_empty_listing(bucket->handlers->owner, slot->request);
-}
-
-/*
- * Handles the response to a request that looks up an object's current version. Status 416 also
- * means that the object exists: it is empty, so the requested byte range is invalid.
- */
-static int handle_exact_key_response(struct request_slot *slot)
-{
-    const struct store_handlers *handlers = slot->bucket->handlers;
-    const struct store_http_response *response = &slot->http.response;
-    struct store_listing_entry entry = {.key = slot->request->key, .is_latest_version = true};
-
-    if (!response->is_delete_marker && response->status / 100 != 2 && response->status != 416)
-        return store_http_is_not_found(&slot->http)
-                   ? 0
-                   : store_http_set_error(&slot->http, entry.key, "read");
-    memcpy(entry.version_id, response->version_id, sizeof(entry.version_id));
-    return handlers->on_entry(handlers->owner, slot->request, &entry);
-}
-
-/*
- * Garage and MinIO close the connection if they cannot read the data, usually after the headers.
- * libcurl reports CURLE_SEND_ERROR once several reused connections were closed without a response.
- */
-static enum store_failure_kind classify_read_failure(const struct store_http_response *response)
-{
-    const CURLcode code = response->curl_result;
-
-    if (code == CURLE_OPERATION_TIMEDOUT)
-        return STORE_FAILURE_TIMEOUT;
-    return response->status == 500 || code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR ||
-                   code == CURLE_GOT_NOTHING || code == CURLE_SEND_ERROR
-               ? STORE_FAILURE_DATA
-               : STORE_FAILURE_OTHER;
-}
-
-static int handle_read_error(struct request_slot *slot)
-{
-    const struct store_http_response *response = &slot->http.response;
-    struct store_read_failure failure = {.kind = classify_read_failure(response),
-                                         .is_denied = response->status == 403};
-
-    if (slot->bucket->store.policy.tolerated_outage_ns > 0 && slot->lone_failure_count == 0)
-        failure.kind = STORE_FAILURE_OTHER;
-    if (response->status != 0)
-        snprintf(failure.reason, sizeof(failure.reason), "status %ld", response->status);
-    else
-        strbuf_format_message(failure.reason, sizeof(failure.reason), "%s",
-                              curl_easy_strerror(response->curl_result));
-    return store_handle_read_error(&slot->bucket->store, slot->bucket->handlers, slot->request,
-                                   &failure,
-                                   store_http_set_error(&slot->http, slot->request->key, "read"));
-}
-
-static int handle_write_response(const struct request_slot *slot)
-{
-    const struct store_request *request = slot->request;
-    const struct store_http_response *response = &slot->http.response;
-
-    if (response->status != 200)
-        return store_http_set_error(&slot->http, request->key, "written");
-    if (request->verb == STORE_WRITE_PART) {
-        struct store_upload *upload = request->context;
-
-        memcpy(upload->etags[request->offset / upload->part_bytes], response->etag,
-               sizeof(response->etag));
-    }
-    return 0;
-}
-
-static int handle_response(struct request_slot *slot)
-{
-    const struct store_handlers *handlers = slot->bucket->handlers;
-    const struct store_request *request = slot->request;
-    const struct store_http_response *response = &slot->http.response;
-    const bool is_missing = store_http_is_not_found(&slot->http),
-               is_partial_read = store_get_range_length(request) > 0;
-
-    if (request->verb == STORE_DELETE)
-        return response->status == 204 || response->status == 200 || is_missing
-                   ? 0
-                   : store_http_set_error(&slot->http, request->key, "deleted");
-    if (request->verb == STORE_WRITE || request->verb == STORE_WRITE_PART)
-        return handle_write_response(slot);
-    if (get_listing_kind(slot) != STORE_HTTP_NO_LISTING)
-        return handle_listing_page(slot);
-    if (request->verb == STORE_LOOKUP_EXACT_KEY)
-        return handle_exact_key_response(slot);
-    /* A range request for an empty object fails with 416. */
-    if (is_partial_read && response->status == 416)
-        return handlers->on_read(handlers->owner, request, "", 0);
-    /* Status 200 comes with the start of the object, whichever range was requested. */
-    if (!(response->status == 200 && request->offset == 0) && !is_missing &&
-        !(is_partial_read && response->status == 206))
-        return handle_read_error(slot);
-    if (request->buffer && !is_missing)
-        return store_handle_read(&slot->bucket->store, handlers, request, request->buffer,
-                                 response->buffered_bytes);
-    return store_handle_read(&slot->bucket->store, handlers, request,
-                             is_missing ? NULL : response->body, response->body_bytes);
-}
-
-/*
- * Returns true if the response is the storage's final result. After a 5xx from a gateway or from a
- * storage whose failed writes persist, or without a response, the request may still take effect.
- */
-static bool is_definitive_storage_response(const struct request_slot *slot)
-{
-    const struct store_http_response *response = &slot->http.response;
-
-    if (response->status < 500)
-        return response->status != 0;
-    return strstr(response->body, "<Code>") && !slot->bucket->store.kind->failed_writes_may_persist;
-}
-
-static bool is_bucket_answering(struct bucket *bucket)
-{
-    const struct store_http_request request = {.key = STORE_LOCK_KEY, .is_single_attempt = true};
-    struct store_http_client *http = &bucket->cleanup_http;
-
-    return store_http_perform(http, &request) == 0 &&
-           (http->response.status == 200 || store_http_is_not_found(http));
-}
-
-/*
- * Damage and an outage cause the same errors. An object is damaged if its read fails between two
- * requests that the bucket answers. Only the first such object gets the whole time of an outage.
- */
-static struct monotime distinguish_damage(struct request_slot *slot, struct monotime retry_at)
-{
-    const bool is_read =
-        slot->request->verb == STORE_READ || store_get_range_length(slot->request) > 0;
-    const bool has_waited =
-        retry_at.ns == MONOTIME_NEVER.ns || slot->lone_failure_count > 0 ||
-        (slot->bucket->store.has_read_error && slot->attempt_count >= DAMAGE_ATTEMPTS_MIN);
-
-    if (!is_read || !has_waited ||
-        classify_read_failure(&slot->http.response) == STORE_FAILURE_OTHER)
-        return retry_at;
-    if (!is_bucket_answering(slot->bucket)) {
-        slot->lone_failure_count = 0;
-        return retry_at;
-    }
-    return ++slot->lone_failure_count == 1 ? monotime_now() : MONOTIME_NEVER;
-}
-
-static int finish_request_in_slot(struct request_slot *slot)
-{
-    const struct store_handlers *handlers = slot->bucket->handlers;
-    const struct store *store = &slot->bucket->store;
-    const bool tolerates_outage = store->policy.tolerated_outage_ns > 0;
-
-    /* A repeated DELETE stays in `unanswered_delete_count`, so the lock is left to expire. */
-    if (slot->request->verb == STORE_DELETE && !is_definitive_storage_response(slot) &&
-        !tolerates_outage)
-        return store_http_set_error(&slot->http, slot->request->key, "deleted");
-    if (slot->http.response.status == 0 && slot->attempt_count == 1 &&
-        slot->first_attempt_at.ns < store->resumed_at.ns) {
-        slot->attempt_count = 0;
-        return send_request_in_slot(slot);
-    }
-    struct monotime retry_at = store_http_get_retry_time(
-        &slot->http, slot->attempt_count, monotime_add(slot->first_attempt_at, RETRY_TIMEOUT_NS));
-    if (tolerates_outage)
-        retry_at = distinguish_damage(slot, retry_at);
-    if (retry_at.ns != MONOTIME_NEVER.ns && !(handlers && handlers->is_single_attempt)) {
-        slot->retry_at = retry_at;
-        return 0;
-    }
-    const int r = handle_response(slot);
-    if (r == 0 && slot->cursor.token[0] != '\0')
-        return send_request_in_slot(slot);
-    release_slot(slot);
-    return r;
-}
-
-/*
- * Repeats the requests that are due. Starts queued requests in the free slots, unless a throttled
- * request is waiting. Returns the number of busy slots, or a negative errno.
- */
-static int start_queued_requests(struct bucket *bucket)
-{
-    const struct monotime now = monotime_now();
-    bool is_throttled = false;
-    int busy_slot_count = 0, r = 0;
-
-    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
-        is_throttled |= bucket->slots[i].retry_at.ns != 0 &&
-                        bucket->slots[i].http.response.limit == S3_RESPONSE_THROTTLED;
-    for (struct request_slot *slot = bucket->slots;
-         slot < bucket->slots + CONCURRENT_REQUESTS_MAX && r == 0; slot++) {
-        const bool is_retry_due =
-            slot->retry_at.ns != 0 && monotime_is_deadline_reached(slot->retry_at, now);
-
-        if (is_retry_due ||
-            (!slot->request && !is_throttled && (slot->request = store_dequeue(&bucket->store))))
-            r = send_request_in_slot(slot);
-        busy_slot_count += slot->request != NULL;
-    }
-    return r < 0 ? r : busy_slot_count;
-}
-
-/* Returns the next slot whose transfer has ended, or NULL. */
-static struct request_slot *get_next_finished_slot(struct bucket *bucket)
-{
-    int count;
-    const CURLMsg *message = curl_multi_info_read(bucket->curl_multi, &count);
-    struct request_slot *slot = bucket->slots;
-
-    if (!message)
-        return NULL;
-    while (slot->http.curl != message->easy_handle)
-        slot++;
-    store_http_finish(&slot->http, message->data.result);
-    curl_multi_remove_handle(bucket->curl_multi, slot->http.curl);
-    bucket->store.unanswered_delete_count -=
-        slot->request->verb == STORE_DELETE && is_definitive_storage_response(slot);
-    return slot;
-}
-
-/*
- * Waits briefly for network activity and lets libcurl process it. Returns the number of transfers
- * still in progress, or -1.
- */
-static int poll_transfers(struct bucket *bucket)
-{
-    int count;
-
-    return curl_multi_poll(bucket->curl_multi, NULL, 0, POLL_TIMEOUT_MS, NULL) == CURLM_OK &&
-                   curl_multi_perform(bucket->curl_multi, &count) == CURLM_OK
-               ? count
-               : -1;
-}
-
-/*
- * After an error, waits for the responses to running DELETE requests. An unanswered DELETE might
- * still be executed, so the lock could not be released.
- */
-static void wait_for_pending_deletes(struct bucket *bucket)
-{
-    while (bucket->store.unanswered_delete_count > 0 && poll_transfers(bucket) > 0)
-        continue;
-    while (get_next_finished_slot(bucket))
-        continue;
-}
-
-static int process_transfers(struct bucket *bucket)
-{
-    struct request_slot *slot;
-    int r = bucket->store.on_progress(bucket->store.owner);
-
-    if (r == 0 && poll_transfers(bucket) < 0)
-        return err_set(bucket->store.err, EIO, "libcurl cannot continue its transfers");
-    while (r == 0 && (slot = get_next_finished_slot(bucket)))
-        r = finish_request_in_slot(slot);
-    return r;
-}
-
 static int run_requests(struct store *store, const struct store_handlers *handlers)
 {
-    struct bucket *bucket = (struct bucket *)store;
-    int r;
-
-    bucket->handlers = handlers;
-    while ((r = start_queued_requests(bucket)) > 0 && (r = process_transfers(bucket)) == 0)
-        continue;
-    wait_for_pending_deletes(bucket);
-    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
-        release_slot(&bucket->slots[i]);
-    return r;
+    return store_transfers_run(((struct bucket *)store)->transfers, handlers);
 }
 
 /*
@@ -486,7 +61,7 @@ static int handle_own_object_entry(void *owner, struct store_listing_entry *entr
 {
     struct own_objects_listing *listing = owner;
 
-    if (!strip_registry_key_prefix(listing->bucket, entry, listing->prefix))
+    if (!store_page_strip_prefix(&listing->bucket->store, entry, listing->prefix))
         return -EBADMSG;
     return listing->on_entry ? listing->on_entry(listing, entry) : 0;
 }
@@ -513,7 +88,8 @@ static int list_own_objects(struct own_objects_listing *listing)
                                             listing->kind == STORE_HTTP_LIST_VERSIONS};
     r = store_page_parse(&page, handle_own_object_entry, listing, &listing->next);
     if (r < 0)
-        return r == -EBADMSG ? fail_incomplete_listing(listing->bucket, listing->prefix) : r;
+        return r == -EBADMSG ? store_page_fail_incomplete(&listing->bucket->store, listing->prefix)
+                             : r;
     return listing->next.token[0] != '\0';
 }
 
@@ -888,14 +464,12 @@ static void close_bucket(struct store *store)
         store_lock_release(&bucket->lock);
         store_listing_lock_release(&bucket->listing_lock);
     }
-    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
-        store_http_fini(&bucket->slots[i].http);
+    store_transfers_free(bucket->transfers);
     store_http_fini(&bucket->blocking_http);
     store_http_fini(&bucket->cleanup_http);
     store_http_fini(&bucket->copy_http);
     store_http_fini(&bucket->lock.http);
     store_http_fini(&bucket->listing_lock.http);
-    curl_multi_cleanup(bucket->curl_multi);
     free(bucket);
 }
 
@@ -930,8 +504,7 @@ int store_bucket_open(const struct s3_config *config, struct store **ret_store, 
     struct bucket *bucket = calloc(1, sizeof(*bucket));
 
     if (!bucket || !build_registry_key_prefix(config->root_directory, bucket->prefix) ||
-        curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
-        !(bucket->curl_multi = curl_multi_init())) {
+        curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
         free(bucket);
         return err_set(err, ENOMEM,
                        "out of memory, or the storage option rootdirectory is too long");
@@ -944,9 +517,10 @@ int store_bucket_open(const struct s3_config *config, struct store **ret_store, 
                                    .prefix = bucket->prefix};
     bucket->blocking_http = bucket->cleanup_http = bucket->copy_http = http;
     bucket->lock.http = bucket->listing_lock.http = http;
-    for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++) {
-        bucket->slots[i].bucket = bucket;
-        bucket->slots[i].http = http;
+    bucket->transfers = store_transfers_new(&bucket->cleanup_http);
+    if (!bucket->transfers) {
+        free(bucket);
+        return err_set(err, ENOMEM, "out of memory");
     }
     *ret_store = &bucket->store;
     return 0;

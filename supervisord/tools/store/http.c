@@ -53,7 +53,8 @@ static void set_listing_query(struct s3_request *s3_request,
         (struct s3_parameter){"delimiter", request->is_non_recursive ? "/" : NULL};
     if (request->listing_kind == STORE_HTTP_LIST_OBJECTS) {
         s3_request->query[3] = (struct s3_parameter){"list-type", "2"};
-        s3_request->query[4] = (struct s3_parameter){"continuation-token", token};
+        s3_request->query[4] = (struct s3_parameter){
+            token && cursor->is_key ? "start-after" : "continuation-token", token};
         return;
     }
     s3_request->query[3] = (struct s3_parameter){"versions", ""};

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define DIGITS                "0123456789"
 #define TIMESTAMP_SECONDS_MAX (INT64_MAX / NS_PER_S - 1)
@@ -275,4 +276,18 @@ bool store_page_read_element(const char *xml, const char *name, char *ret_text, 
 {
     return read_element_text((struct text_slice){xml, xml + strlen(xml)}, name, ret_text,
                              size_bytes);
+}
+
+bool store_page_strip_prefix(const struct store *store, struct store_listing_entry *entry,
+                             const char *requested_prefix)
+{
+    if (!string_has_prefix(entry->key, store->prefix))
+        return false;
+    entry->key += strlen(store->prefix);
+    return string_has_prefix(entry->key, requested_prefix);
+}
+
+int store_page_fail_incomplete(const struct store *store, const char *key)
+{
+    return err_set(store->err, EBADMSG, "the listing of %s is incomplete", key);
 }

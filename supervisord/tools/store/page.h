@@ -19,6 +19,7 @@ struct store_page_cursor {
     char token[STORE_PAGE_TOKEN_BYTES];
     char version_id[STORE_HEADER_VALUE_BYTES];
     char upload_id[STORE_PAGE_UPLOAD_ID_BYTES];
+    bool is_key; /* In a listing of objects, `token` is the key after which the page starts. */
 };
 
 struct store_listing_page {
@@ -52,5 +53,14 @@ int store_page_parse_multipart(const struct store_multipart_page *page,
 
 /* Copies the text of a response's first element with this name. Returns false if there is none. */
 bool store_page_read_element(const char *xml, const char *name, char *ret_text, size_t size_bytes);
+
+/*
+ * Removes the registry's root prefix from the entry's key. Returns false if the key does not start
+ * with the requested prefix.
+ */
+bool store_page_strip_prefix(const struct store *store, struct store_listing_entry *entry,
+                             const char *requested_prefix);
+
+int store_page_fail_incomplete(const struct store *store, const char *key); /* Returns -EBADMSG. */
 
 #endif

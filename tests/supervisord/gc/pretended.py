@@ -222,7 +222,8 @@ class Bucket(Store, http.server.ThreadingHTTPServer):
     def list(self, prefix, query):
         keys = {prefix + "".join(key[len(prefix):].partition("/")[:2]) if "delimiter" in query else key
                 for key in self.objects if key.startswith(prefix)}
-        keys = sorted(key for key in keys if key > query.get("continuation-token", ""))
+        after = query.get("continuation-token") or query.get("start-after", "").removeprefix(self.prefix)
+        keys = sorted(key for key in keys if key > after)
         shown, more = keys[:self.page], len(keys) > self.page
         token = f"<NextContinuationToken>{shown[-1]}</NextContinuationToken>" if more else ""
         return (f"<ListBucketResult><KeyCount>{len(shown)}</KeyCount><IsTruncated>{str(more).lower()}</IsTruncated>{token}"

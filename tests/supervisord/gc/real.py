@@ -100,15 +100,15 @@ class Server:
 
 
 class Minio(Server):
-    """One server with one drive in `directory`, or with several erasure sets of two drives."""
+    """One server with one drive in `directory`, or with erasure sets of several drives."""
     region, access_key, secret_key = "us-east-1", USER, PASSWORD
 
-    def __init__(self, directory, sets=1, **environment):
+    def __init__(self, directory, sets=0, drives_per_set=2, **environment):
         super().__init__()
         directory, self.numbers = pathlib.Path(directory), itertools.count()
-        drives = "drive" if sets == 1 else f"drive{{1...{2 * sets}}}"
-        if sets > 1:  # MINIO_CI_CD allows drives on the root file system
-            environment = {"MINIO_ERASURE_SET_DRIVE_COUNT": "2", "MINIO_CI_CD": "1", **environment}
+        drives = f"drive{{1...{drives_per_set * sets}}}" if sets else "drive"
+        if sets:  # MINIO_CI_CD allows drives on the root file system
+            environment = {"MINIO_ERASURE_SET_DRIVE_COUNT": str(drives_per_set), "MINIO_CI_CD": "1", **environment}
         self.spawn([find_minio(), "server", "--quiet", "--address", f"127.0.0.1:{self.port}", directory / drives],
                    {**ENVIRONMENT, "HOME": str(directory), "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", **environment},
                    directory / "minio.log", lambda: self.request("PUT", "/ready").status in (200, 409))

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """regha-gc on real MinIO and real registries, for everything that depends on their behaviour."""
 import http.server
+import itertools
 import json
 import os
 import pathlib
 import re
 import shlex
+import shutil
 import subprocess
 import tarfile
 import tempfile
@@ -177,6 +179,30 @@ class Listings(Case):
                 minio.wait_for_next_second()
                 self.keeps_everything(f"{directory} can hide", on={"begin": push_and_hide})
                 self.apply_remedies(directory)
+
+    def miss_deletions(self, predecessors):
+        """40 tags, of which MinIO omits the last. Two of three drives keep 1,200 deleted tags after `predecessors`."""
+        directory = pathlib.Path(tempfile.mkdtemp(dir=DIRECTORY))
+        self.fill(None, self.enterContext(real.Minio(directory, sets=1, drives_per_set=3)))
+        images = [self.bucket.image(self.layer, tag=f"t{number:02}", repository="team/app", number=number) for number in range(40)]
+        for drive in ("drive1", "drive2"):
+            tags = directory / drive / self.bucket.name / self.bucket.prefix / "repositories/team/app/_manifests/tags"
+            for number, predecessor in zip(range(1200), itertools.cycle(predecessors)):
+                shutil.copytree(tags / "v1/current", tags / f"t{predecessor:02}_{drive}_{number}/current")
+        self.assertFalse([key for key in self.bucket.keys() if "/t39/" in key], "MinIO now lists all tags")
+        return images
+
+    def test_a_listing_continues_after_deletions_that_drives_have_missed(self):
+        self.miss_deletions(range(40))
+        report = self.succeeds(dry_run=True)
+        self.assertEqual((report.manifests, report.untagged, report.garbage), (41, 0, 1))
+
+    def test_no_tag_is_lost_behind_a_whole_page_of_missed_deletions(self):
+        images = self.miss_deletions([20])
+        for _ in range(2):  # The first run only notes which manifests have no tag.
+            self.succeeds(untagged=1e-9)
+        self.assertEqual([image for image in images if self.bucket.get(data(image)) is None], [], "lost image")
+        self.assertIsNone(self.bucket.get(data(self.garbage)))
 
     def test_a_new_image_is_hidden_just_before_the_deletion(self):
         for versioning in (None, "Enabled"):
