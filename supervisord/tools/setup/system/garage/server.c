@@ -465,7 +465,10 @@ int setup_garage_server_install(const struct setup_garage_server *server,
     while ((r = admin_api_get_status(&server->files.api, NULL, ret_status, err)) == -ECONNREFUSED &&
            !monotime_is_deadline_reached(deadline, monotime_now()))
         admin_daemon_pause();
-    flush_directories(server);
+    if (server->starts)
+        sync(); /* This includes the unit and the link that enables it. */
+    else
+        flush_directories(server);
     return r;
 }
 
