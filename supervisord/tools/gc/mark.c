@@ -197,6 +197,8 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
         gc_graph_add_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
         return gc_graph_fail_no_memory(mark);
+    if (repository->omission_check_scan == mark->scan_number)
+        return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
     if (repository->last_single_listing_scan != mark->scan_number)
         repository->single_listing_count = 0;
     repository->last_single_listing_scan = mark->scan_number;
@@ -221,18 +223,6 @@ static int visit_tag_directory(struct gc_mark_state *mark, const char *directory
                : store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
 }
 
-/*
- * MinIO's recursive listings can omit tags (see "Listings" in README.md), but its listings of
- * directories cannot. A versioned bucket would show the directory of every deleted tag.
- */
-static int queue_omitted_tag_check(struct store *store, const struct gc_repository *repository)
-{
-    if (!store->is_minio || store->is_versioned || !repository->is_watched)
-        return 0;
-    return store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%s" STORE_KEY_TAGS_DIR,
-                         repository->prefix);
-}
-
 /* Queues a listing of a layer link's directory if the link would keep condemned data. */
 static int visit_layer_directory(struct gc_mark_state *mark, const char *directory)
 {
@@ -254,19 +244,32 @@ static int visit_layers_directory(const struct gc_mark_state *mark, const char *
                : store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
 }
 
+/*
+ * MinIO can omit links from recursive listings, but no directories (see "Listings" in README.md).
+ * A versioned bucket would show the directory of every deleted manifest and tag.
+ */
+static bool must_find_omissions(const struct store *store, const struct gc_repository *repository)
+{
+    return store->is_minio && !store->is_versioned && repository->omission_check_scan == 0;
+}
+
 static int visit_manifests_directory(struct gc_mark_state *mark, const char *parent,
                                      const char *directory)
 {
-    const struct gc_repository *repository = gc_graph_add_repository(mark, parent, strlen(parent));
+    struct gc_repository *repository = gc_graph_add_repository(mark, parent, strlen(parent));
     struct store *store = mark->store;
 
     if (!repository)
         return gc_graph_fail_no_memory(mark);
-    int r = queue_omitted_tag_check(store, repository);
+    const bool finds_omissions = must_find_omissions(store, repository);
     /* Deeper rescans list these links again, because only that finds objects that hide some. */
-    if (r < 0 || (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS))
-        return r;
-    r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
+    if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS && !finds_omissions)
+        return 0;
+    int r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
+    if (r == 0 && finds_omissions) {
+        repository->omission_check_scan = mark->scan_number;
+        r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%stags/", directory);
+    }
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
     if (r == 0 && store->is_minio && mark->depth != GC_RESCAN_MANIFESTS)
         r = store_enqueue(store, STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256", directory);

@@ -29,7 +29,11 @@
 #define STORE_HEADER_VALUE_BYTES 128    /* Buffer size for an ETag or an S3 version ID. */
 
 enum store_operation {
-    STORE_LIST_RECURSIVE, /* List all current objects below a directory, recursively. */
+    /*
+     * List all current objects below a directory, recursively. A context marks the directory of one
+     * blob, link or tag, for which MinIO is not asked whether more objects follow.
+     */
+    STORE_LIST_RECURSIVE,
     /*
      * Like STORE_LIST_RECURSIVE, but includes old versions and delete markers. Only used if
      * `must_list_versions` is set.

@@ -14,7 +14,6 @@
 #define POLL_TIMEOUT_MS         100
 #define RETRY_TIMEOUT_NS        (90 * NS_PER_S) /* Leaves room for MinIO's Retry-After of 60 s. */
 #define DAMAGE_ATTEMPTS_MIN     8               /* They take about 5 s. */
-#define ONE_TAG_KEY_COUNT       2               /* The directory of a blob or a link has one key. */
 
 struct request_slot {
     struct store_transfers *transfers;
@@ -22,7 +21,6 @@ struct request_slot {
     struct store_request *request; /* The running request; NULL if this slot is free. */
     struct store_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
-    unsigned listed_key_count;
     char last_page_key[STORE_KEY_BYTES]; /* With the bucket's prefix; "" if the page is empty. */
     unsigned attempt_count;
     unsigned lone_failure_count; /* Failed reads in a row after which the bucket has answered. */
@@ -120,7 +118,7 @@ static void release_slot(struct request_slot *slot)
     slot->cursor.token[0] = '\0';
     slot->has_entries = false;
     slot->retry_at.ns = 0;
-    slot->attempt_count = slot->lone_failure_count = slot->listed_key_count = 0;
+    slot->attempt_count = slot->lone_failure_count = 0;
 }
 
 static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
@@ -128,7 +126,6 @@ static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
     struct request_slot *slot = owner;
     const struct store_handlers *handlers = slot->transfers->handlers;
 
-    slot->listed_key_count++;
     snprintf(slot->last_page_key, sizeof(slot->last_page_key), "%s", entry->key);
     if (!store_page_strip_prefix(slot->transfers->store, entry, slot->request->key))
         return -EBADMSG;
@@ -139,13 +136,13 @@ static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
 /*
  * MinIO reads about 1,070 objects from each drive for a page, including those whose deletion the
  * drive has missed. With many of them, it returns a short page and reports the end of the listing.
- * Only an empty page is therefore the end. The many listings of a single tag or link are exempt.
+ * Only an empty page is therefore the end.
  */
 static void continue_after_short_page(const struct request_slot *slot,
                                       struct store_page_cursor *next_cursor)
 {
     if (!slot->transfers->store->is_minio || slot->request->verb != STORE_LIST_RECURSIVE ||
-        next_cursor->token[0] != '\0' || slot->listed_key_count <= ONE_TAG_KEY_COUNT)
+        next_cursor->token[0] != '\0' || slot->request->context)
         return;
     snprintf(next_cursor->token, sizeof(next_cursor->token), "%s", slot->last_page_key);
     next_cursor->is_key = true;

@@ -204,6 +204,19 @@ class Listings(Case):
         self.assertEqual([image for image in images if self.bucket.get(data(image)) is None], [], "lost image")
         self.assertIsNone(self.bucket.get(data(self.garbage)))
 
+    def test_no_manifest_is_lost_behind_a_whole_page_of_missed_deletions(self):
+        directory = pathlib.Path(tempfile.mkdtemp(dir=DIRECTORY))
+        self.fill(None, self.enterContext(real.Minio(directory, sets=1, drives_per_set=3)))
+        images = [self.bucket.image(self.layer, repository="team/app", number=number) for number in range(40)]
+        for drive in ("drive1", "drive2"):
+            link = directory / drive / self.bucket.name / self.bucket.prefix / revision(self.image, "team/app")
+            for number in range(1200):
+                shutil.copytree(link.parent, link.parent.with_name(f"{number:063x}{drive[-1]}"))
+        self.assertNotIn(revision(images[0], "team/app"), self.bucket.keys(), "MinIO now lists all manifests")
+        MINIO.wait_for_next_second()
+        self.collect()
+        self.assertEqual([image for image in images if self.bucket.get(data(image)) is None], [], "lost image")
+
     def test_a_new_image_is_hidden_just_before_the_deletion(self):
         for versioning in (None, "Enabled"):
             self.fill(versioning)
