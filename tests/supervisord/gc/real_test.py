@@ -214,7 +214,7 @@ class Listings(Case):
                 shutil.copytree(link.parent, link.parent.with_name(f"{number:063x}{drive[-1]}"))
         self.assertNotIn(revision(images[0], "team/app"), self.bucket.keys(), "MinIO now lists all manifests")
         MINIO.wait_for_next_second()
-        self.collect()
+        self.assertRegex(self.collect().reason, "^$|incomplete listing")
         self.assertEqual([image for image in images if self.bucket.get(data(image)) is None], [], "lost image")
 
     def test_a_new_image_is_hidden_just_before_the_deletion(self):
