@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What happens to the pull and the push of each real client: the table TRANSFERS of regha(7)."""
+import re
 import time
 
 import pytest
@@ -15,8 +16,7 @@ LAYER_BYTES = 4_000_000
 SLOW_KBIT = 200  # the layer then takes 160 s
 FORMER_LIMIT_S = 35
 GRACE_S = 60  # protects the blobs that the clients push before their manifests
-SURVIVE_POWER_FAILURE = {"docker pull", "docker push", "containerd pull", "buildkit pull", "buildkit push",
-                         "crane push"}
+SURVIVE_POWER_FAILURE = {"docker pull", "docker push", "containerd pull", "buildkit pull", "crane push"}
 
 # Each test has new clients, because a daemon would reuse its idle connections to another node.
 pytestmark = [pytest.mark.long, pytest.mark.cluster(make=DefaultCluster, fresh=True)]
@@ -90,10 +90,22 @@ def test_garbage_collection(cluster):
     assert transfer_across(cluster, collect) == {}
 
 
+def check_buildkit_repeated_a_finished_upload(cluster):
+    """If only the response to its PUT is lost, BuildKit repeats the PUT, and gives up because the upload has ended."""
+    log = (cluster.logs / "buildkit-push.log").read_text()
+    assert "blob upload unknown" in log, log
+    repository = re.search(r"failed to push [^/]+/(\w+):", log)[1]
+    configuration = re.search(r"exporting config (sha256:\w+)", log)[1]
+    cluster.wait_primary(30)
+    cluster.api.request("HEAD", f"/v2/{repository}/blobs/{configuration}", 200)
+
+
 @pytest.mark.parametrize("run_number", [1, 2, 3])
 @pytest.mark.parametrize("role", ["Active", "Backup"])
 def test_power_failure(cluster, role, run_number):
     """podman's push fails or not depending on which error it sees first."""
     failures = transfer_across(cluster, lambda node: node.power_off(), role)
     assert not SURVIVE_POWER_FAILURE & failures.keys(), failures
+    if "buildkit push" in failures:
+        check_buildkit_repeated_a_finished_upload(cluster)
     return "failed: " + ", ".join(failures)
