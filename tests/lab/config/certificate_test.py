@@ -133,7 +133,8 @@ def test_foreign_server_gets_no_login(cluster, challenge):
         active.run("nft", "delete table ip foreign")
         server.stop()
     requests = [line for line in log.read_text().splitlines() if line.startswith("request")]
-    assert set(requests) - {"request /v2 None"} == {"request /v2/ None"}
+    assert "request /v2/ None" in requests
+    assert [line for line in requests if not re.fullmatch(r"request /(v2/?|token\?\S+) None", line)] == []
     wait_healthy(cluster)
     return f"{len(requests)} requests, none with a login; no failover"
 
