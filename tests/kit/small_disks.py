@@ -101,6 +101,15 @@ class SmallDirectory(SmallDisks, shared_directory.DirectoryCluster):
         return store
 
 
+class SmallPrebuiltGarage(SmallGarage):
+    """Garage 2.2 acknowledges a write to a full disk. Garage 2.5 refuses it."""
+
+    def make_minio(self, cluster):
+        store = super().make_minio(cluster)
+        store.program = garage.require("prebuilt")
+        return store
+
+
 class SmallStandbyGarage(SmallGarage):
     mode = "active-standby"
 

@@ -15,6 +15,7 @@ from small_disks import (
     SmallDirectory,
     SmallGarage,
     SmallMinio,
+    SmallPrebuiltGarage,
     SmallStandbyGarage,
     filled,
     free_mib,
@@ -171,8 +172,12 @@ def test_restarts_while_full(cluster, store):
 
 
 @pytest.mark.long
-@pytest.mark.cluster(make=SmallGarage, start=False, fresh=True)
-def test_write_probe_notices_unwatched_disks(cluster):
+@pytest.mark.parametrize("loses_writes", [
+    pytest.param(True, id="loses", marks=pytest.mark.cluster(make=SmallPrebuiltGarage, start=False, fresh=True)),
+    pytest.param(False, id="refuses", marks=[
+        pytest.mark.cluster(make=SmallGarage, start=False, fresh=True),
+        pytest.mark.skipif("garage.find() == garage.find_cached('prebuilt')", reason="needs Garage 2.5")])])
+def test_write_probe_notices_unwatched_disks(cluster, loses_writes):
     for node in cluster.nodes:
         path = node.etc / "regha/regha.conf"
         path.write_text(path.read_text().replace("store = {", 'store = { disks = ( "/srv/absent" );'))
@@ -183,7 +188,8 @@ def test_write_probe_notices_unwatched_disks(cluster):
         begun = time.monotonic()
         cluster.wait_refusing()
         refused_s = time.monotonic() - begun
-        wait_code(cluster.nodes, "storage-loses-writes")
+        wait_code(cluster.nodes, "storage-loses-writes" if loses_writes else "registry-read-only")
+        assert ("storage-loses-writes" in cluster.nodes[0].health_codes()) == loses_writes
         assert not client.lost()
     require_service(cluster, client)
     return f"all nodes refused pushes {refused_s:.1f} s after the disks were full"
