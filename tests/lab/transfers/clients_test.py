@@ -95,9 +95,12 @@ def check_buildkit_repeated_a_finished_upload(cluster):
     log = (cluster.logs / "buildkit-push.log").read_text()
     assert "blob upload unknown" in log, log
     repository = re.search(r"failed to push [^/]+/(\w+):", log)[1]
-    configuration = re.search(r"exporting config (sha256:\w+)", log)[1]
+    refusal = rf"blob upload unknown.*/v2/{repository}/blobs/uploads/\S*digest=sha256(?::|%3A)(\w+)"
+    refused = {digest for node in cluster.nodes for digest in re.findall(refusal, node.log_text())}
+    assert refused, log
     cluster.wait_primary(30)
-    cluster.api.request("HEAD", f"/v2/{repository}/blobs/{configuration}", 200)
+    for digest in refused:
+        cluster.api.request("HEAD", f"/v2/{repository}/blobs/sha256:{digest}", 200)
 
 
 @pytest.mark.parametrize("run_number", [1, 2, 3])
