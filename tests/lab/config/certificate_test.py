@@ -99,7 +99,10 @@ def wait_for_vip_probe(node, text):
     ids=["basic", "issuer", "third-party"],
 )
 def test_foreign_server_gets_no_login(cluster, challenge):
-    """The nodes trust the server's CA and resolve its name, so only the key distinguishes it from the registry."""
+    """The nodes trust the server's CA and resolve its name, but the VIP probe also requires the registry's key.
+
+    The client check asks for a token without a password, because the server's certificate does not name the VIP.
+    """
     active = cluster.primary()
     for node in cluster.nodes:
         edit(node, "/etc/hosts", "", f"{VIP} {certificates.NAME}\n")
@@ -128,6 +131,8 @@ def test_foreign_server_gets_no_login(cluster, challenge):
         for node in backups(cluster):
             wait_for_vip_probe(node, "does not have the registry's TLS key")
         wait_code(active, "registry-vip-pulls-failing")
+        if challenge.startswith("Bearer"):
+            wait_for("the client check's request for a token", lambda: "request /token?" in log.read_text(), 120, 0.3)
         assert cluster.primary() is active
     finally:
         active.run("nft", "delete table ip foreign")
