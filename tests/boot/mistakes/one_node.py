@@ -36,7 +36,7 @@ from waiting import wait_for
 OBSERVATION_S = 35  # Two intervals of the check, which include the confirmation of a failure.
 TOKEN_PORT = 5001
 HISTORY = "/var/lib/regha/client-check"
-MANIFEST_FIELD = 7  # After the registry's name, the URL and five other steps.
+MANIFEST_FIELD, UPLOAD_FIELD = 7, 9  # After the registry's name, the URL and the earlier steps.
 UNSETTLED_HASH = 1  # The step has worked, but only while a change was settling.
 
 
@@ -83,16 +83,19 @@ class OneNodeCluster(RecommendedCluster):
             wait_for("a verified pull", lambda: self.read_verdict("pull") == "works", 120, 1)
             wait_for("a verified push", lambda: re.search("works|no token", self.read_verdict("push")), 300, 1)
 
-    def verify_again(self):
-        """A verdict can predate a change, and reghad records working steps only once the change has settled."""
+    def verify_again(self, *fields):
+        """Waits until reghad attributes the steps in `fields` to the changed configuration, which must settle first.
+
+        The history begins anew, because an earlier configuration can have had the same hash.
+        """
         self.node.shell(f"systemctl stop reghad; rm -f {HISTORY}; systemctl start reghad")
         self.wait_verified()
         if self.has_check:
-            wait_for("the record of a working pull", self._has_recorded_pull, 120, 0.5)
+            wait_for("the record of working steps", lambda: all(map(self._has_recorded, fields)), 300, 0.5)
 
-    def _has_recorded_pull(self):
+    def _has_recorded(self, field):
         fields = self.node.read(HISTORY).split() if self.node.path(HISTORY).exists() else []
-        return len(fields) > MANIFEST_FIELD and int(fields[MANIFEST_FIELD], 16) > UNSETTLED_HASH
+        return len(fields) > field and int(fields[field], 16) > UNSETTLED_HASH
 
     def read_verdict(self, operation):
         return self.node.show_json("registries")[0][f"{operation}_check"]
@@ -149,7 +152,7 @@ def reverse_proxy_rules(rules, cluster):
         with _run_reverse_proxy(cluster, ""):
             cluster.point_name_to(CLIENT_ADDRESS)
             cluster.node.shell(f"reghactl user enable-roles --proxy https://{NAME}")
-            cluster.verify_again()
+            cluster.verify_again(MANIFEST_FIELD, UPLOAD_FIELD)
         with _run_reverse_proxy(cluster, rules):
             cluster.node.shell("systemctl restart reghad")  # Otherwise the next upload is minutes away.
             yield
@@ -186,7 +189,7 @@ def expired_probe_password(cluster):
         node.shell(f"""sed -i '/\\bconfig = /a credentials = "registry-probe";' {REGHA_CONF}; reghactl apply""")
         cluster.registry = f"{NAME}:5000"
         try:
-            cluster.verify_again()
+            cluster.verify_again(MANIFEST_FIELD)
             server.logins.remove(probe_login)
             wait_for("the note", lambda: "probe-login-missing" in node.try_shell("reghactl show health")[1], 120, 1)
             yield
