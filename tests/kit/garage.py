@@ -151,6 +151,11 @@ def survives_cancellation():
     return bool(level) and int(level[1]) >= 4
 
 
+def acknowledges_failed_writes():
+    """Whether the selected Garage is version 2.2, which acknowledges a block that it could not write."""
+    return '"version": "v2.2.' in subprocess.check_output([find(), "admin-api-schema"], text=True)
+
+
 def find_or_skip(name):
     """Path of Garage. If it is not available, ends the test program `name` as skipped."""
     path = find()

@@ -102,7 +102,7 @@ class SmallDirectory(SmallDisks, shared_directory.DirectoryCluster):
 
 
 class SmallPrebuiltGarage(SmallGarage):
-    """Garage 2.2 acknowledges a write to a full disk. Garage 2.5 refuses it."""
+    """Runs Garage 2.2, which acknowledges a write to a full disk. Garage 2.5 refuses it."""
 
     def make_minio(self, cluster):
         store = super().make_minio(cluster)

@@ -176,7 +176,7 @@ def test_restarts_while_full(cluster, store):
     pytest.param(True, id="loses", marks=pytest.mark.cluster(make=SmallPrebuiltGarage, start=False, fresh=True)),
     pytest.param(False, id="refuses", marks=[
         pytest.mark.cluster(make=SmallGarage, start=False, fresh=True),
-        pytest.mark.skipif("garage.find() == garage.find_cached('prebuilt')", reason="needs Garage 2.5")])])
+        pytest.mark.skipif("not garage.find() or garage.acknowledges_failed_writes()", reason="needs Garage 2.5")])])
 def test_write_probe_notices_unwatched_disks(cluster, loses_writes):
     for node in cluster.nodes:
         path = node.etc / "regha/regha.conf"
@@ -188,8 +188,8 @@ def test_write_probe_notices_unwatched_disks(cluster, loses_writes):
         begun = time.monotonic()
         cluster.wait_refusing()
         refused_s = time.monotonic() - begun
-        wait_code(cluster.nodes, "storage-loses-writes" if loses_writes else "registry-read-only")
-        assert ("storage-loses-writes" in cluster.nodes[0].health_codes()) == loses_writes
+        wait_code(cluster.nodes, "storage-loses-writes" if loses_writes else "storage-unwritable")
+        assert {"storage-loses-writes" in node.health_codes() for node in cluster.nodes} == {loses_writes}
         assert not client.lost()
     require_service(cluster, client)
     return f"all nodes refused pushes {refused_s:.1f} s after the disks were full"
