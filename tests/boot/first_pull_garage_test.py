@@ -70,13 +70,14 @@ def probe_history(node, name):
 
 
 class OfflineCluster:
-    """The steps. A subclass describes the machines."""
+    """The steps. A subclass describes the machines. It overrides no step, because pytest would run that one last."""
 
     host_packages = ("polkitd",)
     debootstrap_options = ()
     package_format = "deb"
     trust_command = "cp /etc/regha/ca.crt /usr/local/share/ca-certificates && update-ca-certificates"
     has_loadable_modules = True
+    tries_maintenance = False  # Garage needs minutes before it can spare a node.
     purge_command = "apt-get purge -qy regha"
 
     def install_command(self):
@@ -121,6 +122,12 @@ class OfflineCluster:
 
     def test_all_nodes_serve(self, cluster):
         first_pull.all_take_part(cluster)
+        if self.tries_maintenance:
+            first, _, last = cluster.nodes
+            first.run("reghactl", "wait", "2m", "redundant", seconds=180)
+            assert "Garage keeps its quorum without this node" in last.run("reghactl", "maint", seconds=180)
+            last.run("reghactl", "ready", seconds=180)
+            first_pull.all_take_part(cluster)
 
     def test_second_setup_changes_nothing(self, cluster):
         first_pull.again_it_changes_nothing(cluster)
@@ -207,13 +214,7 @@ class TestBookworm(OfflineCluster):
 
 @pytest.mark.long
 class TestTimed(TestBookworm):
-    def test_all_nodes_serve(self, cluster):
-        """Garage can also spare one of them, which takes minutes to establish."""
-        super().test_all_nodes_serve(cluster)
-        cluster.nodes[0].run("reghactl", "wait", "2m", "redundant", seconds=180)
-        assert "Garage keeps its quorum without this node" in cluster.nodes[2].run("reghactl", "maint", seconds=180)
-        cluster.nodes[2].run("reghactl", "ready", seconds=180)
-        super().test_all_nodes_serve(cluster)
+    tries_maintenance = True
 
     def test_first_pull_took_less_than_the_limit(self, cluster):
         return first_pull.run_case(first_pull.it_took_less_than_the_limit, cluster)
