@@ -7,6 +7,7 @@ import contextlib
 import dataclasses
 import http.client
 import itertools
+import re
 import time
 
 import pytest
@@ -25,6 +26,7 @@ LOAD_S = 45  # A registry that counted as hung would be restarted within this ti
 REQUESTS_PER_S = 2
 CPU_FRACTION = 0.05
 RECOVERY_S = 30
+PROBE_TIMEOUT_S = 2
 ATTEMPTS = 5
 
 
@@ -111,13 +113,17 @@ def compare_with_pause(cluster, make_faults, check=lambda: None):
     return f"{automatic}; paused: {paused}"
 
 
-@pytest.mark.parametrize("delay_s", [0.6, 2, 5])
+@pytest.mark.parametrize("delay_s", [0.4, 0.6, 2, 5])
 def test_slow_storage(cluster, proxies, delay_s):
+    """A manifest takes three reads, so with short delays only the probe that also reads a blob times out."""
     def check_health():
         for node in cluster.members:
             status, text = node.http_get("/health")
             assert status == 200, text
-            assert 'regha_health_issues{code="registry-slow"} 0' not in node.http_get("/metrics")[1]
+            metrics = node.http_get("/metrics")[1]
+            assert not re.search(r'regha_health_issues\{code="registry-vip-pulls-failing"\} [1-9]', metrics)
+            if delay_s >= PROBE_TIMEOUT_S:
+                assert 'regha_health_issues{code="registry-slow"} 0' not in metrics
 
     return compare_with_pause(cluster, lambda: [proxy.delay(delay_s) for proxy in proxies], check_health)
 

@@ -478,6 +478,18 @@ static void check_standby_registry(struct health_report *report,
                                 name, status->detail);
 }
 
+/*
+ * The probe of the VIP reads a manifest and a blob within one timeout. It therefore runs out of
+ * time on slow storage while the readiness probe, which reads only the manifest, still passes.
+ */
+static bool is_manifest_read_slow(const struct world *world, const struct world_registry *registry)
+{
+    const struct probe_state *probe = world_readiness_find_probe(world, registry);
+
+    return probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
+           probe->duration_ns > probe->params.timeout_ns / 4;
+}
+
 /* The probe gives up long before a client, so under load the client check decides. */
 static bool is_pull_only_slow(const struct health_report *report,
                               const struct world_registry *registry, unsigned pull_error)
@@ -485,7 +497,8 @@ static bool is_pull_only_slow(const struct health_report *report,
     return (pull_error == PROBE_PULL_ERROR_BLOB_UNAVAILABLE ||
             pull_error == PROBE_PULL_ERROR_TOKEN_SERVER) &&
            registry->check.pull.state == CHECK_VERDICT_WORKS &&
-           world_vip_health_is_registry_busy(report->world, registry, report->now);
+           (world_vip_health_is_registry_busy(report->world, registry, report->now) ||
+            is_manifest_read_slow(report->world, registry));
 }
 
 static unsigned get_pull_error(const struct world_registry *registry,

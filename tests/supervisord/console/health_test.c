@@ -593,6 +593,21 @@ static void test_names_the_port_of_failing_logins(void **state)
     expect_issue(1, "[registry-vip-pulls-failing]");
 }
 
+static void test_late_blob_of_slow_storage_is_no_failing_pull(void **state)
+{
+    struct probe_state *vip = &fixture.probes.states[2], *ready = &fixture.probes.states[3];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    memcpy(fixture.registries[0].settings.vip_probe_name, vip->params.name, PROBE_NAME_BYTES);
+    vip->pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE;
+    expect_issue(1, "[registry-vip-pulls-failing]");
+    ready->duration_ns = ready->params.timeout_ns / 2;
+    expect_issue(0, NULL);
+    fixture.registries[0].check.pull.state = CHECK_VERDICT_NOT_VERIFIED;
+    expect_issue(1, "[registry-vip-pulls-failing]");
+}
+
 /*
  * Each reason why an interface cannot send adverts has its own message, which also reports if no
  * node holds the address.
@@ -1081,6 +1096,7 @@ int main(void)
         cmocka_unit_test(test_reports_vip_that_peers_cannot_reach),
         cmocka_unit_test(test_reports_what_blocks_pulls),
         cmocka_unit_test(test_names_the_port_of_failing_logins),
+        cmocka_unit_test(test_late_blob_of_slow_storage_is_no_failing_pull),
         cmocka_unit_test(test_explains_why_router_cannot_advertise),
         cmocka_unit_test(test_reports_certificate_expiry),
         cmocka_unit_test(test_reports_unreachable_or_mismatched_peers),
