@@ -27,7 +27,7 @@ REQUESTS_PER_S = 2
 CPU_FRACTION = 0.05
 RECOVERY_S = 30
 PROBE_TIMEOUT_S = 2
-ATTEMPTS = 5
+ATTEMPTS = 20  # A busy host cuts most attempts, and chance must not decide the comparison.
 
 
 @dataclasses.dataclass
