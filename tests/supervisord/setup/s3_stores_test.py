@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""reghactl setup on a real Ceph and on a simulated Amazon S3 and Swift."""
+"""reghactl setup on a real Ceph and on a simulated Amazon S3, Garage and Swift."""
 import contextlib
 import http.server
+import math
 import re
 import threading
 import time
@@ -93,6 +94,29 @@ def test_bucket_is_created_on_a_throttling_amazon(stage, product, region, locati
     assert "is denied PUT registry/regha/setup" in done.stderr, done.stderr
     assert [location for _, location in server.creations] == locations, server.creations
     assert server.creations[1][0] - server.creations[0][0] >= 1, "Retry-After was ignored"
+
+
+class ReconnectingGarage(Amazon):
+    """The first signed request makes it notice that its peers have restarted. It then knows no access key."""
+
+    def do_GET(self):
+        if "Authorization" not in self.headers:
+            return self.reply(403, "AccessDenied")
+        self.server.noticed_at = self.server.noticed_at or time.monotonic()
+        if time.monotonic() - self.server.noticed_at >= self.server.reconnection_s:
+            return self.reply(403, "InvalidAccessKeyId")
+        self.send_response(503)  # Garage sends no Retry-After.
+        self.end_headers()
+        return self.wfile.write(b"<Error><Code>ServiceUnavailable</Code></Error>")
+
+
+@pytest.mark.parametrize(("reconnection_s", "error"), [(2, "has no access key"), (math.inf, "is not ready")],
+                         ids=["reconnects", "stays_unavailable"])
+def test_setup_waits_until_garage_has_reconnected_to_its_peers(stage, reconnection_s, error):
+    with serve(stage, ReconnectingGarage) as server:
+        server.product, server.noticed_at, server.reconnection_s = "", None, reconnection_s
+        done = run_setup(stage, f"http://127.0.0.1:{server.server_port}")
+    assert error in done.stderr, done.stderr
 
 
 class Swift(Amazon):

@@ -27,6 +27,12 @@
 #define UNKNOWN_KEY          "regha-setup"
 
 /*
+ * Garage notices that a peer has restarted only when a request to it fails, and reconnects up to a
+ * second later. The pauses between this many attempts take 3 to 6 s.
+ */
+#define S3_UNAVAILABLE_ATTEMPTS 8
+
+/*
  * regha-setup pushes a minimal image for the health probes to pull. The image has no layers, and
  * its only blob is this empty configuration.
  */
@@ -141,16 +147,17 @@ static int send_request_once(const struct request *request, struct setup_http_re
                    err->text);
 }
 
-/* Repeats the request while the server is throttling. */
+/* Repeats the request while the server is throttling or briefly unavailable. */
 static int perform_request(const struct request *request, struct setup_http_response *ret_reply,
                            struct err *err)
 {
+    const unsigned unavailable_attempts =
+        request->s3_request != NULL ? S3_UNAVAILABLE_ATTEMPTS : UNAVAILABLE_ATTEMPTS;
     int64_t waited_ns = 0;
 
     for (unsigned count = 1;; count++) {
         const int r = send_request_once(request, ret_reply, err);
-        /* After its peers have restarted, Garage fails the first request to each. */
-        const bool may_be_transient = ret_reply->status == 503 && count < UNAVAILABLE_ATTEMPTS;
+        const bool may_be_transient = ret_reply->status == 503 && count < unavailable_attempts;
 
         if (r < 0 ||
             (!may_be_transient &&
