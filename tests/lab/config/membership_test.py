@@ -7,7 +7,6 @@ import contextlib
 import json
 import re
 import signal
-import sys
 import time
 
 import pytest
@@ -22,14 +21,14 @@ from waiting import LabError, wait_for
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 COMMAND_TIMEOUT_S = 240
+ENDS_CONNECTIONS = re.compile("no node owns|left load balancing|to=stopping|registry exited|panic|fatal error")
 
 
 class Members(Cluster):
     router_name = "vr51"  # The default for the virtual router that setup writes.
 
     def restore(self):
-        """Each part starts from the result of the one before, so a failure ends the run."""
-        sys.exit(1)
+        """Each part starts from the result of the one before, so nothing can be restored."""
 
 
 pytestmark = pytest.mark.cluster(make=Members, start=False)
@@ -99,6 +98,12 @@ def can_commit(cluster, node, members):
     require(all(mark in read(each, CONF) for each in members), "the change is missing")
 
 
+def find_ended_connections(cluster):
+    """The last log lines that can explain a client's failure. The report's tails of the logs often begin too late."""
+    return [f"{node.name}: {line[:160]}" for node in cluster.nodes
+            for line in list(filter(ENDS_CONNECTIONS.search, node.log_text().splitlines()))[-2:]]
+
+
 @contextlib.contextmanager
 def under_load(cluster):
     """Pulls and pushes without retries, none of which may fail."""
@@ -111,7 +116,8 @@ def under_load(cluster):
         load.wait_flowing()
     finally:
         load.stop()
-    require(not load.failed and set(load.results()) <= {"ok", "idle"}, f"clients failed: {load.failed} {load.results()}")
+    require(not load.failed and set(load.results()) <= {"ok", "idle"},
+            f"clients failed: {load.failed} {load.results()} {find_ended_connections(cluster)}")
 
 
 def figures(load, started):
