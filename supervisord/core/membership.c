@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/sync_group.h"
 
@@ -187,6 +188,15 @@ static bool has_rejected_this_node(const struct world_node *node, struct monotim
            monotime_since(node->rejection_received_at, now) < REPLY_LIFETIME_NS;
 }
 
+static bool reaches_majority(const struct world *world)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < world->node_count; i++)
+        count += world->nodes[i]->is_local || world->nodes[i]->is_reachable;
+    return count >= bundle_consensus_majority_size(world->node_count);
+}
+
 struct monotime membership_evaluate(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
@@ -204,6 +214,7 @@ struct monotime membership_evaluate(struct core *core, struct monotime now)
         .self.generation = shared->generation,
         .self.is_installed = shared->is_installed,
         .has_majority = shared->has_majority,
+        .reaches_majority = reaches_majority(world),
         .is_stable = shared->is_stable,
         .is_on_trial = shared->is_on_trial,
         .has_conflict = shared->install.status == BUNDLE_INSTALL_CONFLICT,

@@ -10,6 +10,20 @@ static bool is_ahead(const struct outdated_inputs *inputs, const struct outdated
     return peer->is_installed && !inputs->self.is_installed && inputs->is_stable;
 }
 
+static bool is_recently_confirmed(const struct outdated *outdated, struct monotime now)
+{
+    return outdated->confirmed_at.ns != 0 &&
+           monotime_since(outdated->confirmed_at, now) < OUTDATED_INSTALL_GRACE_NS;
+}
+
+/* Each node lacks a majority for a moment while the nodes install a new node list. */
+static bool is_cut_off(const struct outdated *outdated, const struct outdated_inputs *inputs,
+                       struct monotime now)
+{
+    return !inputs->has_majority &&
+           !(inputs->reaches_majority && is_recently_confirmed(outdated, now));
+}
+
 /* A node that was off or cut off for a whole change gets no time to catch up. */
 static bool has_missed_change(const struct outdated *outdated, const struct outdated_node *peer)
 {
@@ -23,7 +37,7 @@ static void compare_generations(struct outdated *outdated, const struct outdated
     uint32_t ahead_mask = 0;
     size_t ahead_count = 0;
 
-    outdated->was_cut_off |= !inputs->has_majority;
+    outdated->was_cut_off |= is_cut_off(outdated, inputs, now);
     for (size_t i = 0; i < inputs->node_count; i++)
         if (is_ahead(inputs, &inputs->peers[i])) {
             ahead_mask |= UINT32_C(1) << i;
@@ -38,7 +52,7 @@ static void compare_generations(struct outdated *outdated, const struct outdated
     }
     if (ahead_mask == 0 && inputs->self.is_installed) {
         outdated->was_current = true;
-        outdated->was_cut_off = !inputs->has_majority;
+        outdated->was_cut_off = is_cut_off(outdated, inputs, now);
         outdated->is_behind = false;
         outdated->ahead_mask = 0;
         outdated->installed_generation = inputs->self.generation;
@@ -57,8 +71,7 @@ static void compare_generations(struct outdated *outdated, const struct outdated
 static bool is_following_trial(const struct outdated *outdated,
                                const struct outdated_inputs *inputs, struct monotime now)
 {
-    return inputs->is_on_trial && outdated->confirmed_at.ns != 0 &&
-           monotime_since(outdated->confirmed_at, now) < OUTDATED_INSTALL_GRACE_NS;
+    return inputs->is_on_trial && is_recently_confirmed(outdated, now);
 }
 
 void outdated_evaluate(struct outdated *outdated, const struct outdated_inputs *inputs,

@@ -30,7 +30,8 @@ struct outdated_node {
 
 struct outdated_inputs {
     struct outdated_node self;
-    bool has_majority;
+    bool has_majority;       /* A majority replies, and has this node's node list. */
+    bool reaches_majority;   /* The heartbeats of a majority arrive. */
     bool is_stable;          /* Root may install this node's generation. */
     bool is_on_trial;        /* This node's generation is on trial. */
     bool has_conflict;       /* The cluster's generation is of another branch than this node's. */

@@ -21,7 +21,7 @@ from waiting import LabError, wait_for
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
 COMMAND_TIMEOUT_S = 240
-ENDS_CONNECTIONS = re.compile("no node owns|left load balancing|to=stopping|registry exited|panic|fatal error")
+ENDS_CONNECTIONS = re.compile("no node owns|left load balancing|to=stopping|old one drains|registry exited|panic|fatal error")
 
 
 class Members(Cluster):
@@ -87,6 +87,12 @@ def wait_healthy(cluster, members):
         cluster.wait_primary()
         return
     raise LabError(f"not healthy: {problems(members)}")
+
+
+def require_none_was_outdated(members):
+    """An outdated node stops its registry, which only now and then cuts a request."""
+    outdated = [node.name for node in members if 'from=healthy to="this node is outdated' in node.log_text()]
+    require(not outdated, f"{outdated} stopped serving during the change")
 
 
 def can_commit(cluster, node, members):
@@ -189,6 +195,7 @@ def test_add(cluster):
         started = time.monotonic()
         join(cluster, n4, token_of(ctl(n2, "node", "add", "n4", n4.address)))
         wait_healthy(cluster, cluster.nodes)
+        require_none_was_outdated(cluster.nodes)
         return figures(load, started)
 
 
@@ -203,6 +210,7 @@ def test_remove_active(cluster):
         ctl(n1, "node", "remove", "n4")
         wait_healthy(cluster, [n1, n2, n3])
         result = figures(load, started)
+    require_none_was_outdated([n1, n2, n3])
     require(not n4.holds_vip() and not n4.registry_pid(), "the removed node still serves")
     require(read(n1, KEY) != old_key, "the cluster key was not rotated")
     found = n4.run("grep", "-rlF", read(n1, KEY).strip(), "/etc/regha", "/var/lib/regha", check=False).stdout

@@ -41,7 +41,7 @@ static void set_peers(uint64_t generation, bool is_installed)
 {
     inputs.peers[1] = inputs.peers[2] =
         (struct outdated_node){generation, is_installed, true, false};
-    inputs.has_majority = inputs.is_stable = generation != 0;
+    inputs.has_majority = inputs.reaches_majority = inputs.is_stable = generation != 0;
 }
 
 static int run_cluster(void **state)
@@ -104,6 +104,38 @@ static void node_that_was_cut_off_yields_at_once(void **state)
     assert_int_equal(decide_after(NS_PER_MINUTE, 0), OUTDATED_SERVE);
     set_peers(12, true);
     assert_int_equal(decide_after(0, PEER), OUTDATED_YIELD);
+}
+
+static void short_partition_during_a_change_yields_at_once(void **state)
+{
+    (void)state;
+    set_peers(0, false);
+    assert_int_equal(decide_after(NS_PER_S, 0), OUTDATED_SERVE);
+    set_peers(12, true);
+    assert_int_equal(decide_after(NS_PER_S, PEER), OUTDATED_YIELD);
+}
+
+static void node_that_got_only_heartbeats_yields_at_once(void **state)
+{
+    (void)state;
+    set_peers(0, false);
+    inputs.reaches_majority = true;
+    assert_int_equal(decide_after(NS_PER_MINUTE, BOTH_PEERS), OUTDATED_SERVE);
+    set_peers(12, true);
+    assert_int_equal(decide_after(0, PEER), OUTDATED_YIELD);
+}
+
+/* A lost proposal has used up generation 11, so the trial looks like a whole change. */
+static void last_node_to_install_a_node_list_keeps_serving(void **state)
+{
+    (void)state;
+    inputs.self = (struct outdated_node){.generation = 12};
+    inputs.is_on_trial = true;
+    inputs.has_majority = false;
+    assert_int_equal(decide_after(NS_PER_S, BOTH_PEERS), OUTDATED_SERVE);
+    set_peers(12, true);
+    assert_int_equal(decide_after(NS_PER_S, BOTH_PEERS), OUTDATED_SERVE);
+    assert_int_equal(decide_after(OUTDATED_INSTALL_GRACE_NS, BOTH_PEERS), OUTDATED_YIELD);
 }
 
 static void rebooted_node_that_cannot_install_never_enters_the_election(void **state)
@@ -216,6 +248,9 @@ int main(void)
         cmocka_unit_test_setup(lone_node_serves_once_its_requests_have_failed, boot),
         cmocka_unit_test_setup(node_that_was_off_yields_until_it_has_installed, boot),
         cmocka_unit_test_setup(node_that_was_cut_off_yields_at_once, run_cluster),
+        cmocka_unit_test_setup(short_partition_during_a_change_yields_at_once, run_cluster),
+        cmocka_unit_test_setup(node_that_got_only_heartbeats_yields_at_once, run_cluster),
+        cmocka_unit_test_setup(last_node_to_install_a_node_list_keeps_serving, run_cluster),
         cmocka_unit_test_setup(rebooted_node_that_cannot_install_never_enters_the_election, boot),
         cmocka_unit_test_setup(slow_installation_causes_no_failover, run_cluster),
         cmocka_unit_test_setup(full_disk_yields_also_during_later_changes, run_cluster),
