@@ -65,6 +65,34 @@ static bool is_failure_caused_by_failover(const struct world_router *router,
            result->failure_streak_age_ns < 2 * FAILOVER_GRACE_NS;
 }
 
+/*
+ * The probe of the VIP reads a manifest and a blob within one timeout. It therefore runs out of
+ * time on slow storage while the readiness probe, which reads only the manifest, still passes.
+ */
+static bool is_manifest_read_slow(const struct world *world, const struct world_registry *registry)
+{
+    const char *name = registry->settings.readiness_probe;
+    const struct probe_state *probe =
+        world->probes ? probe_set_find_state(world->probes, name) : NULL;
+
+    return probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
+           probe->duration_ns > probe->params.timeout_ns / 4;
+}
+
+bool world_vip_health_is_pull_failure(const struct world *world,
+                                      const struct world_registry *registry, unsigned pull_error,
+                                      struct monotime now)
+{
+    const bool may_be_timeout = pull_error == PROBE_PULL_ERROR_BLOB_UNAVAILABLE ||
+                                pull_error == PROBE_PULL_ERROR_TOKEN_SERVER;
+    const bool is_slow = world_vip_health_is_registry_busy(world, registry, now) ||
+                         is_manifest_read_slow(world, registry);
+
+    if (may_be_timeout && is_slow)
+        return registry->check.pull.state != CHECK_VERDICT_WORKS;
+    return pull_error != PROBE_PULL_ERROR_NONE;
+}
+
 enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 const struct world_registry *registry,
                                                 struct monotime now,
@@ -86,7 +114,8 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
              is_failure_caused_by_failover(registry->tracked_router, result, now)))
             continue;
         reachable_count += result && result->health == PROBE_HEALTH_UP;
-        pull_failure_count += result && result->image_pull_error != PROBE_PULL_ERROR_NONE;
+        pull_failure_count += result && world_vip_health_is_pull_failure(
+                                            world, registry, result->image_pull_error, now);
         unreachable_count += result && result->health == PROBE_HEALTH_DOWN;
         if (result && result->health == PROBE_HEALTH_DOWN)
             strbuf_add_item(&list, ", ", "%s", node->settings.name);
@@ -125,8 +154,8 @@ const struct world_node *world_vip_health_find_pull_failure(const struct world *
         const struct peer_status_probe *result =
             peer_status_probe(&node->status, registry->settings.vip_probe_name);
 
-        if (!result || result->image_pull_error == PROBE_PULL_ERROR_NONE ||
-            !world_node_has_recent_status(node, now))
+        if (!result || !world_node_has_recent_status(node, now) ||
+            !world_vip_health_is_pull_failure(world, registry, result->image_pull_error, now))
             continue;
         *ret_reason = result->image_pull_error < PROBE_PULL_ERROR_COUNT
                           ? reasons[result->image_pull_error]

@@ -28,6 +28,14 @@ enum world_vip_health world_vip_health_evaluate(const struct world *world,
                                                 struct monotime now, char ret_node_names[128]);
 
 /*
+ * Whether the `pull_error` of a probe of the VIP counts. The probe gives up long before a client,
+ * so while the registry is slow, the client check decides about errors that may be timeouts.
+ */
+bool world_vip_health_is_pull_failure(const struct world *world,
+                                      const struct world_registry *registry, unsigned pull_error,
+                                      struct monotime now);
+
+/*
  * Returns the first node that reaches the VIP but cannot complete a test pull, or NULL.
  * `ret_reason` receives the cause.
  */

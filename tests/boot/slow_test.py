@@ -27,7 +27,9 @@ REQUESTS_PER_S = 2
 CPU_FRACTION = 0.05
 RECOVERY_S = 30
 PROBE_TIMEOUT_S = 2
-ATTEMPTS = 20  # A busy host cuts most attempts, and chance must not decide the comparison.
+ATTEMPTS = 5
+STARVED_ATTEMPTS = 20  # A busy host cuts most attempts, and chance must not decide the comparison.
+SHORTEST_DELAY_S = 0.4
 
 
 @dataclasses.dataclass
@@ -56,14 +58,14 @@ def registry_pid(node):
     return node.show_json("registries")[0]["pid"]
 
 
-def time_request(client):
+def time_request(client, attempts):
     """Returns the result of each attempt, and their duration.
 
     Late adverts move the VIP of starved nodes, also during a pause. That cuts logins at random, so only a
     connection that was cut is retried. A refused one, an error status or a timeout is final.
     """
     started, results = time.monotonic(), []
-    for _ in range(ATTEMPTS):
+    for _ in range(attempts):
         try:
             client.resolve(REPOSITORY, TAG)
             results.append("served")
@@ -76,17 +78,17 @@ def time_request(client):
     return results, time.monotonic() - started
 
 
-def send_requests(client):
+def send_requests(client, attempts):
     """The rate does not depend on the responses, so that every run offers the same load."""
     count, futures = LOAD_S * REQUESTS_PER_S, []
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         for _ in range(count):
-            futures.append(pool.submit(time_request, client))
+            futures.append(pool.submit(time_request, client, attempts))
             time.sleep(1 / REQUESTS_PER_S)
     return [future.result() for future in futures]
 
 
-def measure(cluster, faults, is_paused, check):
+def measure(cluster, faults, is_paused, check, attempts):
     cluster.wait_healthy()
     with contextlib.ExitStack() as stack:
         if is_paused:
@@ -94,7 +96,7 @@ def measure(cluster, faults, is_paused, check):
             cluster.on_all(lambda node: node.shell("reghactl pause"))
         for fault in faults:
             stack.enter_context(fault)
-        results, durations = zip(*send_requests(cluster.client), strict=True)
+        results, durations = zip(*send_requests(cluster.client, attempts), strict=True)
         check()
     ended = time.monotonic()
     cluster.wait_healthy()
@@ -103,20 +105,24 @@ def measure(cluster, faults, is_paused, check):
     return outcome
 
 
-def compare_with_pause(cluster, make_faults, check=lambda: None):
+def compare_with_pause(cluster, make_faults, check=lambda: None, attempts=ATTEMPTS):
     pids = cluster.on_all(registry_pid)
-    automatic = measure(cluster, make_faults(), False, check)
+    automatic = measure(cluster, make_faults(), False, check, attempts)
     assert cluster.on_all(registry_pid) == pids, "a working registry was restarted"
     assert automatic.recovery_s <= RECOVERY_S
-    paused = measure(cluster, make_faults(), True, check)
+    paused = measure(cluster, make_faults(), True, check, attempts)
     assert automatic.results["served"] >= 0.95 * paused.results["served"] > 0
     return f"{automatic}; paused: {paused}"
 
 
-@pytest.mark.parametrize("delay_s", [0.4, 0.6, 2, 5])
+@pytest.mark.parametrize("delay_s", [SHORTEST_DELAY_S, 0.6, 2, 5])
 def test_slow_storage(cluster, proxies, delay_s):
     """A manifest takes three reads, so with short delays only the probe that also reads a blob times out."""
     def check_health():
+        if delay_s == SHORTEST_DELAY_S:
+            probes = [probe for node in cluster.members for probe in node.show_json("probes")]
+            assert any("unreadable: no response in" in str(probe) for probe in probes), probes
+            assert not any("may fail" in node.shell("reghactl show health || true") for node in cluster.members)
         for node in cluster.members:
             status, text = node.http_get("/health")
             assert status == 200, text
@@ -129,7 +135,8 @@ def test_slow_storage(cluster, proxies, delay_s):
 
 
 def test_starved_processors(cluster):
-    return compare_with_pause(cluster, lambda: [starved_cpu(node, CPU_FRACTION) for node in cluster.members])
+    return compare_with_pause(cluster, lambda: [starved_cpu(node, CPU_FRACTION) for node in cluster.members],
+                              attempts=STARVED_ATTEMPTS)
 
 
 def test_hung_registries_restart_one_at_a_time(cluster):

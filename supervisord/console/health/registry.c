@@ -478,29 +478,6 @@ static void check_standby_registry(struct health_report *report,
                                 name, status->detail);
 }
 
-/*
- * The probe of the VIP reads a manifest and a blob within one timeout. It therefore runs out of
- * time on slow storage while the readiness probe, which reads only the manifest, still passes.
- */
-static bool is_manifest_read_slow(const struct world *world, const struct world_registry *registry)
-{
-    const struct probe_state *probe = world_readiness_find_probe(world, registry);
-
-    return probe && probe->outcome == PROBE_OUTCOME_SUCCESS &&
-           probe->duration_ns > probe->params.timeout_ns / 4;
-}
-
-/* The probe gives up long before a client, so under load the client check decides. */
-static bool is_pull_only_slow(const struct health_report *report,
-                              const struct world_registry *registry, unsigned pull_error)
-{
-    return (pull_error == PROBE_PULL_ERROR_BLOB_UNAVAILABLE ||
-            pull_error == PROBE_PULL_ERROR_TOKEN_SERVER) &&
-           registry->check.pull.state == CHECK_VERDICT_WORKS &&
-           (world_vip_health_is_registry_busy(report->world, registry, report->now) ||
-            is_manifest_read_slow(report->world, registry));
-}
-
 static unsigned get_pull_error(const struct world_registry *registry,
                                const struct probe_state *local_vip_probe,
                                const struct world_node *reporting_node)
@@ -521,9 +498,10 @@ static bool check_for_failing_image_pulls(struct health_report *report,
                                           enum world_vip_health reachability)
 {
     const bool is_down = reachability == WORLD_VIP_UNREACHABLE;
-    const char *cause = local_vip_probe && local_vip_probe->pull_error != PROBE_PULL_ERROR_NONE
-                            ? local_vip_probe->text
-                            : NULL;
+    const bool fails_locally =
+        local_vip_probe && world_vip_health_is_pull_failure(
+                               report->world, registry, local_vip_probe->pull_error, report->now);
+    const char *cause = fails_locally ? local_vip_probe->text : NULL;
     const struct world_node *reporting_node =
         cause ? NULL
               : world_vip_health_find_pull_failure(report->world, registry, report->now, &cause);
@@ -531,8 +509,6 @@ static bool check_for_failing_image_pulls(struct health_report *report,
     if (!cause)
         return false;
     const unsigned pull_error = get_pull_error(registry, local_vip_probe, reporting_node);
-    if (!is_down && is_pull_only_slow(report, registry, pull_error))
-        return false;
     const uint16_t login_port = pull_error == PROBE_PULL_ERROR_TOKEN_SERVER
                                     ? settings_get_login_port(&registry->settings)
                                     : 0;

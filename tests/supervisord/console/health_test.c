@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/world/service.h"
 #include "supervisord/world/vip_health.h"
 #include "tests/supervisord/world_fixture.h"
 
@@ -608,6 +609,34 @@ static void test_late_blob_of_slow_storage_is_no_failing_pull(void **state)
     expect_issue(1, "[registry-vip-pulls-failing]");
 }
 
+static void test_slow_storage_excuses_only_late_pulls_of_peers(void **state)
+{
+    struct probe_state *vip = &fixture.probes.states[2], *ready = &fixture.probes.states[3];
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    memcpy(registry->settings.vip_probe_name, vip->params.name, PROBE_NAME_BYTES);
+    ready->duration_ns = ready->params.timeout_ns / 2;
+    vip->pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE;
+    for (size_t i = 0; i < 2; i++) {
+        fixture.peers[i].status_received_at = fixture.now;
+        fixture.peers[i].status.probe_count = 1;
+        fixture.peers[i].status.probes[0] =
+            (struct peer_status_probe){.name_hash = peer_status_hash_name(vip->params.name),
+                                       .health = PROBE_HEALTH_UP,
+                                       .image_pull_error = PROBE_PULL_ERROR_BLOB_UNAVAILABLE};
+    }
+    expect_issue(0, NULL);
+    assert_int_equal(world_service_evaluate(&fixture.world, registry, fixture.now).pulls,
+                     WORLD_SERVICE_WORKS);
+
+    fixture.peers[1].status.probes[0].image_pull_error = PROBE_PULL_ERROR_CERT_NAME_MISMATCH;
+    expect_issue(1, "the TLS certificate lacks");
+    assert_int_equal(world_service_evaluate(&fixture.world, registry, fixture.now).pulls,
+                     WORLD_SERVICE_UNRELIABLE);
+}
+
 /*
  * Each reason why an interface cannot send adverts has its own message, which also reports if no
  * node holds the address.
@@ -1097,6 +1126,7 @@ int main(void)
         cmocka_unit_test(test_reports_what_blocks_pulls),
         cmocka_unit_test(test_names_the_port_of_failing_logins),
         cmocka_unit_test(test_late_blob_of_slow_storage_is_no_failing_pull),
+        cmocka_unit_test(test_slow_storage_excuses_only_late_pulls_of_peers),
         cmocka_unit_test(test_explains_why_router_cannot_advertise),
         cmocka_unit_test(test_reports_certificate_expiry),
         cmocka_unit_test(test_reports_unreachable_or_mismatched_peers),
