@@ -14,7 +14,7 @@ from boot.recommended import DIRECTORY, NAME, VIP
 from boot.rights import ALLOWED, DENIED
 from paths import ROOT
 from processes import run
-from waiting import wait_for
+from waiting import LabError, wait_for
 
 pytestmark = pytest.mark.long
 ADOPT_TIMEOUT_S = 400
@@ -69,7 +69,11 @@ def is_healthy(node):
 
 
 def check_cluster(bed, moment):
-    wait_for(f"healthy nodes {moment}", lambda: all(map(is_healthy, bed.members)), RECOVERY_TIMEOUT_S, 1)
+    try:
+        wait_for(f"healthy nodes {moment}", lambda: all(map(is_healthy, bed.members)), RECOVERY_TIMEOUT_S, 1)
+    except LabError:
+        print(*(node.output("reghactl", "show", "health")[1] for node in bed.members), sep="\n")
+        raise
     bed.check_service(moment)
     assert not bed.old.is_running(), f"the old registry runs {moment}"
 
