@@ -30,7 +30,7 @@ struct outdated_node {
 
 struct outdated_inputs {
     struct outdated_node self;
-    bool has_majority;       /* A majority replies, and has this node's node list. */
+    bool has_majority;       /* A majority replies, and can vote with this node. */
     bool reaches_majority;   /* The heartbeats of a majority arrive. */
     bool is_stable;          /* Root may install this node's generation. */
     bool is_on_trial;        /* This node's generation is on trial. */

@@ -90,7 +90,7 @@ def wait_healthy(cluster, members):
 
 
 def require_none_was_outdated(members):
-    """An outdated node stops its registry, which only now and then cuts a request."""
+    """An outdated node stops its registry, which only occasionally cuts a request."""
     outdated = [node.name for node in members if 'from=healthy to="this node is outdated' in node.log_text()]
     require(not outdated, f"{outdated} stopped serving during the change")
 

@@ -111,6 +111,10 @@ static void short_partition_during_a_change_yields_at_once(void **state)
     (void)state;
     set_peers(0, false);
     assert_int_equal(decide_after(NS_PER_S, 0), OUTDATED_SERVE);
+    /* The heartbeats return before the first reply. */
+    set_peers(10, true);
+    inputs.has_majority = false;
+    assert_int_equal(decide_after(NS_PER_S, PEER), OUTDATED_SERVE);
     set_peers(12, true);
     assert_int_equal(decide_after(NS_PER_S, PEER), OUTDATED_YIELD);
 }
