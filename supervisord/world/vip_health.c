@@ -83,8 +83,9 @@ bool world_vip_health_is_pull_failure(const struct world *world,
                                       const struct world_registry *registry, unsigned pull_error,
                                       struct monotime now)
 {
-    const bool may_be_timeout = pull_error == PROBE_PULL_ERROR_BLOB_UNAVAILABLE ||
-                                pull_error == PROBE_PULL_ERROR_TOKEN_SERVER;
+    const bool may_be_timeout =
+        pull_error == PROBE_PULL_ERROR_TOKEN_SERVER ||
+        (pull_error == PROBE_PULL_ERROR_BLOB_UNAVAILABLE && registry->check.has_read_blob);
     const bool is_slow = world_vip_health_is_registry_busy(world, registry, now) ||
                          is_manifest_read_slow(world, registry);
 

@@ -242,6 +242,7 @@ static void init_registry(struct world_fixture *fixture)
     SET_TEXT(registry->settings.readiness_probe, "registry-read");
     SET_TEXT(registry->settings.client_url, "https://registry.example.org:5000");
     registry->check.pull.state = registry->check.upload.state = CHECK_VERDICT_WORKS;
+    registry->check.has_read_blob = true;
     registry->check.pull.step = PROBE_CHECK_MANIFEST;
     SET_TEXT(registry->settings.user, "docker-registry");
     registry->space = (struct world_space){

@@ -119,6 +119,7 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
     verdict->pull.result = result->steps[verdict->pull.step];
     verdict->has_logged_in_at_vip = probe_check_result_has_other_host(result) &&
                                     result->steps[PROBE_CHECK_LOGIN].state == PROBE_CHECK_WORKS;
+    verdict->has_read_blob = result->steps[PROBE_CHECK_BLOB].state == PROBE_CHECK_WORKS;
     evaluate(&verdict->pull, &verdict->history, run, now);
     if (!run->has_upload ||
         (upload->state == PROBE_CHECK_NOT_VERIFIED && upload->cause == PROBE_CHECK_CAUSE_NONE))

@@ -40,6 +40,7 @@ struct check_verdict {
     struct check_verdict_history history;
     struct check_verdict_path pull, upload;
     bool has_logged_in_at_vip; /* Although the name leads to another host. */
+    bool has_read_blob;        /* A pull can work without, if reading it has side effects. */
 };
 
 /* The circumstances of one run. */

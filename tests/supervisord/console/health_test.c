@@ -605,6 +605,9 @@ static void test_late_blob_of_slow_storage_is_no_failing_pull(void **state)
     expect_issue(1, "[registry-vip-pulls-failing]");
     ready->duration_ns = ready->params.timeout_ns / 2;
     expect_issue(0, NULL);
+    fixture.registries[0].check.has_read_blob = false;
+    expect_issue(1, "[registry-vip-pulls-failing]");
+    fixture.registries[0].check.has_read_blob = true;
     fixture.registries[0].check.pull.state = CHECK_VERDICT_NOT_VERIFIED;
     expect_issue(1, "[registry-vip-pulls-failing]");
 }

@@ -57,6 +57,18 @@ static enum check_verdict_state record(struct check_verdict *verdict, struct che
     return outcome.step == PROBE_CHECK_UPLOAD ? verdict->upload.state : verdict->pull.state;
 }
 
+static void pull_without_the_blob_works_but_has_not_read_it(void **state)
+{
+    struct check_verdict verdict = {.history.url_hash = 0};
+
+    (void)state;
+    record(&verdict, same, works, 0);
+    assert_true(verdict.has_read_blob);
+    assert_int_equal(record(&verdict, same, (struct outcome)SKIPPED(BLOB, SIDE_EFFECT), 1),
+                     CHECK_VERDICT_WORKS);
+    assert_false(verdict.has_read_blob);
+}
+
 static void only_unexplained_loss_of_a_step_fails_after_a_restart(void **state)
 {
     static const struct {
@@ -244,6 +256,7 @@ static void change_that_also_refuses_a_step_is_kept(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(pull_without_the_blob_works_but_has_not_read_it),
         cmocka_unit_test(only_unexplained_loss_of_a_step_fails_after_a_restart),
         cmocka_unit_test(idle_cluster_repeats_no_upload),
         cmocka_unit_test(upload_at_the_vip_can_fail_but_not_verify),
