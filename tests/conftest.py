@@ -22,6 +22,8 @@ def pytest_itemcollected(item):
         item.add_marker("scenario")
     if any(map(item.get_closest_marker, ("scenario", "isolated"))):
         item.add_marker("root")
+    if item.get_closest_marker("benchmark"):
+        item.add_marker("long")
     if not any(map(item.get_closest_marker, ("root", "slow", "long", "unit"))):
         item.add_marker("unit")
 
@@ -59,7 +61,7 @@ def pytest_sessionfinish(session, exitstatus):
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
     """`-m long` also selects the short steps that the long ones need."""
-    if config.getoption("markexpr") != "long":
+    if config.getoption("markexpr") not in ("long", "long and not benchmark"):
         return
     steps = [item for item in items if item.get_closest_marker("steps")]
     parents = {item.parent for item in steps if item.get_closest_marker("long")}

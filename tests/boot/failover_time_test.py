@@ -43,7 +43,7 @@ def describe(times):
     return f"mean {statistics.mean(times):.2f} s, {min(times):.2f} to {max(times):.2f} s"
 
 
-@pytest.mark.long
+@pytest.mark.benchmark
 @pytest.mark.default_repeat(20)
 def test_failover_is_no_slower(work, repeat):
     assert repeat >= 2, "the standard error needs at least two rounds"

@@ -67,6 +67,7 @@ def time_cold_run(commit, command, has_micromamba):
     return timing
 
 
+@pytest.mark.benchmark
 @pytest.mark.parametrize("has_micromamba", [True, False], ids=["micromamba", "bare"])
 @pytest.mark.parametrize(("command", "share"), [("demo", 0.6), ("check", 1)], ids=["demo", "check"])
 def test_cold_run(command, share, has_micromamba):

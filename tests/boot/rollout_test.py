@@ -30,7 +30,7 @@ from boot.traffic import in_namespace
 from processes import run
 from waiting import wait_for
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.benchmark
 LAYER_BYTES, LAYER_COUNT = 40_000_000, 3
 IMAGE = "large:v1"
 STALL_S = 20

@@ -30,6 +30,10 @@ def test_figure(repeat):
 def test_long():
     assert "BROKEN" not in os.environ, "as intended"
 
+@pytest.mark.benchmark
+def test_speed():
+    pass
+
 def test_fails_once():
     if not os.path.exists("failed"):
         open("failed", "w").close()
@@ -147,10 +151,17 @@ def test_benchmarks_have_their_own_command(tree):
     assert run(tree, "tests/lab/long", "tests/bench") == (1, "no command contains tests/bench\n")
 
 
+def test_scenario_that_is_a_benchmark_is_in_neither_the_long_run_nor_the_check(tree):
+    assert "test_speed" not in run(tree, "tests/lab/long", "lab/toy")[1]
+    for markers, is_listed in (("not long", False), ("benchmark", True)):
+        output = run(tree, "tests/python", "-m", "pytest", "--collect-only", "-m", markers)[1]
+        assert "collected" in output and ("test_speed" in output) == is_listed, output
+
+
 def test_long_divides_its_commands_into_parts(tree):
     for part, directory in (("1/2", "boot"), ("2/2", "lab")):
         status, output = run(tree, "tests/lab/long", "--part", part, "toy_test")
-        assert status == 0 and f"long tests/{directory}/toy" in output and "\n1 passed, 0 failed" in output, output
+        assert status == 0 and f"benchmark tests/{directory}/toy" in output and "\n1 passed, 0 failed" in output, output
     assert run(tree, "tests/lab/long", "--part", "3/2")[0] == 2
 
 
