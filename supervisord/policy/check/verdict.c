@@ -107,6 +107,11 @@ static void record_successes(struct check_verdict_history *history, uint32_t acc
         history->worked_with[PROBE_CHECK_TLS] = UNKNOWN_ACCESS_HASH;
 }
 
+static bool is_blocked(const struct check_verdict_path *path)
+{
+    return path->state == CHECK_VERDICT_OUT_OF_REACH && path->step == PROBE_CHECK_CONNECTION;
+}
+
 void check_verdict_record(struct check_verdict *verdict, const struct check_verdict_run *run,
                           const struct probe_check_result *result, struct monotime now)
 {
@@ -114,7 +119,9 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
 
     if (verdict->history.url_hash != run->url_hash)
         *verdict = (struct check_verdict){.history.url_hash = run->url_hash};
-    record_successes(&verdict->history, run->access_hash, result);
+    /* A firewall can be open for a moment while it reloads, so only a second success counts. */
+    if (!is_blocked(&verdict->pull))
+        record_successes(&verdict->history, run->access_hash, result);
     verdict->pull.step = probe_check_result_find_pull_step(result);
     verdict->pull.result = result->steps[verdict->pull.step];
     verdict->has_logged_in_at_vip = probe_check_result_has_other_host(result) &&

@@ -123,6 +123,26 @@ static void only_unexplained_loss_of_a_step_fails_after_a_restart(void **state)
     }
 }
 
+static enum check_verdict_state record_lasting_block(struct check_verdict *verdict, int second)
+{
+    for (int i = 0; i < 3; i++)
+        (void)record(verdict, same, (struct outcome)FAILS(CONNECTION, TIMEOUT), second + 10 * i);
+    return verdict->pull.state;
+}
+
+static void firewall_that_was_open_for_a_moment_raises_no_alarm(void **state)
+{
+    struct check_verdict verdict = {.history.url_hash = 0};
+
+    (void)state;
+    assert_int_equal(record_lasting_block(&verdict, 0), CHECK_VERDICT_OUT_OF_REACH);
+    assert_int_equal(record(&verdict, same, works, 50), CHECK_VERDICT_WORKS);
+    assert_int_equal(record_lasting_block(&verdict, 100), CHECK_VERDICT_OUT_OF_REACH);
+    (void)record(&verdict, same, works, 150);
+    (void)record(&verdict, same, works, 165);
+    assert_int_equal(record_lasting_block(&verdict, 200), CHECK_VERDICT_FAILS);
+}
+
 static void idle_cluster_repeats_no_upload(void **state)
 {
     struct check_verdict verdict = {.history.url_hash = 0};
@@ -258,6 +278,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pull_without_the_blob_works_but_has_not_read_it),
         cmocka_unit_test(only_unexplained_loss_of_a_step_fails_after_a_restart),
+        cmocka_unit_test(firewall_that_was_open_for_a_moment_raises_no_alarm),
         cmocka_unit_test(idle_cluster_repeats_no_upload),
         cmocka_unit_test(upload_at_the_vip_can_fail_but_not_verify),
         cmocka_unit_test(refused_password_is_not_repeated_early),
