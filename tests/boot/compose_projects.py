@@ -128,6 +128,8 @@ class Project(OldRegistry):
         self.node.shell("systemctl enable --now port-filter")
 
     def enable_ufw(self, rule):
+        """Servers start after ufw only if the boot includes network.target, which a network manager adds."""
+        self.node.shell("systemctl add-wants multi-user.target network.target")
         self.node.shell(f"ufw allow 22/tcp; ufw {rule}; ufw --force enable; systemctl enable ufw")
 
 
