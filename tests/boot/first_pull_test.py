@@ -26,8 +26,12 @@ class TestBookworm:
     release = "bookworm"
 
     @pytest.fixture(scope="class")
-    def cluster(self):
-        with unopened(self.release, find_package(built_root(self.release), "regha-native")) as cluster:
+    def cluster(self, tmp_path_factory):
+        """README installs the name that a plain build gives the native package."""
+        built = find_package(built_root(self.release), "regha-native")
+        package = tmp_path_factory.mktemp("package") / built.name.replace("regha-native", "regha")
+        package.symlink_to(built)
+        with unopened(self.release, package) as cluster:
             yield cluster
 
     @pytest.mark.parametrize("case", [*CASES, it_took_less_than_the_limit])
