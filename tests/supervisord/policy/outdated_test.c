@@ -119,6 +119,18 @@ static void short_partition_during_a_change_yields_at_once(void **state)
     assert_int_equal(decide_after(NS_PER_S, PEER), OUTDATED_YIELD);
 }
 
+/* A peer's generation counts only once its heartbeats arrive. */
+static void node_that_got_replies_before_heartbeats_yields_at_once(void **state)
+{
+    (void)state;
+    set_peers(0, false);
+    assert_int_equal(decide_after(NS_PER_S, 0), OUTDATED_SERVE);
+    inputs.has_majority = true;
+    assert_int_equal(decide_after(NS_PER_S, 0), OUTDATED_SERVE);
+    set_peers(12, true);
+    assert_int_equal(decide_after(NS_PER_S, PEER), OUTDATED_YIELD);
+}
+
 static void node_that_got_only_heartbeats_yields_at_once(void **state)
 {
     (void)state;
@@ -253,6 +265,7 @@ int main(void)
         cmocka_unit_test_setup(node_that_was_off_yields_until_it_has_installed, boot),
         cmocka_unit_test_setup(node_that_was_cut_off_yields_at_once, run_cluster),
         cmocka_unit_test_setup(short_partition_during_a_change_yields_at_once, run_cluster),
+        cmocka_unit_test_setup(node_that_got_replies_before_heartbeats_yields_at_once, run_cluster),
         cmocka_unit_test_setup(node_that_got_only_heartbeats_yields_at_once, run_cluster),
         cmocka_unit_test_setup(last_node_to_install_a_node_list_keeps_serving, run_cluster),
         cmocka_unit_test_setup(rebooted_node_that_cannot_install_never_enters_the_election, boot),
