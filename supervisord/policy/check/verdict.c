@@ -91,9 +91,9 @@ static bool has_responded(enum probe_check_step step, const struct probe_check_s
 }
 
 static void record_successes(struct check_verdict_history *history, uint32_t access_hash,
-                             const struct probe_check_result *result)
+                             const struct probe_check_result *result, enum probe_check_step first)
 {
-    for (enum probe_check_step step = 0; step < PROBE_CHECK_STEP_COUNT; step++) {
+    for (enum probe_check_step step = first; step < PROBE_CHECK_STEP_COUNT; step++) {
         if (!has_responded(step, &result->steps[step]))
             continue;
         if (access_hash != 0)
@@ -112,6 +112,13 @@ static bool is_blocked(const struct check_verdict_path *path)
     return path->state == CHECK_VERDICT_OUT_OF_REACH && path->step == PROBE_CHECK_CONNECTION;
 }
 
+/* A firewall that blocks this node can be open for a moment while it starts or reloads. */
+static bool may_be_blocked_again(const struct check_verdict *verdict, struct monotime now)
+{
+    return verdict->unblocked_at.ns != 0 &&
+           monotime_since(verdict->unblocked_at, now) < CONFIRMING_NS;
+}
+
 void check_verdict_record(struct check_verdict *verdict, const struct check_verdict_run *run,
                           const struct probe_check_result *result, struct monotime now)
 {
@@ -119,9 +126,11 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
 
     if (verdict->history.url_hash != run->url_hash)
         *verdict = (struct check_verdict){.history.url_hash = run->url_hash};
-    /* A firewall can be open for a moment while it reloads, so only a second success counts. */
-    if (!is_blocked(&verdict->pull))
-        record_successes(&verdict->history, run->access_hash, result);
+    if (is_blocked(&verdict->pull))
+        verdict->unblocked_at = now;
+    /* An upload that has worked is not repeated soon, so its success counts at once. */
+    record_successes(&verdict->history, run->access_hash, result,
+                     may_be_blocked_again(verdict, now) ? PROBE_CHECK_UPLOAD : PROBE_CHECK_NAME);
     verdict->pull.step = probe_check_result_find_pull_step(result);
     verdict->pull.result = result->steps[verdict->pull.step];
     verdict->has_logged_in_at_vip = probe_check_result_has_other_host(result) &&

@@ -4,8 +4,8 @@
  *
  * Pure: no I/O, clock or global state. Clients may have other name servers, routes and rights than
  * the node. So a refusal of the check never counts, and a failing step only if it has worked at this
- * URL before and no change of the access settings explains it. Only health and displays may read
- * the verdict.
+ * URL before and no change of the access settings explains it. A brief opening of a firewall does
+ * not count as working. Only health and displays may read the verdict.
  */
 #ifndef SUPERVISORD_POLICY_CHECK_VERDICT_H
 #define SUPERVISORD_POLICY_CHECK_VERDICT_H
@@ -39,8 +39,9 @@ struct check_verdict_path {
 struct check_verdict {
     struct check_verdict_history history;
     struct check_verdict_path pull, upload;
-    bool has_logged_in_at_vip; /* Although the name leads to another host. */
-    bool has_read_blob;        /* A pull can work without, if reading it has side effects. */
+    bool has_logged_in_at_vip;    /* Although the name leads to another host. */
+    bool has_read_blob;           /* The check omits the blob if reading it has side effects. */
+    struct monotime unblocked_at; /* The first run after a lasting failure to connect. */
 };
 
 /* The circumstances of one run. */

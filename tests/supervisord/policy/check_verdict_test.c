@@ -137,6 +137,8 @@ static void firewall_that_was_open_for_a_moment_raises_no_alarm(void **state)
     (void)state;
     assert_int_equal(record_lasting_block(&verdict, 0), CHECK_VERDICT_OUT_OF_REACH);
     assert_int_equal(record(&verdict, same, works, 50), CHECK_VERDICT_WORKS);
+    (void)record(&verdict, same, works, 51); /* The first upload is due at once. */
+    assert_false(check_verdict_has_untested_rules(&verdict, same.access_hash));
     assert_int_equal(record_lasting_block(&verdict, 100), CHECK_VERDICT_OUT_OF_REACH);
     (void)record(&verdict, same, works, 150);
     (void)record(&verdict, same, works, 165);
