@@ -31,6 +31,12 @@ python() (
     exec tests/python "$@"
 )
 
+# list_files MARKERS
+list_files() {
+    tests=$(python -m pytest --collect-only -qq -m "$1") || { echo "$tests" >&2; return 1; }
+    echo "$tests" | sed -n 's/::.*//p' | uniq
+}
+
 is_selected() {
     case "$*" in *"$word"*) ;; *) return 1 ;; esac
 }

@@ -27,7 +27,7 @@ class TestBookworm:
 
     @pytest.fixture(scope="class")
     def cluster(self, tmp_path_factory):
-        """README installs the name that a plain build gives the native package."""
+        """README's pattern matches only regha_*.deb, as a plain build names the native package."""
         built = find_package(built_root(self.release), "regha-native")
         package = tmp_path_factory.mktemp("package") / built.name.replace("regha-native", "regha")
         package.symlink_to(built)

@@ -153,9 +153,9 @@ def test_benchmarks_have_their_own_command(tree):
 
 def test_scenario_that_is_a_benchmark_is_in_neither_the_long_run_nor_the_check(tree):
     assert "test_speed" not in run(tree, "tests/lab/long", "lab/toy")[1]
-    for markers, is_listed in (("not long", False), ("benchmark", True)):
-        output = run(tree, "tests/python", "-m", "pytest", "--collect-only", "-m", markers)[1]
-        assert "collected" in output and ("test_speed" in output) == is_listed, output
+    assert "test_speed PASSED" in run(tree, "tests/bench/all", "lab/toy")[1]
+    output = run(tree, "tests/python", "-m", "pytest", "--collect-only", "-m", "not long")[1]
+    assert "test_figure" in output and "test_speed" not in output, output
 
 
 def test_long_divides_its_commands_into_parts(tree):
