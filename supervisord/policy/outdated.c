@@ -52,7 +52,8 @@ static void compare_generations(struct outdated *outdated, const struct outdated
     }
     if (ahead_mask == 0 && inputs->self.is_installed) {
         outdated->was_current = true;
-        outdated->was_cut_off &= !inputs->has_majority || !inputs->reaches_majority;
+        if (inputs->has_majority && inputs->reaches_majority)
+            outdated->was_cut_off = false;
         outdated->is_behind = false;
         outdated->ahead_mask = 0;
         outdated->installed_generation = inputs->self.generation;

@@ -41,7 +41,7 @@ struct check_verdict {
     struct check_verdict_path pull, upload;
     bool has_logged_in_at_vip;    /* Although the name leads to another host. */
     bool has_read_blob;           /* The check omits the blob if reading it has side effects. */
-    struct monotime unblocked_at; /* The first run after a lasting failure to connect. */
+    struct monotime unblocked_at; /* The last run that began while connections were blocked. */
 };
 
 /* The circumstances of one run. */
