@@ -23,7 +23,7 @@ struct runner {
     struct probe_check *check;
     bool is_running;
     struct check_verdict_run run;
-    struct monotime started_at, challenge_expires_at;
+    struct monotime challenge_expires_at;
     /* Of all that makes the former results obsolete: the current one, and that of the last run. */
     uint64_t config_hash, checked_config_hash;
     struct monotime config_changed_at;
@@ -57,7 +57,7 @@ static void update_probe(const struct runner *runner, const struct world_registr
     const struct probe_check_step_result *step = &result->steps[last_step];
     struct probe_passive_result passive = {.outcome = PROBE_OUTCOME_SUCCESS,
                                            .text = step->text,
-                                           .started_at = runner->started_at,
+                                           .started_at = runner->run.started_at,
                                            .certificate_expiry_s = result->certificate_expiry_s};
 
     if (step->state != PROBE_CHECK_WORKS && step->cause != PROBE_CHECK_CAUSE_NO_LOGIN) {
@@ -217,7 +217,7 @@ static void start_run(struct runner *runner, const struct world_registry *regist
     if (!params.options.reuses_challenge)
         runner->challenge_expires_at = monotime_add(now, CHALLENGE_MAX_AGE_NS);
     runner->run.url_hash = hash_url(settings, &params);
-    runner->started_at = now;
+    runner->run.started_at = now;
     if (runner->check ||
         probe_check_new(core->loop, handle_result, runner, &runner->check, &ignored_err) == 0)
         runner->is_running = probe_check_start(runner->check, &params, now, &ignored_err) == 0;

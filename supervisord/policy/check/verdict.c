@@ -113,10 +113,17 @@ static bool is_blocked(const struct check_verdict_path *path)
 }
 
 /* A firewall that blocks this node can be open for a moment while it starts or reloads. */
-static bool may_be_blocked_again(const struct check_verdict *verdict, struct monotime now)
+static void track_block(struct check_verdict *verdict, const struct check_verdict_run *run,
+                        const struct probe_check_result *result, struct monotime now)
 {
-    return verdict->unblocked_at.ns != 0 &&
-           monotime_since(verdict->unblocked_at, now) < CONFIRMING_NS;
+    if (is_blocked(&verdict->pull))
+        verdict->may_be_blocked = true;
+    if (result->steps[PROBE_CHECK_CONNECTION].state != PROBE_CHECK_WORKS)
+        verdict->connects_since = (struct monotime){0};
+    else if (verdict->connects_since.ns == 0)
+        verdict->connects_since = now;
+    else if (monotime_since(verdict->connects_since, run->started_at) >= CONFIRMING_NS)
+        verdict->may_be_blocked = false;
 }
 
 void check_verdict_record(struct check_verdict *verdict, const struct check_verdict_run *run,
@@ -126,11 +133,10 @@ void check_verdict_record(struct check_verdict *verdict, const struct check_verd
 
     if (verdict->history.url_hash != run->url_hash)
         *verdict = (struct check_verdict){.history.url_hash = run->url_hash};
-    if (is_blocked(&verdict->pull))
-        verdict->unblocked_at = now;
+    track_block(verdict, run, result, now);
     /* An upload that has worked is not repeated soon, so its success counts at once. */
     record_successes(&verdict->history, run->access_hash, result,
-                     may_be_blocked_again(verdict, now) ? PROBE_CHECK_UPLOAD : PROBE_CHECK_NAME);
+                     verdict->may_be_blocked ? PROBE_CHECK_UPLOAD : PROBE_CHECK_NAME);
     verdict->pull.step = probe_check_result_find_pull_step(result);
     verdict->pull.result = result->steps[verdict->pull.step];
     verdict->has_logged_in_at_vip = probe_check_result_has_other_host(result) &&

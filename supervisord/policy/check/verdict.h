@@ -4,8 +4,8 @@
  *
  * Pure: no I/O, clock or global state. Clients may have other name servers, routes and rights than
  * the node. So a refusal of the check never counts, and a failing step only if it has worked at this
- * URL before and no change of the access settings explains it. A brief opening of a firewall does
- * not count as working. Only health and displays may read the verdict.
+ * URL before and no change of the access settings explains it. After a confirmed block, a brief
+ * opening of a firewall does not count as working. Only health and displays may read the verdict.
  */
 #ifndef SUPERVISORD_POLICY_CHECK_VERDICT_H
 #define SUPERVISORD_POLICY_CHECK_VERDICT_H
@@ -39,9 +39,10 @@ struct check_verdict_path {
 struct check_verdict {
     struct check_verdict_history history;
     struct check_verdict_path pull, upload;
-    bool has_logged_in_at_vip;    /* Although the name leads to another host. */
-    bool has_read_blob;           /* The check omits the blob if reading it has side effects. */
-    struct monotime unblocked_at; /* The last run that began while connections were blocked. */
+    bool has_logged_in_at_vip; /* Although the name leads to another host. */
+    bool has_read_blob;        /* The check omits the blob if reading it has side effects. */
+    bool may_be_blocked; /* Connections have kept failing, and have not worked for long since. */
+    struct monotime connects_since; /* The end of a run; 0 if the last run could not connect. */
 };
 
 /* The circumstances of one run. */
@@ -51,6 +52,7 @@ struct check_verdict_run {
     uint32_t access_hash;
     bool has_upload;
     bool is_busy; /* The registry is overloaded, but serves its clients. */
+    struct monotime started_at;
 };
 
 void check_verdict_record(struct check_verdict *verdict, const struct check_verdict_run *run,

@@ -22,11 +22,11 @@ struct outcome {
 #define WORKS                {PROBE_CHECK_UPLOAD, PROBE_CHECK_WORKS, PROBE_CHECK_CAUSE_NONE}
 #define FAILS(step, cause)   {PROBE_CHECK_##step, PROBE_CHECK_FAILS, PROBE_CHECK_CAUSE_##cause}
 #define SKIPPED(step, cause) {PROBE_CHECK_##step, PROBE_CHECK_NOT_VERIFIED, PROBE_CHECK_CAUSE_##cause}
-#define SAME      {7, 7, true, false}
-#define NEW_URL   {8, 7, true, false}
-#define NEW_RULES {7, 8, true, false}
-#define CHANGING  {7, 0, true, false}
-#define BUSY      {7, 7, true, true}
+#define SAME      {7, 7, true, false, {0}}
+#define NEW_URL   {8, 7, true, false, {0}}
+#define NEW_RULES {7, 8, true, false, {0}}
+#define CHANGING  {7, 0, true, false, {0}}
+#define BUSY      {7, 7, true, true, {0}}
 /* clang-format on */
 
 static const struct outcome works = WORKS;
@@ -53,6 +53,8 @@ static enum check_verdict_state record(struct check_verdict *verdict, struct che
 {
     const struct probe_check_result result = make_result(outcome);
 
+    if (run.started_at.ns == 0)
+        run.started_at = at(second);
     check_verdict_record(verdict, &run, &result, at(second));
     return outcome.step == PROBE_CHECK_UPLOAD ? verdict->upload.state : verdict->pull.state;
 }
@@ -143,6 +145,31 @@ static void firewall_that_was_open_for_a_moment_raises_no_alarm(void **state)
     (void)record(&verdict, same, works, 150);
     (void)record(&verdict, same, works, 165);
     assert_int_equal(record_lasting_block(&verdict, 200), CHECK_VERDICT_FAILS);
+}
+
+static void run_that_hangs_does_not_show_that_a_firewall_stayed_open(void **state)
+{
+    struct check_verdict verdict = {.history.url_hash = 0};
+    struct check_verdict_run hanging = SAME;
+
+    (void)state;
+    (void)record_lasting_block(&verdict, 0);
+    (void)record(&verdict, same, works, 50);
+    hanging.started_at = at(51);
+    (void)record(&verdict, hanging, (struct outcome)FAILS(MANIFEST, TIMEOUT), 61);
+    assert_int_equal(record_lasting_block(&verdict, 100), CHECK_VERDICT_OUT_OF_REACH);
+}
+
+static void second_opening_of_a_firewall_raises_no_alarm(void **state)
+{
+    struct check_verdict verdict = {.history.url_hash = 0};
+
+    (void)state;
+    (void)record_lasting_block(&verdict, 0);
+    (void)record(&verdict, same, works, 50);
+    (void)record(&verdict, same, (struct outcome)FAILS(CONNECTION, TIMEOUT), 65);
+    (void)record(&verdict, same, works, 68);
+    assert_int_equal(record_lasting_block(&verdict, 100), CHECK_VERDICT_OUT_OF_REACH);
 }
 
 static void idle_cluster_repeats_no_upload(void **state)
@@ -281,6 +308,8 @@ int main(void)
         cmocka_unit_test(pull_without_the_blob_works_but_has_not_read_it),
         cmocka_unit_test(only_unexplained_loss_of_a_step_fails_after_a_restart),
         cmocka_unit_test(firewall_that_was_open_for_a_moment_raises_no_alarm),
+        cmocka_unit_test(run_that_hangs_does_not_show_that_a_firewall_stayed_open),
+        cmocka_unit_test(second_opening_of_a_firewall_raises_no_alarm),
         cmocka_unit_test(idle_cluster_repeats_no_upload),
         cmocka_unit_test(upload_at_the_vip_can_fail_but_not_verify),
         cmocka_unit_test(refused_password_is_not_repeated_early),
