@@ -4,7 +4,9 @@
 After each step, all nodes must give the same answers and have every acknowledged push.
 """
 
+import collections
 import contextlib
+import functools
 import re
 import ssl
 import time
@@ -187,16 +189,28 @@ def test_change_the_name(cluster, ledger):
         cluster.client = cluster.client.using(host=f"{NEW_NAME}:443")
 
 
+def count_reported_removals(node, name):
+    """Returns how many of the removals on `name` the health of `node` names, and how many it only counts."""
+    text = health(node)
+    causes = [cause for other, _, cause in REMOVALS if other == name and re.search(rf"node {name}: .*{cause}", text)]
+    further = re.search(rf"node {name}: further unmet requirements: (\d+)", text)
+    return len(causes), int(further[1]) if further else 0
+
+
 def test_health_names_each_removed_requirement(cluster, ledger):
-    def are_all_named():
-        text = health(cluster.nodes["n1"])
-        return all(re.search(rf"\b{name}\b.*{cause}", text) for name, _, cause in REMOVALS)
+    """The heartbeat of a degraded node has no room for all texts, so the other nodes count the rest."""
+
+    def is_reported(name, count):
+        named, counted = count_reported_removals(cluster.nodes["n1"], name)
+        is_named_locally = count_reported_removals(cluster.nodes[name], name) == (count, 0)
+        return is_named_locally and named + counted == count and named > counted
 
     with step(cluster, ledger):
         start = time.monotonic()
         for name, command, _ in REMOVALS:
             cluster.nodes[name].shell(command)
-        wait_for("health to name all of them", are_all_named, NOTICE_LIMIT_S, 1)
+        for name, count in collections.Counter(name for name, _, _ in REMOVALS).items():
+            wait_for(f"the {count} gaps of {name}", functools.partial(is_reported, name, count), NOTICE_LIMIT_S, 1)
         seconds = time.monotonic() - start
         cluster.nodes["n3"].shell(MANUAL_REPAIR)
         cluster.nodes["n1"].type("reghactl setup --open-firewall")
