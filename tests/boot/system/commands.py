@@ -28,11 +28,11 @@ def execute(event, node, script):
 
 
 def execute_between_collections(event, node, script):
-    """Waits while the command cannot start, as during a scheduled run."""
+    """Waits while the command cannot start, as during a scheduled run, or until a dead collector's lock expires."""
 
     def has_started():
         execute(event, node, script)
-        return event.status != CANNOT_START and "already running" not in event.error
+        return event.status != CANNOT_START and not re.search("already running|the lock expires", event.error)
 
     with contextlib.suppress(LabError):
         wait_for(f"the start of {script}", has_started, 180, 2)
