@@ -422,7 +422,6 @@ static void encode_texts(struct tlv_writer *writer, const struct peer_status *st
     encode_gaps(writer, &status->requirements, true); /* A missing mount explains the issues. */
     for (size_t i = 0; i < status->health.issue_count; i++)
         encode_health_issue(writer, &status->health.issues[i]);
-    encode_requirements(writer, &status->requirements);
     encode_gaps(writer, &status->requirements, false);
     for (size_t i = 0; i < status->registry_count; i++)
         encode_access(writer, &status->registries[i]);
@@ -481,6 +480,7 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     encode_times(&writer, status, TLV_CACHE_SIZES, REGISTRY_OFFSET(cache_size_mib));
     encode_times(&writer, status, TLV_CACHE_TIMES, REGISTRY_OFFSET(cache_measured_s));
     encode_times(&writer, status, TLV_GC_COMPLETIONS, REGISTRY_OFFSET(gc_completed_s));
+    encode_requirements(&writer, &status->requirements);
     encode_texts(&writer, status);
     return writer.used_bytes;
 }

@@ -339,6 +339,19 @@ static void test_full_heartbeat_keeps_a_missing_mount(void **state)
     assert_string_equal(status.requirements.gaps[0].text, missing_mount.gaps[0].text);
 }
 
+static void test_full_heartbeat_counts_the_gaps_that_it_omits(void **state)
+{
+    struct peer_status status = {.health = {.level = PEER_STATUS_HEALTH_DOWN, .issue_count = 1}};
+    uint8_t bytes[VRRP_PEER_STATUS_BLOB_BYTES];
+
+    (void)state;
+    memset(status.health.issues[0].text, 'x', PEER_STATUS_ISSUE_TEXT_BYTES - 1);
+    const size_t room = peer_status_encode(&status, bytes, sizeof(bytes));
+    status.requirements.total_gap_count = 3;
+    assert_true(peer_status_decode(bytes, peer_status_encode(&status, bytes, room), &status));
+    assert_int_equal(status.requirements.total_gap_count, 3);
+}
+
 static void await_running_join(struct world_fixture *node)
 {
     SET_TEXT(node->world.pending_store_work,
@@ -443,6 +456,7 @@ int main(void)
         cmocka_unit_test_setup(test_rules_have_no_cycle, set_up),
         cmocka_unit_test_setup(test_screen_names_a_missing_mount_on_every_node, set_up),
         cmocka_unit_test_setup(test_full_heartbeat_keeps_a_missing_mount, set_up),
+        cmocka_unit_test_setup(test_full_heartbeat_counts_the_gaps_that_it_omits, set_up),
         cmocka_unit_test_setup(test_screen_advises_waiting_for_a_join, set_up),
         cmocka_unit_test_setup(test_screen_omits_routine_and_repeated_notes, set_up),
         cmocka_unit_test_setup(test_screen_fits_any_terminal, set_up),
