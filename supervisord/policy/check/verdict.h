@@ -41,8 +41,9 @@ struct check_verdict {
     struct check_verdict_path pull, upload;
     bool has_logged_in_at_vip; /* Although the name leads to another host. */
     bool has_read_blob;        /* The check omits the blob if reading it has side effects. */
-    bool may_be_blocked; /* Connections have kept failing, and have not worked for long since. */
-    struct monotime connects_since; /* The end of a run; 0 if the last run could not connect. */
+    bool may_be_blocked;       /* From a confirmed block until connections have worked for 10 s. */
+    /* The end of the first of the consecutive runs that have connected; 0 if the last did not. */
+    struct monotime connects_since;
 };
 
 /* The circumstances of one run. */
