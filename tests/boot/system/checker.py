@@ -63,10 +63,18 @@ def may_have_missed_change(model, periods, login):
     return any(is_disturbed(current, write) for write in model.writes[login.key])
 
 
-def is_saved_leftover(model, read, allowed):
+def may_be_leftover(model, periods, key, read):
+    """The registry acknowledges an image's deletion even if the storage has failed to delete the tag."""
+    return model.may_stay_listed(key) or any(
+        is_disturbed(periods, deletion) and not model.was_unlisted(key, deletion.end, read.start)
+        for deletion in model.candidates(key, read.start, read.end)
+    )
+
+
+def is_saved_leftover(model, periods, read, allowed):
     """A backup cannot distinguish a deleted tag that is still listed from one whose revision link was lost."""
     was_pushed = any(write.value == read.value for write in model.writes[read.key])
-    return allowed == {None} and was_pushed and model.may_stay_listed(read.key)
+    return allowed == {None} and was_pushed and may_be_leftover(model, periods, read.key, read)
 
 
 def check_reads(history, model, periods):
@@ -80,7 +88,7 @@ def check_reads(history, model, periods):
             continue
         if read.name == "login" and may_have_missed_change(model, periods, read):
             continue
-        if read.name == "snapshot" and is_saved_leftover(model, read, allowed):
+        if read.name == "snapshot" and is_saved_leftover(model, periods, read, allowed):
             continue
         if read.value is not None:
             yield Violation("returned" if allowed == {None} else "wrong-value", read, f"{read.key}: {read.value}")
@@ -97,8 +105,10 @@ def check_lists(history, model, periods):
             if tag not in listing.value:
                 if None not in allowed and not model.races_with_removal(key, listing):
                     yield Violation("lost", listing, f"{key} is not listed")
-            elif allowed == {None} and not model.may_stay_listed(key) and not is_disturbed(periods, listing):
-                yield Violation("returned", listing, f"{key} is listed")
+            elif allowed == {None}:
+                is_excused = is_disturbed(periods, listing) or may_be_leftover(model, periods, key, listing)
+                if not is_excused:
+                    yield Violation("returned", listing, f"{key} is listed")
 
 
 def check_cache(history):

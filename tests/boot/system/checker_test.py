@@ -88,6 +88,14 @@ class CheckerTest(unittest.TestCase):
         assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "x", "snapshot")) == []
         assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "y", "snapshot")) == ["returned"]
 
+    def test_a_deletion_during_a_fault_may_leave_its_tag_but_not_its_image(self):
+        events = write(0, "a:1", "x"), write(5, "a:1", None)
+        leftovers = read(30, "a:1", "x", "snapshot"), Event("list", "list", "a", ["1"], 30, 31)
+        assert rules(*events, *leftovers, *fault(4, 20)) == []
+        assert rules(*events, *leftovers, *fault(7, 20)) == ["returned", "returned"]
+        assert rules(*events, Event("list", "list", "a", [], 9, 10), *leftovers, *fault(4, 20)) == ["returned"] * 2
+        assert rules(*events, read(30, "a:1", "x"), *fault(4, 20)) == ["returned"]
+
     def test_retention_needs_the_grace_period_and_live_newer_tags(self):
         writes = [write(2 * number, f"ci/a:{number}", "x") for number in range(4)]
         assert rules(*writes, read(60, "ci/a:0", None)) == []

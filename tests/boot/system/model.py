@@ -21,6 +21,7 @@ class Model:
             repository, _, tag = write.key.partition(":")
             self.tags[repository].add(tag)
         self.removals = history.select("removal")
+        self.listings = [listing for listing in history.select("list") if not listing.error]
 
     def _acknowledged(self, key, moment):
         return [write for write in self.writes[key] if not write.error and write.end < moment]
@@ -64,3 +65,9 @@ class Model:
         """Distribution 2.8 on S3 leaves a deleted tag in the list if another tag's name begins with its name."""
         repository, _, own_tag = key.partition(":")
         return any(tag.startswith(own_tag) for tag in self.tags[repository] - {own_tag})
+
+    def was_unlisted(self, key, start, end):
+        """Whether a list within this period has lacked the tag."""
+        repository, _, tag = key.partition(":")
+        listings = [each for each in self.listings if each.key == repository and start < each.start and each.end < end]
+        return any(tag not in listing.value for listing in listings)
