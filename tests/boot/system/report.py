@@ -8,6 +8,8 @@ from boot.system import counts
 from boot.system.checker import longest_gap
 from boot.system.model import Model
 
+WRITES_SHOWN_MAX = 5
+
 
 def fault_table(history):
     rows = collections.defaultdict(list)
@@ -42,14 +44,27 @@ def operation_counts(history):
         yield f"disks: {len(delays)} failures, each named within {max(delays):.0f} s"
 
 
+def format_time(moment):
+    return time.strftime("%T", time.localtime(moment))
+
+
+def register_lines(history, read):
+    """The evidence for a wrong read, in case the history has not been saved."""
+    for event in (*Model(history).writes[read.key][-WRITES_SHOWN_MAX:], read):
+        period = f"{format_time(event.start)} to {format_time(event.end)}"
+        yield f"    {period}: {event.kind} {event.name} {event.error[:100] or event.value}"
+
+
 def violation_lines(history, violations):
     groups, faults = collections.defaultdict(list), history.select("fault")
     for violation in violations:
         earlier = [f"{fault.name} on {fault.key}" for fault in faults if fault.start <= violation.event.end]
         groups[violation.rule, earlier[-1] if earlier else "the start"].append(violation)
     for (rule, fault), (first, *others) in groups.items():
-        moment = time.strftime("%T", time.localtime(first.event.start))
+        moment = format_time(first.event.start)
         yield f"VIOLATION {rule} after {fault} at {moment} (and {len(others)} more): {first.text[:600]}"
+        if first.event.kind == "read":
+            yield from register_lines(history, first.event)
     minutes = (max(event.end for event in history.events) - history.events[0].start) / 60
     yield f"{len(violations)} violations in {minutes:.1f} minutes with {len(faults)} rounds"
 
