@@ -55,6 +55,12 @@ jobs:
           name: ${{ inputs.artifact }}
           path: ${{ inputs.artifact }}
           if-no-files-found: error
+      - if: ${{ failure() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: whole-system
+          path: build/whole-system
+          if-no-files-found: ignore
       # The builds are also good after a failed test. Every branch can read the cache of main.
       - if: ${{ !cancelled() && steps.cache.outcome == 'success' && github.ref == 'refs/heads/main' }}
         uses: actions/cache/save@v4

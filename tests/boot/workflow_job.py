@@ -40,9 +40,9 @@ def expand(text, inputs):
 
 
 def list_commands(job, inputs):
-    """Of the conditions, only a missing input leaves out a step."""
+    """Of the conditions, only a missing input and a need for a failure leave out a step."""
     for step in job["steps"]:
-        if not expand(step.get("if", "true"), inputs):
+        if expand(step.get("if", "true"), inputs) in ("", "${{ failure() }}"):
             continue
         if "uses" in step:
             yield expand(ACTIONS[step["uses"].partition("@")[0]].format_map(step.get("with", {})), inputs)
