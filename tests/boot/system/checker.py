@@ -28,7 +28,7 @@ import typing
 
 from boot.system import counts
 from boot.system.history import CORRUPT, Event
-from boot.system.model import Model
+from boot.system.model import GRACE_S, Model, last_effect
 
 GROWTH_LIMITS = {"descriptors": 10, "KiB": 4096}
 DISK_NOTICE_LIMIT_S = 30
@@ -39,6 +39,7 @@ CANCELLED_WRITES_MIN, HANG_UP_SHARE_MIN = 100, 0.05
 OUTAGE_LIMIT_S = 15  # on an idle machine
 LOAD_FACTOR = 5  # The takeover, the probe's connection, its login and its two requests can each meet a pause.
 NO_FAULT, ALL_NODES_OFF = "none", "power_off_all"
+FAULTS_BESIDE_STORAGE = ("regha-issuer", "killed_collector")
 
 
 class Violation(typing.NamedTuple):
@@ -65,16 +66,21 @@ def may_have_missed_change(model, periods, login):
 
 def may_be_leftover(model, periods, key, read):
     """The registry acknowledges an image's deletion even if the storage has failed to delete the tag."""
-    return model.may_stay_listed(key) or any(
-        is_disturbed(periods, deletion) and not model.was_unlisted(key, deletion.end, read.start)
-        for deletion in model.candidates(key, read.start, read.end)
+    if model.may_stay_listed(key):
+        return True
+    storage_periods = [(fault, end) for fault, end in periods if not fault.name.endswith(FAULTS_BESIDE_STORAGE)]
+    return any(
+        is_disturbed(storage_periods, deletion)
+        and not model.was_unlisted(key, deletion.end, read.start)
+        and not model.was_collected(last_effect(deletion) + GRACE_S, read.start)
+        for deletion in model.effective_deletions(key, read.start)
     )
 
 
 def is_saved_leftover(model, periods, read, allowed):
     """A backup cannot distinguish a deleted tag that is still listed from one whose revision link was lost."""
-    was_pushed = any(write.value == read.value for write in model.writes[read.key])
-    return allowed == {None} and was_pushed and may_be_leftover(model, periods, read.key, read)
+    was_deleted = any(push.value == read.value for push in model.last_pushes(read.key, read.start))
+    return allowed == {None} and was_deleted and may_be_leftover(model, periods, read.key, read)
 
 
 def check_reads(history, model, periods):

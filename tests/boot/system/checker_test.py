@@ -19,9 +19,9 @@ def read(second, key, value, name="pull", **fields):
     return Event("read", name, key, value, second, second + 1, **fields)
 
 
-def fault(start, end):
+def fault(start, end, name="stall"):
     yield Event("round", start=start, end=end)
-    yield Event("fault", "stall", start=start, end=end)
+    yield Event("fault", name, start=start, end=end)
     yield Event("recovery", start=end, end=end)
 
 
@@ -88,13 +88,22 @@ class CheckerTest(unittest.TestCase):
         assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "x", "snapshot")) == []
         assert rules(*events, write(0, "a:1.2", "y"), read(9, "a:1", "y", "snapshot")) == ["returned"]
 
-    def test_a_deletion_during_a_fault_may_leave_its_tag_but_not_its_image(self):
-        events = write(0, "a:1", "x"), write(5, "a:1", None)
+    def test_a_deletion_during_a_storage_fault_may_leave_its_tag(self):
+        events = write(0, "a:1", "old"), write(2, "a:1", "x"), write(5, "a:1", None)
         leftovers = read(30, "a:1", "x", "snapshot"), Event("list", "list", "a", ["1"], 30, 31)
         assert rules(*events, *leftovers, *fault(4, 20)) == []
-        assert rules(*events, *leftovers, *fault(7, 20)) == ["returned", "returned"]
-        assert rules(*events, Event("list", "list", "a", [], 9, 10), *leftovers, *fault(4, 20)) == ["returned"] * 2
+        assert rules(*events, *leftovers, *fault(7, 20)) == ["returned"] * 2
+        assert rules(*events, *leftovers, *fault(4, 20, "stop:regha-issuer")) == ["returned"] * 2
+        assert rules(*events, write(9, "a:1", None), *leftovers, *fault(7, 20)) == ["returned"] * 2
+        assert rules(*events, read(30, "a:1", "old", "snapshot"), *fault(4, 20)) == ["returned"]
         assert rules(*events, read(30, "a:1", "x"), *fault(4, 20)) == ["returned"]
+
+    def test_a_leftover_tag_ends_with_a_list_that_lacks_it_or_a_collection(self):
+        events = write(0, "a:1", "x"), write(5, "a:1", None), *fault(4, 20), Event("list", "list", "a", ["1"], 30, 31)
+        assert rules(*events, Event("list", "list", "a", [], 9, 10)) == ["returned"]
+        assert rules(*events, Event("command", "gc", start=25, end=26)) == ["returned"]
+        assert rules(*events, Event("command", "gc", start=20, end=26)) == []
+        assert rules(*events, Event("command", "gc", start=25, end=26, detail="manifests are not linked")) == []
 
     def test_retention_needs_the_grace_period_and_live_newer_tags(self):
         writes = [write(2 * number, f"ci/a:{number}", "x") for number in range(4)]

@@ -22,6 +22,7 @@ class Model:
             self.tags[repository].add(tag)
         self.removals = history.select("removal")
         self.listings = [listing for listing in history.select("list") if not listing.error]
+        self.collections = [run for run in history.select("command", "gc") if not run.error]
 
     def _acknowledged(self, key, moment):
         return [write for write in self.writes[key] if not write.error and write.end < moment]
@@ -30,6 +31,22 @@ class Model:
         """The writes that can be the latest one at some moment of this period."""
         replaced_at = max((write.start for write in self._acknowledged(key, start)), default=-math.inf)
         return [write for write in self.writes[key] if write.start <= end and last_effect(write) >= replaced_at]
+
+    def last_pushes(self, key, moment):
+        """The pushes that can be the latest one at this moment, whether or not a deletion has followed."""
+        replaced_at = max((write.start for write in self._acknowledged(key, moment) if write.value), default=-math.inf)
+        pushes = [write for write in self.writes[key] if write.value and write.start <= moment]
+        return [push for push in pushes if last_effect(push) >= replaced_at]
+
+    def effective_deletions(self, key, moment):
+        """The deletions that can have removed the latest image. Those after an acknowledged one have found nothing."""
+        pushes = self.last_pushes(key, moment)
+        if not pushes:
+            return []
+        first_push_at, last_push_at = min(push.start for push in pushes), max(map(last_effect, pushes))
+        later_ends = [write.end for write in self._acknowledged(key, moment) if write.start > last_push_at]
+        deleted_at = min(later_ends, default=moment)
+        return [write for write in self.writes[key] if not write.value and write.overlaps(first_push_at, deleted_at)]
 
     def allowed(self, key, read):
         values = {write.value for write in self.candidates(key, read.start, read.end)}
@@ -71,3 +88,7 @@ class Model:
         repository, _, tag = key.partition(":")
         listings = [each for each in self.listings if each.key == repository and start < each.start and each.end < end]
         return any(tag not in listing.value for listing in listings)
+
+    def was_collected(self, start, end):
+        """Whether `reghactl gc` has run within this period, and has not kept leftover tags for a confirmation."""
+        return any(start < run.start and run.end < end and "not linked" not in run.detail for run in self.collections)

@@ -48,9 +48,12 @@ def format_time(moment):
     return time.strftime("%T", time.localtime(moment))
 
 
-def register_lines(history, read):
-    """The evidence for a wrong read, in case the history has not been saved."""
-    for event in (*Model(history).writes[read.key][-WRITES_SHOWN_MAX:], read):
+def register_lines(history, violation):
+    """The evidence for a wrong read or list, in case the history has not been saved."""
+    read = violation.event
+    key = violation.text.partition(" ")[0] if read.kind == "list" else read.key
+    writes = [write for write in Model(history).writes[key] if write.start <= read.end]
+    for event in (*writes[-WRITES_SHOWN_MAX:], read):
         period = f"{format_time(event.start)} to {format_time(event.end)}"
         yield f"    {period}: {event.kind} {event.name} {event.error[:100] or event.value}"
 
@@ -63,8 +66,8 @@ def violation_lines(history, violations):
     for (rule, fault), (first, *others) in groups.items():
         moment = format_time(first.event.start)
         yield f"VIOLATION {rule} after {fault} at {moment} (and {len(others)} more): {first.text[:600]}"
-        if first.event.kind == "read":
-            yield from register_lines(history, first.event)
+        if first.event.kind in ("read", "list"):
+            yield from register_lines(history, first)
     minutes = (max(event.end for event in history.events) - history.events[0].start) / 60
     yield f"{len(violations)} violations in {minutes:.1f} minutes with {len(faults)} rounds"
 
