@@ -152,7 +152,8 @@ class GaragePackage(unittest.TestCase):
     def test_package_depends_on_the_libraries_of_the_program(self):
         (self.inputs / "dpkg-shlibdeps").unlink()
         self.machine["ARCHITECTURE"] = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
-        subprocess.run(["cc", "-o", self.program, "-x", "c", "-", "-lsodium"], input=LINKED, text=True, check=True)
+        libraries = "-Wl,--no-as-needed", "-lsodium", "-lgcc_s"
+        subprocess.run(["cc", "-o", self.program, "-x", "c", "-", *libraries], input=LINKED, text=True, check=True)
         done = self.run_script(self.program, hashlib.sha256(self.program.read_bytes()).hexdigest())
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertNotIn("libraries", done.stderr)

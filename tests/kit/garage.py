@@ -90,8 +90,10 @@ def fill_cache(build):
         say(f"packaging Garage with --{source}, once")
         pathlib.Path(work, ".cargo").mkdir()
         pathlib.Path(work, ".cargo/config.toml").write_text(cargo_config)
-        script = export_former_script(work) if build == "former" else PACKAGE_SCRIPT
-        done = subprocess.run([script, f"--{source}"], cwd=work, capture_output=True, text=True)
+        script = [PACKAGE_SCRIPT]
+        if build == "former":  # That script fails if ld.so.conf leads to a libgcc_s that is not Debian's.
+            script = ["env", f"LD_LIBRARY_PATH=/lib/{os.uname().machine}-linux-gnu", export_former_script(work)]
+        done = subprocess.run([*script, f"--{source}"], cwd=work, capture_output=True, text=True)
         if done.returncode != 0:
             say(done.stderr.strip()[-400:])
             return
