@@ -10,7 +10,7 @@ import unpacked
 from lab import say
 
 FOLDER = unpacked.CACHE
-TOOLCHAIN = "go1.26.12"
+TOOLCHAIN = "go1.27.5"
 
 
 def _can_fetch_toolchain(go):
