@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 # The version is set in debian/changelog, because dpkg cannot take it from anywhere else.
 file(STRINGS debian/changelog release LIMIT_COUNT 1)
 string(REGEX REPLACE "^regha \\(([0-9.]+).*" "\\1" release "${release}")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS debian/changelog)
 project(regha VERSION ${release} LANGUAGES C)
-set(CMAKE_C_STANDARD 17) # C11 with its errors corrected
-if(CMAKE_VERSION VERSION_LESS 3.21) # which does not know it
-  set(CMAKE_C_STANDARD 11)
+if((CMAKE_C_COMPILER_ID STREQUAL GNU AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_C_COMPILER_ID STREQUAL Clang AND CMAKE_C_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "regha needs GCC 16 or Clang 22, but ${CMAKE_C_COMPILER} is version "
+    "${CMAKE_C_COMPILER_VERSION}; see etc/toolchain --help")
 endif()
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -62,7 +64,7 @@ target_compile_options(strict INTERFACE -Wall -Wextra -Wpedantic $<$<BOOL:${REGH
   -Wcast-qual -Wwrite-strings -Wformat=2 -Wno-format-zero-length -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough
   -Wnull-dereference -fstack-protector-strong -fPIE
   -UNDEBUG) # behind the flags of each build type: assert stays on
-# CMake 4 puts these after -shared, where -pie would turn a module into a program.
+# CMake puts these after -shared, where -pie would turn a module into a program.
 target_link_options(strict INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie> -Wl,-z,relro,-z,now)
 if(REGHA_SANITIZE)
   target_compile_options(strict INTERFACE -fno-omit-frame-pointer

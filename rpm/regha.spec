@@ -10,8 +10,8 @@ Summary:        High availability for a container registry
 License:        GPL-2.0-or-later
 Source0:        %{name}-%{version}.tar.gz
 
-BuildRequires:  cmake >= 3.18
-BuildRequires:  gcc
+BuildRequires:  cmake >= 4.4
+BuildRequires:  gcc >= 16
 BuildRequires:  lowdown
 BuildRequires:  ninja-build
 BuildRequires:  pkgconfig

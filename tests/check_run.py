@@ -105,8 +105,7 @@ def environment() -> dict[str, str]:
     # Without bytecode files, each of several hundred Python processes compiles the lab's modules again.
     ignored = ("CFLAGS", "CXXFLAGS", "LDFLAGS", "CC", "PYTHONPATH", "PYTHONDONTWRITEBYTECODE")
     clean = {key: value for key, value in os.environ.items() if key not in ignored}
-    return {**clean, "REGHA_CHECK": MARK.partition("=")[2], "PATH": "/usr/sbin:/usr/bin:/sbin:/bin:" +
-            os.environ.get("PATH", "")}
+    return {**clean, "REGHA_CHECK": MARK.partition("=")[2], "PATH": os.environ["PATH"] + ":/usr/sbin:/sbin"}
 
 
 def end(process: subprocess.Popen[str], first_signal: int = signal.SIGTERM) -> None:

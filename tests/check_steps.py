@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env tests/python
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The steps of tests/check, in order; every test of every step is counted in one summary."""
 import argparse
@@ -22,12 +22,10 @@ from check_schedule import longest_first, run_in_lanes
 from progress import Progress
 from vrrp.stalls import Stalls
 
-PYTHON = "/usr/bin/python3"
 JOBS = str(os.cpu_count() or 2)
 WAITING_JOBS = str(2 * int(JOBS))  # for tests that mostly wait
 GIVES_WAY_S = 2400  # the limit of a step that may get a processor only when the lab has ended
 FILE_LIMIT_S = 1200
-SKIPPED = 77  # the exit status of a step that cannot run here
 C_FOLDERS = ("supervisord", "vrrp", "probes", "registry-launcher", "tests")
 
 
@@ -36,8 +34,6 @@ def command(summary, name, argv, seconds=300, **options):
         status, output = run(argv, seconds, **options)
     if status == 0:
         summary.ok(name)
-    elif status == SKIPPED:
-        summary.skip(name, output.strip())
     else:
         summary.fail(name, f"status {status}{last(output)}")
     return status == 0
@@ -150,11 +146,12 @@ def lint(summary):
     scripts = [path for path in files(".ci/*", "tests/*", "tests/**/*", "etc/**/*", "supervisord/**/*")
                if os.path.isfile(path) and is_shell(path)]
     command(summary, "lint shell scripts", ["shellcheck", *scripts])
-    command(summary, "lint python", [PYTHON, "-m", "pyflakes", *files("tests/**/*.py")])
-    command(summary, "lint new python", ["tests/python", "tests/lint/ruff_check.py"])
+    command(summary, "lint python", [sys.executable, "-m", "pyflakes", *files("tests/**/*.py")])
+    command(summary, "lint new python", [sys.executable, "-m", "ruff", "check", "--no-cache"])
 
 
 def deep_lint(summary):
+    """Debian's cppcheck knows no later standard than C11."""
     cache = pathlib.Path("/var/cache/regha-lab" if os.geteuid() == 0 else ROOT / "build", "cppcheck")
     cache.mkdir(parents=True, exist_ok=True)
     command(summary, "lint cppcheck", ["cppcheck", "--enable=warning,performance,portability", "--inline-suppr",

@@ -21,15 +21,21 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # The version depends on the history.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
       - run: tests/bootstrap --unit
       - run: useradd --create-home tester && chown -R tester .
       - name: Build and test as an ordinary user
         run: |
           runuser -u tester -- sh -e <<'END'
+          PATH=/opt/regha-toolchain/bin:$PATH
           cmake --preset gcc
           cmake --build --preset gcc
           ctest --preset gcc -j"$(nproc)" -L unit
-          /usr/bin/python3 -m pytest -m unit
+          tests/pytest -m unit
           END
   full:
     uses: ./.github/workflows/lab.yml

@@ -17,7 +17,7 @@ jobs:
         apt-get update -q
         apt-get upgrade -qy
         etc/build-release
-        REGHA_RELEASE=build-release /usr/bin/python3 -m pytest tests/boot/inventory_test.py \
+        REGHA_RELEASE=build-release tests/pytest tests/boot/inventory_test.py \
             tests/boot/first_pull_garage_test.py::TestBookworm
         test ! -e build-release/DO-NOT-PUBLISH
       artifact: build-release

@@ -7,15 +7,16 @@ The build runs in a chroot, because booted machines reach no mirror.
 import os
 import shutil
 
+from boot import toolchain
 from boot.first_pull import USER, add_user, readme
 from boot.nspawn_machine import cached, fresh_root, in_root, without_services
 from boot.run import say
+from boot.toolchain import HOST_CA_BUNDLE
 from paths import ROOT
 from processes import run
 
 CLONE = f"home/{USER}/regha"
 BUILD_TIMEOUT_S = 7200
-HOST_CA_BUNDLE = "/etc/ssl/host.crt"  # for a host behind a proxy with its own CA
 
 
 def run_in_clone(root, command):
@@ -28,7 +29,8 @@ def run_in_clone(root, command):
     shutil.copy("/etc/ssl/certs/ca-certificates.crt", root / HOST_CA_BUNDLE[1:])
     rule = root / "etc/sudoers.d/build"
     rule.write_text(f'Defaults !fqdn, env_keep += "http_proxy https_proxy"\n{USER} ALL=NOPASSWD: ALL\n')
-    script = f'mount -t proc proc /proc && cd /{CLONE} && runuser -u {USER} -- env PATH=/usr/bin:/bin sh -c "$0"'
+    path = f"{toolchain.PATH}:/usr/bin:/bin"
+    script = f'mount -t proc proc /proc && cd /{CLONE} && runuser -u {USER} -- env PATH={path} sh -c "$0"'
     words = ("unshare", "--mount", "chroot", root, "sh", "-c", script, command)
     with without_services(root):
         output = run(*words, env=environment, seconds=BUILD_TIMEOUT_S)
@@ -45,6 +47,7 @@ def add_security_updates(root, release):
 def make_clone_root(root, release):
     run("cp", "-a", fresh_root(say, release), root, seconds=600)
     add_security_updates(root, release)
+    toolchain.install(root, "gcc", "cmake")
     add_user(root)
     run("git", "clone", "--quiet", "--no-local", ROOT, root / CLONE, seconds=600)
     in_root(root, "chown", "-R", f"{USER}:", CLONE)

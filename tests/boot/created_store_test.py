@@ -19,6 +19,7 @@ import pytest
 
 import garage
 import guide
+import kernel
 from boot.operate import blocks, follow, inline, under_load
 from boot.procedure_cluster import ProcedureCluster
 from boot.production import METADATA_DIRECTORY
@@ -99,7 +100,7 @@ def push_until_the_power_fails(cluster, repository):
 
 def read_nodelay_options(pid):
     """TCP_NODELAY of each TCP socket of a process."""
-    options, pidfd = [], os.pidfd_open(pid)
+    options, pidfd = [], kernel.pidfd_open(pid)
     for name in os.listdir(f"/proc/{pid}/fd"):
         fd = ctypes.CDLL(None).pidfd_getfd(pidfd, int(name), 0)
         if fd < 0:

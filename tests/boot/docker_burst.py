@@ -14,6 +14,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import kernel
 from oci import CONFIG_TYPE, LAYER_TYPE, descriptor, manifest_of
 from registry_client import REQUEST_ERRORS, Command
 
@@ -29,7 +30,7 @@ class DockerCommand(Command):
     def _reconnect_if_closed(self):
         super()._reconnect_if_closed()
         self.connection.sock.settimeout(TIMEOUT_S)
-        self.connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
+        self.connection.sock.setsockopt(socket.IPPROTO_TCP, kernel.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
 
     def stall_upload(self, data, declared_bytes):
         """Sends only the beginning of a layer. `declared_bytes` is None for a body without a length."""

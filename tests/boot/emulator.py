@@ -34,10 +34,9 @@ MODULES = re.compile(r"crypto/crc32c|drivers/net/(macvlan|veth)\.|lib/libcrc32c|
                      r"net/ipv4/(inet|tcp)_diag|net/(ipv4/|ipv6/|bridge/)?netfilter/nf")
 TOOLS = "busybox cat chmod chown cut ip ls mkdir mount nft nsenter ping rm sh sleep sysctl unshare".split()
 PROGRAMS = ("regha-net", "regha-vrrp")
-NOT_NEEDED = ("config-", "lib-dynload", "test", "pydoc_data", "lib2to3", "distutils", "idlelib", "ensurepip", "asyncio", "email")
-PYTEST_MODULES = ("_pytest", "attr", "email", "iniconfig", "packaging", "pluggy", "py", "pytest")
+NOT_NEEDED = ("config-", "site-packages", "test", "pydoc_data", "idlelib", "ensurepip", "tkinter", "lib-dynload/_t")
+PYTEST_MODULES = ("_pytest", "iniconfig", "packaging", "pluggy", "py", "pygments", "pytest")
 KIT_MODULES = ("isolation", "kernel", "paths", "processes", "waiting")
-EXTENSIONS = ("_ctypes.*", "_decimal.*")  # of Python
 # A processor that takes 2^3 ns for an instruction, and has none that copies bytes one by one when it is emulated.
 MACHINE = """-machine pc -accel tcg,tb-size=128 -cpu max,erms=off,fsrm=off,la57=off -icount shift=3,sleep=off -m 640 -nodefaults
     -no-user-config -nic none -display none -serial stdio -no-reboot""".split()
@@ -158,7 +157,9 @@ class Files:
 
     def copy_libraries(self, programs):
         """Those that they are linked with; a static one has none, which ldd calls an error."""
-        linked = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=False).stdout
+        # The machine has no ld.so.cache, which may prefer other directories on this host.
+        linked = subprocess.run(["ldd", *programs], env={**os.environ, "LD_LIBRARY_PATH": "/lib/x86_64-linux-gnu"},
+                                capture_output=True, text=True, check=False).stdout
         for library in sorted(set(re.findall(r"(/\S+) \(0x", linked))):
             self.copy(library)
 
@@ -173,12 +174,22 @@ class Files:
         self.file.close()
 
 
+def copy_python(files):
+    """This interpreter stays in its directory, where it finds its library. It is also /usr/bin/python3."""
+    interpreter, library = os.path.realpath(sys.executable), pathlib.Path(sysconfig.get_path("stdlib")).resolve()
+    files.copy(interpreter)
+    files.put("usr/bin/python3", stat.S_IFLNK | 0o777, interpreter.encode())
+    files.copy_tree(library, but=NOT_NEEDED)
+    files.copy_libraries([interpreter, *library.glob("lib-dynload/*.so")])
+
+
 def copy_pytest(files):
+    packages = sysconfig.get_path("purelib", vars={"base": os.path.realpath(sys.base_prefix)})
     for spec in map(importlib.util.find_spec, PYTEST_MODULES):
         if spec.submodule_search_locations:
-            files.copy_tree(pathlib.Path(spec.origin).parent)
+            files.copy_tree(pathlib.Path(spec.origin).parent, f"{packages}/{spec.name}")
         else:
-            files.copy(spec.origin)
+            files.copy(spec.origin, f"{packages}/{spec.name}.py")
 
 
 def copy_tests(files):
@@ -224,18 +235,13 @@ def write_files(path, kernel, parts):
         files.copy(tool)
     files.put("usr/sbin/modprobe", stat.S_IFLNK | 0o777, b"/bin/busybox")
     files.copy_tree(kernel / "lib", "usr/lib")
-    files.copy(sys.executable, "usr/bin/python3")
-    library = pathlib.Path(sysconfig.get_path("stdlib"))
-    extensions = [path for name in EXTENSIONS for path in (library / "lib-dynload").glob(name)]
-    for extension in extensions:
-        files.copy(extension)
-    files.copy_tree(library, but=NOT_NEEDED)
     for name in ("passwd", "group", "protocols"):
         files.copy(f"/etc/{name}")
     programs = [BUILD / "bin" / name for name in PROGRAMS]
     for program in programs:
         files.copy(program, f"regha/build/bin/{program.name}")
-    files.copy_libraries([*tools, *programs, sys.executable, *extensions])
+    files.copy_libraries([*tools, *programs])
+    copy_python(files)
     copy_pytest(files)
     copy_tests(files)
     files.close()

@@ -15,6 +15,7 @@ import typing
 
 import pytest
 
+from boot import toolchain
 from boot.fresh_system import container_command, fresh_system, network_settings
 from boot.run import say
 from paths import ROOT
@@ -57,11 +58,12 @@ def time_output(argv, environment):
 
 
 def time_cold_run(commit, command, has_micromamba):
-    """micromamba provides Garage, so that the demo runs the recommended cluster."""
-    if has_micromamba and not shutil.which("micromamba"):
+    """The system has the toolchain. micromamba provides Garage, so that the demo runs the recommended cluster."""
+    if not shutil.which("micromamba"):
         pytest.skip("needs micromamba")
-    environment = network_settings() | {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
+    environment = network_settings() | {"PATH": f"{toolchain.PATH}:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
     with fresh_system(commit, has_micromamba) as root:
+        toolchain.install(root)
         timing = time_output(["unshare", "--mount", "sh", "-c", ENTER, "sh", root, command], environment)
     say(f"{command} of {commit}: {timing}")
     return timing
@@ -80,12 +82,14 @@ def test_cold_run(command, share, has_micromamba):
     return figure
 
 
+@pytest.mark.needs("micromamba")
 def test_container():
     """The documented command, without a terminal. The fresh system replaces the image, so no registry is needed."""
-    documented = re.search(r"sudo podman run (.*) \\\n +\S+ (tests/demo)", (ROOT / "tests/README.md").read_text())
-    has_micromamba = bool(shutil.which("micromamba"))
-    with fresh_system("HEAD", has_micromamba) as root:
-        options = shlex.split(documented[1].replace(" -it", "").replace("$PWD", f"{root}/srv/regha"))
+    readme = (ROOT / "tests/README.md").read_text().replace("\\\n", "")
+    documented = re.search(r"sudo podman run (.*?) +\S+ (tests/demo)", readme)
+    with fresh_system("HEAD", has_micromamba=False) as root:
+        words = documented[1].replace(" -it", "").replace("$PWD", f"{root}/srv/regha")
+        options = shlex.split(words.replace("$(command -v micromamba)", shutil.which("micromamba")))
         timing = time_output(container_command(root, options, documented[2]), None)
-    assert timing.last_line == DEMO_ENDINGS[has_micromamba]
+    assert timing.last_line == DEMO_ENDINGS[True]
     return str(timing)

@@ -8,9 +8,10 @@ import shutil
 import tempfile
 import uuid
 
-from boot.built_root import HOST_CA_BUNDLE, add_security_updates
+from boot.built_root import add_security_updates
 from boot.nspawn_machine import codename, fresh_root
 from boot.run import say
+from boot.toolchain import HOST_CA_BUNDLE
 from paths import ROOT
 from processes import run
 

@@ -18,7 +18,6 @@ import signal
 import stat
 import subprocess
 import sys
-import sysconfig
 import tempfile
 
 import registry
@@ -34,7 +33,6 @@ NFS_PROGRAMS = ["mount.nfs", "exportfs", "rpc.mountd", "rpc.nfsd", "rpc.statd", 
 TOOLS = ["busybox", "cp", "docker-registry", "install", "ip", "mkfs.ext4", "mount", "nft", "nsenter", "sh",
          "systemd-sysusers", "umount"]
 ETC_FILES = ["passwd", "group", "protocols", "services"]
-UNUSED_LIBRARY = tuple(name for name in emulator.NOT_NEEDED if name not in ("email", "lib-dynload"))
 INIT = """#!/bin/busybox sh
 export PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 HOME=/root PYTHONPATH=/regha/tests/kit:/regha/tests/lab
 export REGHA_LAB_REGISTRY={registry_version}
@@ -88,12 +86,9 @@ def copy_programs(files, system):
     for tool in tools:
         files.copy(tool)
     files.copy(registry.program(), registry.Registry().path)
-    files.copy(sys.executable, "usr/bin/python3")
-    library = pathlib.Path(sysconfig.get_path("stdlib"))
-    files.copy_tree(library, but=UNUSED_LIBRARY)
+    emulator.copy_python(files)
     files.copy_tree(emulator.BUILD / "bin", "regha/build/bin")
-    programs = [*tools, *(emulator.BUILD / "bin").iterdir(), sys.executable]
-    files.copy_libraries([*programs, *library.glob("lib-dynload/*.so")])
+    files.copy_libraries([*tools, *(emulator.BUILD / "bin").iterdir()])
 
 
 def copy_lab(files):

@@ -120,7 +120,8 @@ def issue_certificate(cluster, node):
     directory = cluster.nodes["n1"].folder
     request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes"
     if not (directory / "ca.pem").exists():
-        run("sh", "-c", f"{request} -days 100 -subj /CN=outside -keyout ca.key -out ca.pem", cwd=directory)
+        authority = "-days 100 -subj /CN=outside -addext keyUsage=critical,keyCertSign"
+        run("sh", "-c", f"{request} {authority} -keyout ca.key -out ca.pem", cwd=directory)
         cluster.client.tls.load_verify_locations(directory / "ca.pem")
     options = (
         f"-days 90 -subj /CN=registry -CA ca.pem -CAkey ca.key -keyout {node.root}/root/privkey.pem "

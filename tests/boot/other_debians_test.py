@@ -15,7 +15,7 @@ import tempfile
 
 import pytest
 
-from boot import nspawn_machine
+from boot import nspawn_machine, toolchain
 from boot.build_dependencies import PACKAGES
 from boot.run import CONFIG, REGISTRY, expect, wait_serving
 from paths import ROOT
@@ -24,14 +24,14 @@ from processes import run
 CACHE = pathlib.Path("/var/cache/regha-lab")
 TYPES = ("", "Release", "RelWithDebInfo")
 # Debian 11 has the oldest libraries that regha is compiled with: older than those of any release it is for.
-RELEASES = {"bullseye": (("gcc", ""),), "bookworm": tuple((compiler, kind) for compiler in ("gcc", "clang") for kind in TYPES)}
+RELEASES = {"bullseye": (("gcc", ""),), "bookworm": tuple((compiler, kind) for compiler in ("gcc", "clang-22") for kind in TYPES)}
 RELEASES["trixie"] = RELEASES["bookworm"]
 BOOTED = {"bullseye": "systemd systemd-sysv dbus policykit-1 iproute2 procps docker-registry".split()}
 CHATTY = "-Wpadded"  # warns of nearly every struct
 
 
 def in_root(root, *argv):
-    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive",
+    environment = {"PATH": f"{toolchain.PATH}:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive",
                    "CCACHE_DIR": f"{CACHE}/ccache", "CCACHE_BASEDIR": "/tmp", "CCACHE_NOHASHDIR": "1"}
     return run("chroot", root, *argv, env=environment, stderr=subprocess.STDOUT, seconds=None)
 
@@ -43,6 +43,7 @@ def make_root(release):
     stamp = root / "regha-stamp"
     packages = sorted({compiler for compiler, _ in RELEASES[release]}) + PACKAGES + BOOTED.get(release, [])
     if stamp.exists() and stamp.read_text() == " ".join(packages):
+        toolchain.install(root, "gcc", "cmake")
         return root
     print(f"    making a root of {release} in {root}: some minutes, once", flush=True)
     shutil.rmtree(root, ignore_errors=True)
@@ -51,6 +52,7 @@ def make_root(release):
     in_root(root, "apt-get", "install", "-q", "-y", "--no-install-recommends", *packages)
     in_root(root, "apt-get", "clean")
     stamp.write_text(" ".join(packages))
+    toolchain.install(root, "gcc", "cmake")
     return root
 
 

@@ -15,7 +15,7 @@ CACHE = f"{NAME}:{cache.PORT}"
 
 
 class ProcedureCluster(ProductionCluster):
-    def create(self, uses_certbot: bool = False, has_backup: bool = True) -> "ProcedureCluster":
+    def create(self, uses_certbot: bool = False, has_backup: bool = True) -> ProcedureCluster:
         super().create(uses_certbot, has_backup)
         cache_commands = self.enter_context(cache.Cache(self)).add().partition("On each client:")[2]
         self.has_cache = True

@@ -11,6 +11,7 @@ import subprocess
 
 import pytest
 
+from boot import toolchain
 from boot.build_dependencies import PACKAGES
 from boot.nspawn_machine import CACHE, debian_mirror, in_root
 from paths import ROOT
@@ -24,7 +25,7 @@ NOT_UNDER_QEMU = (
     "supervisord/admin/monitor_disk",  # It executes itself, which would need binfmt_misc on the host.
     "supervisord/init/launcher_policy",  # Without a real vfork(), posix_spawn() cannot report a missing program.
 )
-ENTER = """
+ENTER = f"""
 source=$1; shift
 mount --bind . .; cd "$PWD" # Some tests need / to be a mount point.
 mkdir -p source
@@ -32,7 +33,7 @@ mount --bind -o ro "$source" source
 mount --rbind /dev dev
 mount -t proc proc proc
 ip link set lo up
-exec chroot . env -i PATH=/usr/sbin:/usr/bin LC_ALL=C.UTF-8 "$@"
+exec chroot . env -i PATH={toolchain.PATH}:/usr/sbin:/usr/bin LC_ALL=C.UTF-8 "$@"
 """
 
 pytestmark = pytest.mark.long
@@ -51,6 +52,7 @@ def make_root(release, architecture, *tools):
     in_root(root, "apt-get", "update")
     in_root(root, "apt-get", "install", "-qy", "--no-install-recommends", *TOOLS, *tools, *libraries)
     in_root(root, "apt-get", "clean")
+    toolchain.install(root, "cmake")
     return root
 
 
@@ -77,11 +79,11 @@ def test_newest_compiler_and_libraries():
     root = make_root("sid", "amd64", "gcc")
     build(root)
     run_unit_tests(root)
-    return ", ".join(in_root(root, tool, "--version").splitlines()[0] for tool in ("gcc", "cmake", "ldd"))
+    return ", ".join(in_root(root, tool, "--version").splitlines()[0] for tool in ("gcc", "ldd"))
 
 
 def test_arm64():
-    root = make_root("trixie", "arm64", "gcc-aarch64-linux-gnu", "pkgconf:arm64", "qemu-user")
+    root = make_root("sid", "arm64", "gcc-aarch64-linux-gnu", "pkgconf:arm64", "qemu-user")
     build(
         root,
         "-DCMAKE_SYSTEM_NAME=Linux",

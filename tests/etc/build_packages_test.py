@@ -20,6 +20,7 @@ SCRIPT = ROOT / "etc/build-packages"
 STAND_INS = {
     "apt-get": "exit 100",
     "dpkg-checkbuilddeps": "",
+    "toolchain": "[ ! -e old-compiler ]",
     "dpkg-parsechangelog": "echo 1000000000",
     "self-contained/outdated.py": '[ -f "$1" ] && [ ! -e outdated ]',
     "dpkg-buildpackage": "version=$(cat version)$REGHA_BUILD_REVISION &&"
@@ -62,6 +63,10 @@ class BuildPackages(unittest.TestCase):
         self.assertEqual(self.build(), {"regha_1.deb", "garage_default.deb"})
         (self.tree / "version").write_text("2")
         self.assertEqual(self.build(), {"regha_2.deb", "garage_default.deb", "old-packages/regha_1.deb"})
+
+    def test_old_compiler_is_refused_before_garage_is_built(self):
+        (self.tree / "old-compiler").touch()
+        self.assertEqual(self.build(status=1), set())
 
     def test_named_source_replaces_garage(self):
         (self.tree / "garage_own.deb").touch()

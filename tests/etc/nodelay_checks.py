@@ -27,7 +27,7 @@ def both_ends_of_a_connection_have_the_option():
             with listener.accept()[0] as accepted:
                 assert client.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
                 assert accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY)
-                assert accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT)
+                assert accepted.getsockopt(socket.IPPROTO_TCP, kernel.TCP_NOTSENT_LOWAT)
 
 
 def only_the_proxy_gives_nearby_clients_a_fixed_buffer():

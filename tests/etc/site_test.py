@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The HTML manual and its search work from files alone."""
 
-import importlib.util
 import pathlib
 import re
 import subprocess
-import sys
 import tempfile
 
 import pytest
@@ -22,11 +20,11 @@ CHROMIUM = [
 
 @pytest.fixture(scope="module")
 def site(build):
-    if not all(map(importlib.util.find_spec, ("myst_parser", "furo"))):
+    if subprocess.run(["/usr/bin/python3", "-c", "import myst_parser, furo"], check=False).returncode:
         pytest.skip("needs python3-myst-parser and furo")
     with tempfile.TemporaryDirectory(prefix="regha-site-") as directory:
         site = pathlib.Path(directory, "site")
-        subprocess.run([sys.executable, ROOT / "man/site/build.py", build, site], check=True)
+        subprocess.run([ROOT / "man/site/build.py", build, site], check=True)
         yield site
 
 

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.slow
 WITHIN_S = 60
 DECODER = ROOT / "vrrp/protocol/packet.c"
 SOURCES = ("tests/fuzz/vrrp_packet_fuzz.c", "vrrp/message.c", "supervisord/base/net/address.c", "supervisord/base/ipc/wire.c")
-FLAGS = ("-std=c17", "-D_GNU_SOURCE", "-g", "-O1", "-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all")
+FLAGS = ("-std=c23", "-D_GNU_SOURCE", "-g", "-O1", "-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all")
 
 # What is right, and the same one off.
 PLANTS = {
@@ -50,7 +50,7 @@ def make(build, folder, source):
     packet, compiled, program = folder / "packet.c", folder / "packet.o", folder / "fuzz"
     packet.write_text(source)
     compile_decoder(build, packet, compiled)
-    subprocess.run(["clang", *FLAGS, f"-I{ROOT}", f"-I{ROOT}/supervisord", "-o", program, compiled,
+    subprocess.run(["clang-22", *FLAGS, f"-I{ROOT}", f"-I{ROOT}/supervisord", "-o", program, compiled,
                     *(ROOT / name for name in SOURCES)], check=True)
     return program
 

@@ -34,7 +34,7 @@ def results(request, build):
     """Starts the selected columns, or all if none is selected. They mostly wait, so several run at once."""
     items = [item for item in request.session.items if getattr(item, "function", None) is test_column]
     words = [item.callspec.params["word"] for item in items] or COLUMNS
-    with multiprocessing.Pool(AT_ONCE) as pool:
+    with multiprocessing.get_context("fork").Pool(AT_ONCE) as pool:
         yield {word: pool.apply_async(run_column, (build / "bin", word)) for word in words if is_installed(word)}
 
 

@@ -207,7 +207,7 @@ def busy(cluster, seconds=120, pushers=32, loops=8):
     openings = Openings(cluster)
     report = cluster.logs / "pushes.txt"
     report.unlink(missing_ok=True)
-    spinners = [multiprocessing.Process(target=spin, daemon=True) for _ in range(loops)]
+    spinners = [multiprocessing.get_context("fork").Process(target=spin, daemon=True) for _ in range(loops)]
     program = cluster.client.spawn(PYTHON, FOLDER / "push_program.py", VIP, 5000, pushers, seconds, log=report)
     for each in spinners:
         each.start()

@@ -7,9 +7,10 @@ import subprocess
 NAME = "registry.example.org"
 SCRIPT = f"""set -e
 new="-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
-ca=basicConstraints=critical,CA:TRUE name=subjectAltName=DNS:{NAME}
+usage=keyUsage=critical,keyCertSign
+ca="basicConstraints=critical,CA:TRUE $usage" name=subjectAltName=DNS:{NAME}
 sign() {{ openssl x509 -req -in $1.csr -CA $2.crt -CAkey $2.key -days $3 -extfile <(printf '%s\\n' "${{@:4}}"); }}
-openssl req -x509 $new -days 900 -subj /CN=root -keyout root.key -out root.crt
+openssl req -x509 $new -days 900 -subj /CN=root -addext $usage -keyout root.key -out root.crt
 for each in middle leaf; do openssl req -new $new -subj /CN=$each -keyout $each.key -out $each.csr; done
 sign middle root 800 $ca >middle.crt
 sign leaf middle 90 $name >leaf-only.pem

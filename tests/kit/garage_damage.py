@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Makes rows of a stopped Garage server unreadable, so that it can store no update of them."""
 
-import lmdb
+import pytest
+
+lmdb = pytest.importorskip("lmdb")
 
 
 def damage_objects(directory, text):

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The few system calls the lab needs that Python 3.11 has no name for."""
+"""The few system calls and constants that Debian's Python, or one built for an old C library, has no name for."""
 import contextlib
 import ctypes
+import fcntl
 import os
 import signal
 import socket
@@ -12,14 +13,18 @@ NEW_MOUNTS, NEW_HOSTNAME, NEW_IPC = 0x00020000, 0x04000000, 0x08000000
 NEW_PIDS, NEW_NETWORK = 0x20000000, 0x40000000
 MS_BIND, MS_REC, MS_PRIVATE = 0x1000, 0x4000, 0x40000
 PR_SET_PDEATHSIG = 1
+TCP_NOTSENT_LOWAT = 25
+MFD_CLOEXEC, MFD_ALLOW_SEALING = 1, 2
+F_ADD_SEALS, ALL_SEALS = 1033, 0xF
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def _checked(result, what):
-    if result != 0:
+    if result < 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{what}: {os.strerror(number)}")
+    return result
 
 
 def now_ns():
@@ -34,6 +39,20 @@ def unshare(flags):
 def die_with_parent():
     """Be killed when the process (its main thread) that started us ends, however it ends."""
     _checked(_libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "prctl")
+
+
+def pidfd_open(pid):
+    return _checked(_libc.pidfd_open(pid, 0), "pidfd_open")
+
+
+@contextlib.contextmanager
+def sealed_memory(data):
+    """Yields the descriptor of a file in memory that nobody can change."""
+    fd = _checked(_libc.memfd_create(b"sealed", MFD_CLOEXEC | MFD_ALLOW_SEALING), "memfd_create")
+    with open(fd, "wb", buffering=0) as memory:
+        memory.write(data)
+        fcntl.fcntl(memory, F_ADD_SEALS, ALL_SEALS)
+        yield fd
 
 
 def mount(source, target, kind="none", flags=0, options=""):

@@ -17,7 +17,7 @@ class Progress(contextlib.ExitStack):
         self._started = self._written = time.monotonic()
         self._is_closed = threading.Event()
 
-    def __enter__(self) -> "Progress":
+    def __enter__(self) -> Progress:
         self.enter_context(contextlib.redirect_stdout(self))
         reporter = threading.Thread(target=self._report, daemon=True)
         reporter.start()

@@ -5,7 +5,8 @@ import contextlib, json, socket, ssl, subprocess
 import pytest
 
 import registry
-from probes.servers import ACCOUNT, Server, authority, bcrypt, issued, push_nothing, signed
+from passwords import bcrypt
+from probes.servers import ACCOUNT, Server, authority, issued, push_nothing, signed
 from probes.stage import Printer, Stage
 from processes import run
 from registry_client import RegistryClient
@@ -69,7 +70,7 @@ def guarded(stage):
     Server(answer, HERE, 8443, context)
     stage.secret("puller", "puller", "word")
     passwords = stage.folder / "htpasswd"
-    passwords.write_text(f"puller:{bcrypt('word', rounds=2 ** 4)}\n")
+    passwords.write_text(f"puller:{bcrypt('word', cost=4)}\n")
     tls = {"certificate": str(pem), "key": str(key)}
     serve(stage, 5002, storage={"redirect": {"disable": True}}, http={"tls": tls})
     serve(stage, 5003, http={"tls": {**tls, "clientcas": [str(ours[1])]}},

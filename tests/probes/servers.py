@@ -5,14 +5,10 @@ import hashlib
 import http.server
 import socket
 import threading
-import warnings
 
 import oci
 from processes import run
 from registry_client import RegistryClient
-
-with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
-    import crypt
 
 IMAGE = "application/vnd.docker.distribution.manifest.v2+json"
 ACCOUNT = {"MINIO_ROOT_USER": "probe-test", "MINIO_ROOT_PASSWORD": "probe-test-password"}
@@ -94,10 +90,6 @@ def signed(method, path, body="", headers=()):
     return run("curl", "-sSf", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", ":".join(ACCOUNT.values()),
                "-H", f"x-amz-content-sha256: {hashlib.sha256(body.encode()).hexdigest()}", "-X", method, *content,
                f"http://127.0.0.1:9000/{path}")
-
-
-def bcrypt(password, rounds):
-    return crypt.crypt(password, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=rounds))
 
 
 def authority(stage, name):

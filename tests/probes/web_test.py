@@ -7,7 +7,8 @@ import urllib.parse
 import pytest
 
 import harbor_program
-from probes.servers import ACCOUNT, Server, authority, bcrypt, issued, signed
+from passwords import bcrypt
+from probes.servers import ACCOUNT, Server, authority, issued, signed
 from probes.stage import Printer, without_stalls
 from processes import run
 from waiting import LabError, wait_for
@@ -214,7 +215,7 @@ class Tokens:
 def test_password_file(stage):
     stage.secret("puller", "puller", "pass:word")
     stage.secret("wrong", "puller", "password")
-    hashed = bcrypt("pass:word", rounds=2 ** 5)
+    hashed = bcrypt("pass:word", cost=5)
     (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
     files = f"  filesystem: {{rootdirectory: {stage.folder}/files}}"
     debug = f"  debug: {{addr: '127.0.0.1:5003'}}\nhealth: {{file: [{{file: {stage.folder}/ill, interval: 200ms}}]}}\n"

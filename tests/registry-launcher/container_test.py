@@ -3,18 +3,16 @@
 
 The command is that of etc/regha-container.conf. The image is made here, from files of this host, without any network.
 """
-import os, pathlib, re, shutil, signal, subprocess, time, warnings
+import os, pathlib, re, shutil, signal, subprocess, time
 
 import pytest
 
 import launcher_stage as real
 from launcher_stage import check
+from passwords import bcrypt
 from paths import ROOT
 from processes import run
 from waiting import LabError, wait_for
-
-with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
-    import crypt
 
 pytestmark = [pytest.mark.isolated("net", "pid"), pytest.mark.sanitized, pytest.mark.needs("podman")]
 
@@ -116,7 +114,7 @@ def ready(claim, begun):
 
 def test_container(stage, want, home):
     stage.policy(f"registry docker-registry {PODMAN}")
-    hashed = crypt.crypt(PASSWORD, crypt.mksalt(crypt.METHOD_BLOWFISH, rounds=16))
+    hashed = bcrypt(PASSWORD, cost=4)
     (stage.folder / "htpasswd").write_text(f"puller:{hashed}\n")
     stage.write_config(f"version: 0.1\nlog: {{level: info}}\nstorage: {{filesystem: {{rootdirectory: {stage.folder}/storage}}}}\n"
                        f"auth: {{htpasswd: {{realm: lab, path: {stage.folder}/htpasswd}}}}\n"

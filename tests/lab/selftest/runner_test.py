@@ -18,7 +18,7 @@ from waiting import LabError
 KIT = ("isolation", "kernel", "paths", "processes", "waiting")
 RUNNER = ("pytest.ini", "tests/conftest.py", "tests/check_run.py", "tests/check_pytest.py", "tests/lab/long",
           "tests/vrrp/stalls.py", "tests/python", "tests/command-list.sh", "tests/bench/all", "tests/as-nobody",
-          "tests/check_schedule.py", *(f"tests/kit/{name}.py" for name in KIT))
+          "tests/check_schedule.py", ".python-version", *(f"tests/kit/{name}.py" for name in KIT))
 TOY = """
 import os, signal, time
 import pytest

@@ -4,8 +4,9 @@
 import os
 import signal
 
-import lmdb
-import msgpack
+import pytest
+
+lmdb, msgpack = pytest.importorskip("lmdb"), pytest.importorskip("msgpack")
 
 FORMAT_MARKERS = {"object": b"G2s3ob", "multipart_upload": b"G09s3mpu", "version": b"G09s3v", "block_ref": b""}
 

@@ -82,8 +82,8 @@ class Step:
 
     verb: str
     key: Key
-    then: "Step | None"
-    otherwise: "Step | None" = None
+    then: Step | None
+    otherwise: Step | None = None
     value: str = ""
     starts_request: bool = False
 

@@ -2,7 +2,6 @@
 """The real regha-issuer and a real registry, with files that reghactl wrote. Only reghad is simulated."""
 
 import contextlib
-import fcntl
 import json
 import os
 import pathlib
@@ -139,11 +138,8 @@ class Case(unittest.TestCase):
         if proxies:
             state += struct.pack("B", len(proxies))
             state += b"".join(struct.pack("2B16s", socket.AF_INET, 32, socket.inet_aton(proxy)) for proxy in proxies)
-        with open(os.memfd_create("files", os.MFD_ALLOW_SEALING), "wb", buffering=0) as memory:
-            memory.write(files)
-            seals = fcntl.F_SEAL_SEAL | fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW | fcntl.F_SEAL_WRITE
-            fcntl.fcntl(memory, fcntl.F_ADD_SEALS, seals)
-            socket.send_fds(self.channel, [message(DESIRED_STATE, state)], [memory.fileno()])
+        with kernel.sealed_memory(files) as memory:
+            socket.send_fds(self.channel, [message(DESIRED_STATE, state)], [memory])
         self.channel.send(message(COMMIT, struct.pack("<IH?", 1, 1, False)))
 
     def wait_for_counters(self, **expected):

@@ -86,7 +86,7 @@ def try_one(mutant, folder):
         return f"its text is there {text.count(before)} times"
     (folder / file).write_text(text.replace(before, after))
     test = "bundle_property_test.c" if file.startswith("bundle_") else "policy_property_test.c"
-    command = ["gcc", "-std=c17", "-D_GNU_SOURCE", "-O1", f"-I{ROOT}", f"-I{ROOT}/supervisord"]
+    command = ["gcc", "-std=c23", "-D_GNU_SOURCE", "-O1", f"-I{ROOT}", f"-I{ROOT}/supervisord"]
     test_object = folder / f"{test}.o"
     if not test_object.exists():
         subprocess.run([*command, "-c", "-o", test_object, ROOT / "tests/supervisord/policy" / test], check=True)
