@@ -8,7 +8,6 @@
 #ifndef PROBES_JSON_H
 #define PROBES_JSON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "probes/params.h"

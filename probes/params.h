@@ -7,7 +7,6 @@
 #ifndef PROBES_PARAMS_H
 #define PROBES_PARAMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,8 +10,6 @@
 #ifndef PROBES_REQUEST_H
 #define PROBES_REQUEST_H
 
-#include <stdbool.h>
-
 #include "probes/http/challenge.h"
 #include "probes/params.h"
 

@@ -14,7 +14,6 @@
 #ifndef PROBES_SCHEDULE_H
 #define PROBES_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/monotime.h"

@@ -94,7 +94,7 @@ static const struct wire_field status_fields[] = {
     WIRE_BOUNDED_INT_FIELD(registry_status, certificate_expiry_s, INT64_MAX),
     WIRE_END_OF_FIELDS,
 };
-_Static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in the layout");
+static_assert(REGISTRY_EXIT_CAUSE_COUNT == 10, "a cause without its field in the layout");
 
 const struct wire_layout registry_message_status_layout =
     MESSAGE_LAYOUT(registry_status, REGISTRY_MESSAGE_STATUS, 6, status_fields, "registry status");

@@ -10,8 +10,6 @@
 #ifndef REGISTRY_LAUNCHER_MESSAGE_H
 #define REGISTRY_LAUNCHER_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "base/ipc/wire.h"
 #include "registry-launcher/params.h"
 

@@ -5,7 +5,6 @@
 #ifndef REGISTRY_LAUNCHER_PARAMS_H
 #define REGISTRY_LAUNCHER_PARAMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -10,7 +10,6 @@
 #ifndef REGISTRY_LAUNCHER_VALIDATION_H
 #define REGISTRY_LAUNCHER_VALIDATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/registry_environment.h"

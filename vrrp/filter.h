@@ -18,7 +18,6 @@
 #define VRRP_FILTER_H
 
 #include <linux/filter.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -30,7 +30,7 @@ struct vrrp_outbox {
     struct vrrp_outbox_packet packets[VRRP_OUTBOX_PACKETS_MAX];
     struct mmsghdr headers[VRRP_OUTBOX_PACKETS_MAX];
     struct iovec iovecs[VRRP_OUTBOX_PACKETS_MAX];
-    _Alignas(struct cmsghdr) uint8_t
+    alignas(struct cmsghdr) uint8_t
         control_buffers[VRRP_OUTBOX_PACKETS_MAX][VRRP_OUTBOX_CMSG_BYTES];
 };
 

@@ -11,7 +11,6 @@
 #define VRRP_PARAMS_H
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/monotime.h"

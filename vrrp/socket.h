@@ -17,7 +17,6 @@
 #define VRRP_SOCKET_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
@@ -46,8 +45,7 @@ struct vrrp_socket_batch {
     struct mmsghdr headers[VRRP_SOCKET_BATCH_SIZE];
     struct iovec iovecs[VRRP_SOCKET_BATCH_SIZE];
     struct sockaddr_in6 source_addresses[VRRP_SOCKET_BATCH_SIZE];
-    _Alignas(struct cmsghdr) uint8_t
-        control_buffers[VRRP_SOCKET_BATCH_SIZE][VRRP_SOCKET_CMSG_BYTES];
+    alignas(struct cmsghdr) uint8_t control_buffers[VRRP_SOCKET_BATCH_SIZE][VRRP_SOCKET_CMSG_BYTES];
     uint8_t bytes[VRRP_SOCKET_BATCH_SIZE][VRRP_SOCKET_PACKET_BYTES];
 };
 

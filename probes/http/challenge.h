@@ -9,8 +9,6 @@
 #ifndef PROBES_HTTP_CHALLENGE_H
 #define PROBES_HTTP_CHALLENGE_H
 
-#include <stdbool.h>
-
 #include "probes/params.h"
 
 #define PROBE_AUTH_CHALLENGE_REALM_BYTES   PROBE_URL_BYTES

@@ -9,7 +9,6 @@
 #ifndef PROBES_HTTP_REPLY_H
 #define PROBES_HTTP_REPLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Limit on the total header size. Exceeding it is a server error. */

@@ -9,7 +9,6 @@
 #ifndef PROBES_PROBER_ECHO_H
 #define PROBES_PROBER_ECHO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef PROBES_PROBER_REDIS_REPLY_H
 #define PROBES_PROBER_REDIS_REPLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define PROBE_REDIS_LINE_BYTES       512 /* Maximum length of a reply. A longer one is not from Redis. */

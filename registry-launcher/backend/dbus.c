@@ -31,8 +31,8 @@
  * than any valid registry name, so calls on it affect no registry.
  */
 #define PERMISSION_TEST_UNIT_INSTANCE "nobody-whom-regha-launcher-asks-about-to-learn-what-it-may"
-_Static_assert(sizeof(PERMISSION_TEST_UNIT_INSTANCE) > REGISTRY_NAME_BYTES,
-               "a registry may have this name");
+static_assert(sizeof(PERMISSION_TEST_UNIT_INSTANCE) > REGISTRY_NAME_BYTES,
+              "a registry may have this name");
 
 /* Indices of registry_dbus_watch.bus_slots. */
 enum slot {

@@ -14,8 +14,6 @@
 #ifndef REGISTRY_LAUNCHER_BACKEND_DBUS_H
 #define REGISTRY_LAUNCHER_BACKEND_DBUS_H
 
-#include <stdbool.h>
-
 #include "base/loop.h"
 #include "registry-launcher/params.h"
 

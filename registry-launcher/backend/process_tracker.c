@@ -5,7 +5,7 @@
 
 /* No valid registry name contains a plus sign. */
 static const char *const cgroup_suffixes[] = {"", "+2", "+3", "+4", "+5", "+6", "+7", "+8", "+9"};
-_Static_assert(ARRAY_SIZE(cgroup_suffixes) == REGISTRY_SLOT_COUNT, "a slot without a cgroup");
+static_assert(ARRAY_SIZE(cgroup_suffixes) == REGISTRY_SLOT_COUNT, "a slot without a cgroup");
 
 void registry_process_tracker_init(struct registry_process_tracker *tracker, struct loop *loop,
                                    const struct registry_backend_callbacks *callbacks, void *owner)

@@ -8,8 +8,6 @@
 #ifndef REGISTRY_LAUNCHER_BACKEND_PROGRAM_H
 #define REGISTRY_LAUNCHER_BACKEND_PROGRAM_H
 
-#include <stdbool.h>
-
 #include "registry-launcher/backend/backend.h"
 
 /* Why the registry could not be executed. The child sends this struct in a single write. */

@@ -29,7 +29,7 @@
 
 /* etc/polkit/50-regha.rules and etc/systemd/regha-registry-slots know these too. */
 static const char *const instance_suffixes[] = {"", ":2", ":3", ":4", ":5", ":6", ":7", ":8", ":9"};
-_Static_assert(ARRAY_SIZE(instance_suffixes) == REGISTRY_SLOT_COUNT, "a slot without a unit");
+static_assert(ARRAY_SIZE(instance_suffixes) == REGISTRY_SLOT_COUNT, "a slot without a unit");
 
 static int build_failure_report_path(char path[PATH_MAX], const char *dir, const char *name)
 {

@@ -11,7 +11,6 @@
 #ifndef REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H
 #define REGISTRY_LAUNCHER_JOBS_HOOK_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef REGISTRY_LAUNCHER_PORT_LISTEN_H
 #define REGISTRY_LAUNCHER_PORT_LISTEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "registry-launcher/params.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "registry-launcher/spawn/allowlist_parse.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 struct token {

@@ -10,7 +10,6 @@
 #ifndef REGISTRY_LAUNCHER_SPAWN_CGROUP_H
 #define REGISTRY_LAUNCHER_SPAWN_CGROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "registry-launcher/params.h"

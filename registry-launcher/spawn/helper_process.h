@@ -14,7 +14,6 @@
 #ifndef REGISTRY_LAUNCHER_SPAWN_HELPER_PROCESS_H
 #define REGISTRY_LAUNCHER_SPAWN_HELPER_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/loop.h"

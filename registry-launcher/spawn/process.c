@@ -24,8 +24,8 @@ struct pidfd_exit_info {
     int32_t exit_code; /* In the format of waitpid(2); set once the process has been reaped. */
 };
 #define COMPAT_PIDFD_GET_INFO _IOWR(0xFF, 11, struct pidfd_exit_info)
-_Static_assert(sizeof(struct pidfd_exit_info) == 64,
-               "the first published size of the kernel's struct");
+static_assert(sizeof(struct pidfd_exit_info) == 64,
+              "the first published size of the kernel's struct");
 
 /* Maximum wait for a killed process, which may be stuck in the kernel. */
 #define KILL_TIMEOUT_MS 1000

@@ -9,7 +9,6 @@
 #ifndef REGISTRY_LAUNCHER_SPAWN_PROCESS_H
 #define REGISTRY_LAUNCHER_SPAWN_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

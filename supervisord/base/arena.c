@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/arena.h"
 
-#include <stdalign.h>
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,8 +56,7 @@ void *arena_allocate(struct arena *arena, size_t count, size_t size_bytes)
     const size_t alignment = alignof(max_align_t);
     size_t needed_bytes;
 
-    if (__builtin_mul_overflow(count, size_bytes, &needed_bytes) ||
-        needed_bytes > SIZE_MAX / 2 - alignment)
+    if (ckd_mul(&needed_bytes, count, size_bytes) || needed_bytes > SIZE_MAX / 2 - alignment)
         return NULL;
     needed_bytes = (needed_bytes + alignment - 1) / alignment * alignment;
 

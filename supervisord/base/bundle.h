@@ -10,7 +10,6 @@
 #ifndef BASE_BUNDLE_H
 #define BASE_BUNDLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef BASE_DIGEST_H
 #define BASE_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Size of a SHA-256 digest as text: 64 hexadecimal digits and a NUL. */

@@ -2,7 +2,7 @@
 #include "base/duration.h"
 
 #include <errno.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -40,14 +40,14 @@ int duration_parse(const char *text, int64_t *ret_ns)
     int64_t duration_ns = 0;
 
     for (; ascii_is_digit(*cursor); cursor++)
-        if (__builtin_mul_overflow(duration_ns, 10, &duration_ns) ||
-            __builtin_add_overflow(duration_ns, *cursor - '0', &duration_ns))
+        if (ckd_mul(&duration_ns, duration_ns, 10) ||
+            ckd_add(&duration_ns, duration_ns, *cursor - '0'))
             return -ERANGE;
 
     const struct unit *unit = find_unit(cursor);
     if (cursor == text || !unit)
         return -EINVAL;
-    if (__builtin_mul_overflow(duration_ns, unit->length_ns, &duration_ns))
+    if (ckd_mul(&duration_ns, duration_ns, unit->length_ns))
         return -ERANGE;
     *ret_ns = duration_ns;
     return 0;

@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_BASE_JOURNALD_FIELD_H
 #define SUPERVISORD_BASE_JOURNALD_FIELD_H
 
-#include <stdbool.h>
-
 #define JOURNALD_FIELD_BYTES 512
 
 /*

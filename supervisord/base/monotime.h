@@ -8,7 +8,7 @@
 #ifndef BASE_MONOTIME_H
 #define BASE_MONOTIME_H
 
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdint.h>
 
 #define NS_PER_US          INT64_C(1000)
@@ -32,7 +32,7 @@ static inline struct monotime monotime_add(struct monotime start, int64_t durati
 {
     int64_t ns;
 
-    if (__builtin_add_overflow(start.ns, duration_ns, &ns))
+    if (ckd_add(&ns, start.ns, duration_ns))
         return MONOTIME_NEVER;
     return (struct monotime){ns};
 }

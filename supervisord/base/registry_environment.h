@@ -11,7 +11,6 @@
 #ifndef BASE_REGISTRY_ENVIRONMENT_H
 #define BASE_REGISTRY_ENVIRONMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

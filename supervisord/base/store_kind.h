@@ -8,7 +8,6 @@
 #ifndef BASE_STORE_KIND_H
 #define BASE_STORE_KIND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum store_kind {

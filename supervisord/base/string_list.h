@@ -5,7 +5,6 @@
 #ifndef SUPERVISORD_BASE_STRING_LIST_H
 #define SUPERVISORD_BASE_STRING_LIST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

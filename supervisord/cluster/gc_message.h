@@ -10,8 +10,6 @@
 #ifndef SUPERVISORD_CLUSTER_GC_MESSAGE_H
 #define SUPERVISORD_CLUSTER_GC_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "base/digest.h"
 #include "base/err.h"
 #include "base/ipc/wire.h"

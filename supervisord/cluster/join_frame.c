@@ -15,8 +15,8 @@ static const uint8_t sealed_magic[sizeof(magic)] = {'R', 'G', 'J', 'N', 2, 0, 0,
 static const uint8_t revocation_tag[JOIN_FRAME_ID_BYTES - 1 - ADDRESS_IPV6_BYTES] =
     "revoke tickets";
 
-_Static_assert(sizeof(magic) + JOIN_FRAME_ID_BYTES == JOIN_FRAME_REQUEST_BYTES,
-               "a request consists of the magic and the ID");
+static_assert(sizeof(magic) + JOIN_FRAME_ID_BYTES == JOIN_FRAME_REQUEST_BYTES,
+              "a request consists of the magic and the ID");
 
 static const struct wire_field header_fields[] = {
     WIRE_BOUNDED_INT_FIELD(join_frame_header, status, JOIN_FRAME_WRONG_ADDRESS),

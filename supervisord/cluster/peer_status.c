@@ -24,8 +24,8 @@
 
 #define TLV_HEADER_BYTES 3 /* One tag byte and a 16-bit length. */
 
-_Static_assert(sizeof(struct peer_status_issue) <= TLV_VALUE_BYTES_MAX,
-               "TLV_HEALTH_ISSUE has the longest value");
+static_assert(sizeof(struct peer_status_issue) <= TLV_VALUE_BYTES_MAX,
+              "TLV_HEALTH_ISSUE has the longest value");
 
 #define REGISTRY_OFFSET(member) offsetof(struct peer_status_registry, member)
 #define DIGEST_BINARY_BYTES     (PEER_STATUS_DIGEST_PREFIX_BYTES / 2)

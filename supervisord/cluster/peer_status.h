@@ -15,7 +15,6 @@
 #ifndef SUPERVISORD_CLUSTER_PEER_STATUS_H
 #define SUPERVISORD_CLUSTER_PEER_STATUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,15 +16,15 @@
 #define SESSION_KEY_LABEL "regha request"
 #define NONCE_BYTES       crypto_aead_chacha20poly1305_ietf_NPUBBYTES
 
-_Static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_AUTH_TAG_BYTES &&
-                   crypto_aead_chacha20poly1305_ietf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
-                   crypto_kdf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
-                   crypto_scalarmult_BYTES == REQUEST_CRYPTO_KEY_BYTES &&
-                   crypto_scalarmult_SCALARBYTES == REQUEST_CRYPTO_KEY_BYTES,
-               "the sizes in the header match libsodium's");
-_Static_assert(sizeof(struct request_crypto_session) <= crypto_generichash_BYTES_MAX &&
-                   sizeof(struct request_crypto_session) == 2 * REQUEST_CRYPTO_KEY_BYTES,
-               "one hash provides both keys");
+static_assert(crypto_aead_chacha20poly1305_ietf_ABYTES == REQUEST_CRYPTO_AUTH_TAG_BYTES &&
+                  crypto_aead_chacha20poly1305_ietf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                  crypto_kdf_KEYBYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                  crypto_scalarmult_BYTES == REQUEST_CRYPTO_KEY_BYTES &&
+                  crypto_scalarmult_SCALARBYTES == REQUEST_CRYPTO_KEY_BYTES,
+              "the sizes in the header match libsodium's");
+static_assert(sizeof(struct request_crypto_session) <= crypto_generichash_BYTES_MAX &&
+                  sizeof(struct request_crypto_session) == 2 * REQUEST_CRYPTO_KEY_BYTES,
+              "one hash provides both keys");
 
 int request_crypto_init(void)
 {

@@ -11,8 +11,6 @@
 #ifndef SUPERVISORD_CLUSTER_REQUEST_CRYPTO_H
 #define SUPERVISORD_CLUSTER_REQUEST_CRYPTO_H
 
-#include <stdbool.h>
-
 #include "base/net/address.h"
 #include "supervisord/cluster/request_frame.h"
 

@@ -10,7 +10,7 @@
 
 #define KEY_DIGITS (2 * REQUEST_CRYPTO_KEY_BYTES)
 
-_Static_assert(SETTINGS_NAME_BYTES == 32, "parse_line() reads a name of 31 bytes");
+static_assert(SETTINGS_NAME_BYTES == 32, "parse_line() reads a name of 31 bytes");
 
 static bool parse_key(const char *hex, struct request_crypto_key *ret_key)
 {

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/commands/line.h"
 
-#include <stdbool.h>
-
 #include "base/text/ascii.h"
 
 struct line_parser {

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/duration.h"
@@ -53,7 +54,7 @@ int command_node_pause(struct command_call *call)
                                    call->line.arguments[0]);
     /* A duration so long that its end time overflows is treated as a pause without a time limit. */
     if (call->line.argument_count > 0 &&
-        __builtin_add_overflow(call->context->core->world.wall_ns, duration_ns, &until_ns))
+        ckd_add(&until_ns, call->context->core->world.wall_ns, duration_ns))
         until_ns = OPERATOR_PAUSE_FOREVER;
     core_operator_set_pause_deadline(call->context->core, until_ns, call->uid, call->now);
     fprintf(call->out, "automatic reactions to probes are paused until %s\n",

@@ -210,5 +210,5 @@ const struct command_definition command_table_entries[] = {
 
 const size_t command_table_entry_count = ARRAY_SIZE(command_table_entries);
 
-_Static_assert(ARRAY_SIZE(command_table_entries) < WORLD_COMMANDS_MAX,
-               "each command has its counters in the world, and one is for none of them");
+static_assert(ARRAY_SIZE(command_table_entries) < WORLD_COMMANDS_MAX,
+              "each command has its counters in the world, and one is for none of them");

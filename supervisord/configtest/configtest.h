@@ -6,7 +6,6 @@
 #ifndef SUPERVISORD_CONFIGTEST_CONFIGTEST_H
 #define SUPERVISORD_CONFIGTEST_CONFIGTEST_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #define CONFIGTEST_EXIT_VALID 0

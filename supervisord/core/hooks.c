@@ -7,8 +7,8 @@
 #include "supervisord/core/state/state.h"
 #include "supervisord/world/journal.h"
 
-_Static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HOOKS_MAX,
-               "each virtual router may be of two families");
+static_assert(2 * SETTINGS_ROUTERS_MAX + SETTINGS_REGISTRIES_MAX <= REGISTRY_HOOKS_MAX,
+              "each virtual router may be of two families");
 
 static void append_hook_programs(struct registry_hook_desired_state *message,
                                  const char *program_paths, size_t program_paths_bytes)

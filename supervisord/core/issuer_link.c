@@ -20,7 +20,7 @@
 #define SOCKET_HOLD_NS (3 * NS_PER_S)
 #define RETRY_DELAY_NS (5 * NS_PER_S) /* For a port that the issuer could not open. */
 
-_Static_assert(ISSUER_SERVICES_MAX == SETTINGS_REGISTRIES_MAX, "every registry can have roles");
+static_assert(ISSUER_SERVICES_MAX == SETTINGS_REGISTRIES_MAX, "every registry can have roles");
 
 /* reghad's copy of a listening socket. */
 struct held_socket {
@@ -216,9 +216,8 @@ static void list_probe_repositories(const struct settings *settings,
 static void list_anonymous_repositories(const struct settings_registry *registry,
                                         struct issuer_desired_state *state)
 {
-    _Static_assert(sizeof(state->anonymous_repositories) >=
-                       sizeof(registry->anonymous_repositories),
-                   "a truncated pattern could match other repositories");
+    static_assert(sizeof(state->anonymous_repositories) >= sizeof(registry->anonymous_repositories),
+                  "a truncated pattern could match other repositories");
     struct strbuf list =
         strbuf_from_buffer(state->anonymous_repositories, sizeof(state->anonymous_repositories));
 

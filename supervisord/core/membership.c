@@ -18,8 +18,8 @@
 /* The results of an echo request. They are sent between nodes. */
 enum { REPLY_ECHO, REPLY_KEY_RETIRED, REPLY_REMOVED };
 
-_Static_assert(OUTDATED_NODES_MAX >= SETTINGS_NODES_MAX, "every node may be a peer");
-_Static_assert(REQUEST_FORMER_REPLY_BYTES == PEER_STATUS_VRID_COUNT, "one byte per virtual router");
+static_assert(OUTDATED_NODES_MAX >= SETTINGS_NODES_MAX, "every node may be a peer");
+static_assert(REQUEST_FORMER_REPLY_BYTES == PEER_STATUS_VRID_COUNT, "one byte per virtual router");
 
 static int32_t reply_to_former_member(void *owner, const struct address *source,
                                       bool has_retired_key, uint8_t *ret_body, struct monotime now)

@@ -38,12 +38,12 @@
  */
 #define CONFIG_DRIFT_GRACE_NS (3 * NS_PER_S)
 
-_Static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX,
-               "a heartbeat can carry every registry");
-_Static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_SCOPE_PROBES_MAX,
-               "validation warns about probes that a heartbeat cannot carry");
-_Static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX,
-               "a heartbeat can carry every virtual router");
+static_assert(PEER_STATUS_REGISTRIES_MAX == SETTINGS_REGISTRIES_MAX,
+              "a heartbeat can carry every registry");
+static_assert(PEER_STATUS_PROBES_MAX == SETTINGS_SHARED_SCOPE_PROBES_MAX,
+              "validation warns about probes that a heartbeat cannot carry");
+static_assert(PEER_STATUS_VRID_COUNT > SETTINGS_ROUTERS_MAX,
+              "a heartbeat can carry every virtual router");
 
 /* The raw cluster keys, kept in memory only while subkeys are computed from them. */
 struct cluster_keys {

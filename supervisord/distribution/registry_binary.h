@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_BINARY_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_BINARY_H
 
-#include <stdbool.h>
-
 /*
  * Returns 2 for docker-registry 2.x, 3 for Distribution 3, or 0 for any other or unreadable
  * program.

@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_VALIDATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "supervisord/distribution/registry_schema.h"

@@ -25,11 +25,11 @@
 /* Leaves space for brackets and a port within REGISTRY_LISTEN_ADDRESS_BYTES. */
 #define LISTEN_HOST_LENGTH_MAX 54
 
-_Static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
-               "there is room for all remarks");
-_Static_assert(REGISTRY_VALIDATOR_MESSAGE_BYTES <=
-                   sizeof(((struct registry_config_info *)0)->reject_reason),
-               "there is room for a refusal");
+static_assert(REGISTRY_VALIDATOR_WARNINGS_BYTES <= REGISTRY_STRING_LIST_BYTES,
+              "there is room for all remarks");
+static_assert(REGISTRY_VALIDATOR_MESSAGE_BYTES <=
+                  sizeof(((struct registry_config_info *)0)->reject_reason),
+              "there is room for a refusal");
 
 struct extractor {
     struct registry_validator validator;

@@ -12,7 +12,6 @@
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_YAML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

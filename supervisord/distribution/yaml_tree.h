@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_DISTRIBUTION_YAML_TREE_H
 #define SUPERVISORD_DISTRIBUTION_YAML_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/arena.h"

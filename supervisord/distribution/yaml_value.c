@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/distribution/yaml_value.h"
 
+#include <stdckdint.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -48,8 +49,8 @@ static bool parse_integer(const char *text, int64_t *ret_integer)
         return false;
     for (; *text; text++) {
         const unsigned digit = ascii_get_digit_value(*text);
-        if (digit >= base || __builtin_mul_overflow(integer, (int64_t)base, &integer) ||
-            __builtin_add_overflow(integer, (int64_t)digit, &integer))
+        if (digit >= base || ckd_mul(&integer, integer, (int64_t)base) ||
+            ckd_add(&integer, integer, (int64_t)digit))
             return false;
     }
     *ret_integer = is_negative ? -integer : integer;

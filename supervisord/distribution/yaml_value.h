@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_DISTRIBUTION_YAML_VALUE_H
 #define SUPERVISORD_DISTRIBUTION_YAML_VALUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum yaml_value_kind {

@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_ISSUER_APR1_H
 #define SUPERVISORD_ISSUER_APR1_H
 
-#include <stdbool.h>
-
 /* Returns false if `hash` is no apr1 hash. The comparison takes constant time. */
 bool issuer_apr1_matches(const char *password, const char *hash);
 

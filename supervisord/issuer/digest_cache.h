@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_ISSUER_DIGEST_CACHE_H
 #define SUPERVISORD_ISSUER_DIGEST_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ISSUER_DIGEST_BYTES             32

@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_ISSUER_MESSAGE_H
 #define SUPERVISORD_ISSUER_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "base/ipc/wire.h"
 #include "base/net/address.h"
 #include "base/net/issuer_names.h"

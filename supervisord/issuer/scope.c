@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/issuer/scope.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/text/ascii.h"

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_ISSUER_SCOPE_H
 #define SUPERVISORD_ISSUER_SCOPE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A push can mount each of the 127 layers that docker allows from another repository. */

@@ -2,7 +2,6 @@
 #include "supervisord/issuer/token.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_KEEPALIVED_DIAG_H
 #define SUPERVISORD_KEEPALIVED_DIAG_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

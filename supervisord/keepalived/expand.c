@@ -2,7 +2,6 @@
 #include "supervisord/keepalived/expand.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -10,8 +10,6 @@
 #ifndef SUPERVISORD_KEEPALIVED_EXPAND_H
 #define SUPERVISORD_KEEPALIVED_EXPAND_H
 
-#include <stdbool.h>
-
 #include "supervisord/keepalived/tree.h"
 
 #define KEEPALIVED_EXPAND_LINES_MAX       20000

@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_KEEPALIVED_TOKEN_H
 #define SUPERVISORD_KEEPALIVED_TOKEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

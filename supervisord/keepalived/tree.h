@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_KEEPALIVED_TREE_H
 #define SUPERVISORD_KEEPALIVED_TREE_H
 
-#include <stdbool.h>
-
 #include "supervisord/keepalived/diag.h"
 
 #define KEEPALIVED_TREE_DEPTH_MAX   12

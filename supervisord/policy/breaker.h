@@ -19,7 +19,6 @@
 #ifndef SUPERVISORD_BREAKER_H
 #define SUPERVISORD_BREAKER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/monotime.h"

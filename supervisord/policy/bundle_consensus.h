@@ -23,7 +23,6 @@
 #ifndef SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
 #define SUPERVISORD_POLICY_BUNDLE_CONSENSUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

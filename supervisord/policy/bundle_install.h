@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_POLICY_BUNDLE_INSTALL_H
 #define SUPERVISORD_POLICY_BUNDLE_INSTALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The values are sent between nodes. */

@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_POLICY_GC_LEASE_H
 #define SUPERVISORD_POLICY_GC_LEASE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,8 +12,6 @@
 #ifndef SUPERVISORD_POLICY_GC_SCHEDULE_H
 #define SUPERVISORD_POLICY_GC_SCHEDULE_H
 
-#include <stdbool.h>
-
 #include "base/monotime.h"
 
 /* To initialize it, zero it. */

@@ -22,7 +22,6 @@
 #ifndef SUPERVISORD_HANDOVER_H
 #define SUPERVISORD_HANDOVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

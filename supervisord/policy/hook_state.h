@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_POLICY_HOOK_STATE_H
 #define SUPERVISORD_POLICY_HOOK_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "registry-launcher/message.h"

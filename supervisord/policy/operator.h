@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_OPERATOR_H
 #define SUPERVISORD_OPERATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_POLICY_OUTDATED_H
 #define SUPERVISORD_POLICY_OUTDATED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/monotime.h"

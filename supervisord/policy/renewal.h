@@ -12,7 +12,6 @@
 #ifndef SUPERVISORD_POLICY_RENEWAL_H
 #define SUPERVISORD_POLICY_RENEWAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

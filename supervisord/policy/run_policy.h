@@ -12,8 +12,6 @@
 #ifndef SUPERVISORD_RUN_POLICY_H
 #define SUPERVISORD_RUN_POLICY_H
 
-#include <stdbool.h>
-
 #include "base/monotime.h"
 
 /*

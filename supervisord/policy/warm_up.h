@@ -9,8 +9,6 @@
 #ifndef SUPERVISORD_POLICY_WARM_UP_H
 #define SUPERVISORD_POLICY_WARM_UP_H
 
-#include <stdbool.h>
-
 #include "base/monotime.h"
 
 /* All zero is the initial state. */

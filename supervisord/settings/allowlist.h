@@ -10,8 +10,6 @@
 #ifndef SUPERVISORD_SETTINGS_ALLOWLIST_H
 #define SUPERVISORD_SETTINGS_ALLOWLIST_H
 
-#include <stdbool.h>
-
 #include "supervisord/settings/settings.h"
 
 /*

@@ -567,9 +567,9 @@ static const struct config_key registry_config_keys[] = {
 #define SOCKET_PATH_MAX        (sizeof(((struct sockaddr_un *)0)->sun_path) - 1)
 
 /* key_files is parsed as an array of two, so both members must be adjacent. */
-_Static_assert(offsetof(struct settings_cluster, old_key_file) ==
-                   offsetof(struct settings_cluster, key_file) + SETTINGS_PATH_BYTES,
-               "the old key file must lie behind the key file");
+static_assert(offsetof(struct settings_cluster, old_key_file) ==
+                  offsetof(struct settings_cluster, key_file) + SETTINGS_PATH_BYTES,
+              "the old key file must lie behind the key file");
 
 static const char *const transport_names[] = {
     [VRRP_TRANSPORT_MULTICAST] = "multicast",

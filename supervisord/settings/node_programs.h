@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_SETTINGS_NODE_PROGRAMS_H
 #define SUPERVISORD_SETTINGS_NODE_PROGRAMS_H
 
-#include <stdbool.h>
-
 /* reghad writes this file to have root restart the programs. */
 #define NODE_PROGRAMS_RESTART_TRIGGER "/run/regha/reghad/restart"
 /* etc/restart-programs writes the line "running|finished|failed UNIT ID", with a new ID per run. */

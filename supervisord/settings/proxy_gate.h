@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_SETTINGS_PROXY_GATE_H
 #define SUPERVISORD_SETTINGS_PROXY_GATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_SETTINGS_RENEWAL_REPORT_H
 #define SUPERVISORD_SETTINGS_RENEWAL_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_REDACT_H
 #define SUPERVISORD_REDACT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

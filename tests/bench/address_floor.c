@@ -78,7 +78,7 @@ static size_t write_request(const struct netlink *netlink, unsigned short type, 
 static int send_batch(const struct netlink *netlink, unsigned short type, unsigned first,
                       unsigned count)
 {
-    _Alignas(struct nlmsghdr) char bytes[BATCH_SIZE * REQUEST_BYTES] = {0};
+    alignas(struct nlmsghdr) char bytes[BATCH_SIZE * REQUEST_BYTES] = {0};
     struct {
         struct nlmsghdr header;
         struct nlmsgerr error;

@@ -7,8 +7,6 @@
 #ifndef TESTS_PROBES_SERVER_H
 #define TESTS_PROBES_SERVER_H
 
-#include <stdbool.h>
-
 #include "base/loop.h"
 
 #define SERVER_CONNECTIONS 16

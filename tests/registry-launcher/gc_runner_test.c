@@ -19,9 +19,9 @@ static struct registry_instance instance = {.context = &context, .is_configured 
 static enum registry_bundle_selector_result bundle;
 static unsigned start_count;
 
-__typeof__(registry_supervisor_find_instance) __wrap_registry_supervisor_find_instance;
-__typeof__(registry_bundle_selector_select) __wrap_registry_bundle_selector_select;
-__typeof__(registry_allowlist_lookup) __wrap_registry_allowlist_lookup;
+typeof(registry_supervisor_find_instance) __wrap_registry_supervisor_find_instance;
+typeof(registry_bundle_selector_select) __wrap_registry_bundle_selector_select;
+typeof(registry_allowlist_lookup) __wrap_registry_allowlist_lookup;
 
 struct registry_instance *
 __wrap_registry_supervisor_find_instance(const struct registry_supervisor *supervisor,

@@ -9,6 +9,6 @@
 #ifndef TESTS_REPLACE_H
 #define TESTS_REPLACE_H
 
-#define REPLACE(function) __typeof__(function) __wrap_##function
+#define REPLACE(function) typeof(function) __wrap_##function
 
 #endif

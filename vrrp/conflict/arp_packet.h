@@ -11,7 +11,6 @@
 #ifndef VRRP_CONFLICT_ARP_PACKET_H
 #define VRRP_CONFLICT_ARP_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

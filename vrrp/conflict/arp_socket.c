@@ -145,7 +145,7 @@ int vrrp_arp_socket_set_filter(const struct vrrp_arp_socket *sockets,
 /* One received packet with its source address and control messages. */
 struct received_packet {
     uint8_t bytes[PACKET_BYTES];
-    _Alignas(struct cmsghdr) uint8_t control[CMSG_BUFFER_BYTES];
+    alignas(struct cmsghdr) uint8_t control[CMSG_BUFFER_BYTES];
     union {
         struct sockaddr_ll link;
         struct sockaddr_in6 ipv6;

@@ -14,7 +14,6 @@
 #ifndef VRRP_PROTOCOL_ADDRESS_FAILURE_H
 #define VRRP_PROTOCOL_ADDRESS_FAILURE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/monotime.h"

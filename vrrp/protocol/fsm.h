@@ -33,8 +33,6 @@
 #ifndef VRRP_PROTOCOL_FSM_H
 #define VRRP_PROTOCOL_FSM_H
 
-#include <stdbool.h>
-
 #include "base/monotime.h"
 #include "vrrp/protocol/conditions.h"
 #include "vrrp/protocol/packet.h"

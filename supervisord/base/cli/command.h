@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_BASE_CLI_COMMAND_H
 #define SUPERVISORD_BASE_CLI_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define CLI_COMMAND_ARGUMENTS_MAX 3

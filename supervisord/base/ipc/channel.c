@@ -695,7 +695,7 @@ static void handle_client_message(void *owner, const uint8_t *bytes, size_t leng
 {
     struct channel_client *client = owner;
     const struct wire_layout *layout = find_layout(client->params.actual_state_layouts, bytes[0]);
-    _Alignas(max_align_t) uint8_t value[DECODED_MESSAGE_BYTES_MAX];
+    alignas(max_align_t) uint8_t value[DECODED_MESSAGE_BYTES_MAX];
     struct channel_message message = {layout, value, -1};
 
     if (bytes[0] == snapshot_end_layout.type) {

@@ -24,7 +24,6 @@
 #ifndef SUPERVISORD_BASE_IPC_CHANNEL_H
 #define SUPERVISORD_BASE_IPC_CHANNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #ifndef SUPERVISORD_BASE_IPC_SEALED_MEMFD_H
 #define SUPERVISORD_BASE_IPC_SEALED_MEMFD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Creates a sealed memfd with a copy of `bytes`. Returns the descriptor or a negative errno. */

@@ -2,7 +2,6 @@
 #include "base/ipc/wire.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/integer.h"

@@ -8,7 +8,6 @@
 #define SUPERVISORD_BASE_NET_ADDRESS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_BASE_NET_CERTIFICATE_H
 #define SUPERVISORD_BASE_NET_CERTIFICATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

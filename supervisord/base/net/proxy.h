@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_BASE_NET_PROXY_H
 #define SUPERVISORD_BASE_NET_PROXY_H
 
-#include <stdbool.h>
-
 /* Returns true if requests to `host` bypass the proxy. An IPv6 address may have brackets. */
 bool proxy_is_bypassed(const char *no_proxy, const char *host, const char *port);
 

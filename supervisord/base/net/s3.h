@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_BASE_NET_S3_H
 #define SUPERVISORD_BASE_NET_S3_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

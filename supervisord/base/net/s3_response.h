@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_BASE_NET_S3_RESPONSE_H
 #define SUPERVISORD_BASE_NET_S3_RESPONSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Without Retry-After, the delays between this many throttled attempts add up to 13 to 26 s. */

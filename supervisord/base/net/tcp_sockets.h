@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_BASE_NET_TCP_SOCKETS_H
 #define SUPERVISORD_BASE_NET_TCP_SOCKETS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/net/address.h"

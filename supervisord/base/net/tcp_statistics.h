@@ -7,7 +7,6 @@
 #ifndef BASE_NET_TCP_STATISTICS_H
 #define BASE_NET_TCP_STATISTICS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

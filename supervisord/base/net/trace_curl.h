@@ -3,8 +3,6 @@
 #ifndef SUPERVISORD_BASE_NET_TRACE_CURL_H
 #define SUPERVISORD_BASE_NET_TRACE_CURL_H
 
-#include <stdbool.h>
-
 #include <curl/curl.h>
 
 /* Call it after the transfer. It omits all headers, both bodies, and the URL's user. */

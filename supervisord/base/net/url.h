@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_BASE_NET_URL_H
 #define SUPERVISORD_BASE_NET_URL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_BASE_OS_CHILD_JOB_H
 #define SUPERVISORD_BASE_OS_CHILD_JOB_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/loop.h"

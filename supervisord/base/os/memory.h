@@ -6,7 +6,6 @@
 #ifndef BASE_OS_MEMORY_H
 #define BASE_OS_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct memory_amount {

@@ -7,7 +7,6 @@
 #ifndef BASE_OS_MOUNTINFO_H
 #define BASE_OS_MOUNTINFO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define MOUNTINFO_CANDIDATES_MAX 64

@@ -6,7 +6,6 @@
 #define SUPERVISORD_BASE_OS_PROCESS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

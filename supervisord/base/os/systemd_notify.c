@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +42,7 @@ static socklen_t get_notify_socket_address(struct sockaddr_un *address)
  */
 static int send_notification_with_fd(const char *state, int passed_fd)
 {
-    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(passed_fd))] = {0};
+    alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(passed_fd))] = {0};
     struct iovec data = {(void *)(uintptr_t)state, strlen(state)};
     struct sockaddr_un address;
     const socklen_t length = get_notify_socket_address(&address);

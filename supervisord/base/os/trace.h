@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_BASE_OS_TRACE_H
 #define SUPERVISORD_BASE_OS_TRACE_H
 
-#include <stdbool.h>
-
 #define TRACE_PREFIX "trace " /* Begins each line. */
 
 void trace_enable(void);

@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_BASE_TEXT_ASCII_H
 #define SUPERVISORD_BASE_TEXT_ASCII_H
 
-#include <stdbool.h>
 #include <string.h>
 
 static inline bool ascii_is_digit(char byte)

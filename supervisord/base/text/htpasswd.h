@@ -17,7 +17,6 @@
 #ifndef SUPERVISORD_BASE_TEXT_HTPASSWD_H
 #define SUPERVISORD_BASE_TEXT_HTPASSWD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The user as which regha's probes log in. */

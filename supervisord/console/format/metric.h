@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_CONSOLE_FORMAT_METRIC_H
 #define SUPERVISORD_CONSOLE_FORMAT_METRIC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

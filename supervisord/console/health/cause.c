@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/cause.h"
 
-#include <stdbool.h>
-
 #include "base/macro.h"
 
 static const enum health_fault faults_by_code[HEALTH_CODE_COUNT] = {

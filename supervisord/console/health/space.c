@@ -7,7 +7,7 @@
 /* Root needs a moment to find the store's directories after reghad has started. */
 #define DISCOVERY_GRACE_NS (10 * NS_PER_S)
 
-_Static_assert(AMOUNT_TEXT_BYTES >= WORLD_GC_SIZE_BYTES, "an amount can be a size");
+static_assert(AMOUNT_TEXT_BYTES >= WORLD_GC_SIZE_BYTES, "an amount can be a size");
 
 static const char *format_amount(const struct free_space_verdict *verdict, uint64_t amount,
                                  char text[AMOUNT_TEXT_BYTES])

@@ -187,11 +187,11 @@ struct breakers {
     size_t scout_index;
 };
 
-_Static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
-                   (int)BREAKER_PEERS_MAX == NET_BREAKER_PEERS_MAX,
-               "every configured storage peer can be monitored and blocked");
-_Static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == NET_BREAKER_BLOCK_LIFETIME_NS,
-               "the policy and regha-net agree on the lifetime of a rule");
+static_assert((int)BREAKER_PEERS_MAX == SETTINGS_BREAKER_PEERS_MAX &&
+                  (int)BREAKER_PEERS_MAX == NET_BREAKER_PEERS_MAX,
+              "every configured storage peer can be monitored and blocked");
+static_assert(BREAKER_BLOCK_RULE_LIFETIME_NS == NET_BREAKER_BLOCK_LIFETIME_NS,
+              "the policy and regha-net agree on the lifetime of a rule");
 
 /* Schedules an evaluation of the breakers, to run after the events that are already pending. */
 static void schedule_breaker_evaluation(struct breakers *breakers, struct monotime now)

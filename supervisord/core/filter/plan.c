@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/filter/plan.h"
 
-_Static_assert(NET_FILTER_SOURCES_MAX >=
-                   ALLOWED_NETWORKS_MAX + SETTINGS_NODES_MAX + VRRP_PARAMS_ADDRESSES_MAX,
-               "only the further addresses of very many nodes can be left out");
-_Static_assert(NET_FILTER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "each can have a list");
-_Static_assert(NET_FILTER_VIPS_MAX >= VRRP_PARAMS_ADDRESSES_MAX, "all VIPs are filtered");
+static_assert(NET_FILTER_SOURCES_MAX >=
+                  ALLOWED_NETWORKS_MAX + SETTINGS_NODES_MAX + VRRP_PARAMS_ADDRESSES_MAX,
+              "only the further addresses of very many nodes can be left out");
+static_assert(NET_FILTER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "each can have a list");
+static_assert(NET_FILTER_VIPS_MAX >= VRRP_PARAMS_ADDRESSES_MAX, "all VIPs are filtered");
 
 /* Leaves out the prefix length, which would admit the whole subnet. */
 static void admit_host(struct net_filter_desired_state *filter, const struct address *host)
@@ -18,7 +18,7 @@ void filter_plan_begin(const struct settings *settings, const struct settings_re
                        const struct vrrp_params *router,
                        struct net_filter_desired_state *ret_filter)
 {
-    _Static_assert(sizeof(ret_filter->name) == sizeof(registry->params.name), "the name fits");
+    static_assert(sizeof(ret_filter->name) == sizeof(registry->params.name), "the name fits");
 
     memset(ret_filter, 0, sizeof(*ret_filter));
     memcpy(ret_filter->name, registry->params.name, sizeof(ret_filter->name));

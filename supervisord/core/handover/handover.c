@@ -13,7 +13,7 @@
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
 
-_Static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "the peer mask has one bit per node");
+static_assert(HANDOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "the peer mask has one bit per node");
 
 #define REGISTRY_START_TIMEOUT_MARGIN_NS (5 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS          (5 * NS_PER_S)

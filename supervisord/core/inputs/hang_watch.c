@@ -8,7 +8,7 @@
 
 #define LIVENESS_PROBE_INTERVAL_NS NS_PER_S
 
-_Static_assert(PROBE_NAME_BYTES == REGISTRY_NAME_BYTES, "a liveness probe has its registry's name");
+static_assert(PROBE_NAME_BYTES == REGISTRY_NAME_BYTES, "a liveness probe has its registry's name");
 
 struct liveness_probes {
     size_t count;

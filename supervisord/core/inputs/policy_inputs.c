@@ -25,14 +25,14 @@
 
 #define GATEWAY_PROBE_NAME "gateway"
 
-_Static_assert(FAILOVER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX,
-               "all registries may follow one router");
-_Static_assert(FAILOVER_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
-               "all required probes of a group are evaluated");
-_Static_assert(FAILOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "every node may be a peer");
-_Static_assert((int)FAILOVER_NODE_DRAINED == OPERATOR_MODE_DRAINED &&
-                   (int)FAILOVER_NODE_IN_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
-               "both enums use the same values for operator modes");
+static_assert(FAILOVER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX,
+              "all registries may follow one router");
+static_assert(FAILOVER_REQUIRED_PROBES_MAX >= SETTINGS_GROUP_REQUIRED_PROBES_MAX,
+              "all required probes of a group are evaluated");
+static_assert(FAILOVER_PEERS_MAX >= SETTINGS_NODES_MAX, "every node may be a peer");
+static_assert((int)FAILOVER_NODE_DRAINED == OPERATOR_MODE_DRAINED &&
+                  (int)FAILOVER_NODE_IN_MAINTENANCE == OPERATOR_MODE_MAINTENANCE,
+              "both enums use the same values for operator modes");
 
 /*
  * Records whether `probe` succeeds on another node. If the probe fails on this node, also records

@@ -440,13 +440,13 @@ static void evaluate_lb_port_nodes(struct world *world, struct world_lb_port *lb
  */
 #define REGISTRY_CONFIG_APPLY_DELAY_NS (2 * NS_PER_S)
 
-_Static_assert(SETTINGS_LB_PORTS_MAX == NET_LB_PORTS_MAX &&
-                   PEER_STATUS_LB_PORTS_MAX == NET_LB_PORTS_MAX,
-               "every port fits into a heartbeat and into a message to regha-net");
-_Static_assert(SETTINGS_NODES_MAX == NET_LB_NODES_MAX,
-               "every node fits into a message to regha-net");
-_Static_assert(VRRP_PARAMS_ADDRESSES_MAX == NET_LB_ADDRESSES_MAX,
-               "every address fits into a message to regha-net");
+static_assert(SETTINGS_LB_PORTS_MAX == NET_LB_PORTS_MAX &&
+                  PEER_STATUS_LB_PORTS_MAX == NET_LB_PORTS_MAX,
+              "every port fits into a heartbeat and into a message to regha-net");
+static_assert(SETTINGS_NODES_MAX == NET_LB_NODES_MAX,
+              "every node fits into a message to regha-net");
+static_assert(VRRP_PARAMS_ADDRESSES_MAX == NET_LB_ADDRESSES_MAX,
+              "every address fits into a message to regha-net");
 
 /* Creating and finding load-balanced ports. */
 

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_CORE_STATE_PUSH_ACTIVITY_H
 #define SUPERVISORD_CORE_STATE_PUSH_ACTIVITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/monotime.h"

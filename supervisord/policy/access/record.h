@@ -11,7 +11,6 @@
 #ifndef SUPERVISORD_POLICY_ACCESS_RECORD_H
 #define SUPERVISORD_POLICY_ACCESS_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ACCESS_RECORD_SOCKET             "/run/regha/reghad/access.sock"

@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_POLICY_ACCESS_ROUTE_H
 #define SUPERVISORD_POLICY_ACCESS_ROUTE_H
 
-#include <stdbool.h>
-
 enum access_step {
     ACCESS_STEP_PULL_LOGIN,
     ACCESS_STEP_PULL_MANIFEST,

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_POLICY_BACKUP_PASS_H
 #define SUPERVISORD_POLICY_BACKUP_PASS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BACKUP_PASS_LENGTH (UINT64_C(1) << 32)

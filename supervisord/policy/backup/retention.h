@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_POLICY_BACKUP_RETENTION_H
 #define SUPERVISORD_POLICY_BACKUP_RETENTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

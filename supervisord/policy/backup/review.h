@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_POLICY_BACKUP_REVIEW_H
 #define SUPERVISORD_POLICY_BACKUP_REVIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All zero unless this node's last run has found the backup intact. */

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_POLICY_BACKUP_SCHEDULE_H
 #define SUPERVISORD_POLICY_BACKUP_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/monotime.h"

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_POLICY_BACKUP_SPACE_H
 #define SUPERVISORD_POLICY_BACKUP_SPACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct backup_space {

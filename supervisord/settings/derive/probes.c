@@ -42,8 +42,8 @@ struct registry_probe_context {
     const char *storage_probe;
 };
 
-_Static_assert(sizeof(((struct registry_config_info *)0)->tls_server_name) == PROBE_HOST_BYTES,
-               "a registry's name is one to ask for");
+static_assert(sizeof(((struct registry_config_info *)0)->tls_server_name) == PROBE_HOST_BYTES,
+              "a registry's name is one to ask for");
 
 /* Where a backend server is, relative to this node. */
 enum server_location {

@@ -22,8 +22,8 @@
 #define DRAIN_TIMEOUT_LONG_NS     NS_PER_HOUR /* Replaces the 30s that setup used to write. */
 #define SYSTEMD_STOP_TIMEOUT_NS   (65 * NS_PER_MINUTE) /* Matches TimeoutStopSec= in etc/systemd. */
 
-_Static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
-               "a cluster key is one of crypto_kdf");
+static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
+              "a cluster key is one of crypto_kdf");
 
 /* The user of Debian's package first, then that of self-built registries. */
 static const char *const default_users[] = {"docker-registry", "registry", NULL};

@@ -5,7 +5,6 @@
 #ifndef SUPERVISORD_SETTINGS_MODEL_GC_H
 #define SUPERVISORD_SETTINGS_MODEL_GC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_CONFIG_KEY_H
 #define SUPERVISORD_SETTINGS_SYNTAX_CONFIG_KEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

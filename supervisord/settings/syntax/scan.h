@@ -9,8 +9,6 @@
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
 #define SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
 
-#include <stdbool.h>
-
 #include "supervisord/settings/syntax/diagnostic.h"
 
 #define SETTINGS_SCAN_WORD_BYTES  128

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_TOML_H
 #define SUPERVISORD_SETTINGS_SYNTAX_TOML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define TOML_VALUE_BYTES 256

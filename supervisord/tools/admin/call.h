@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_ADMIN_CALL_H
 #define SUPERVISORD_ADMIN_CALL_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/cli/line.h"

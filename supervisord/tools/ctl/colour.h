@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_CTL_COLOUR_H
 #define SUPERVISORD_CTL_COLOUR_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Returns true if `out` is a colour terminal and NO_COLOR is not set. */

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_CTL_KEY_H
 #define SUPERVISORD_CTL_KEY_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/err.h"

@@ -6,7 +6,6 @@
 #ifndef SUPERVISORD_CTL_SESSION_H
 #define SUPERVISORD_CTL_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ctl_session {

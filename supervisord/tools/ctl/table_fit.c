@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/ctl/table_fit.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <sys/ioctl.h>
 

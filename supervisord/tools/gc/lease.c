@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "base/strbuf.h"
@@ -89,9 +90,8 @@ static int extend_deletion_window(struct gc_run *gc_run, struct monotime renewed
     struct store *store = gc_run->store;
 
     store->deadline = monotime_add(renewed_at, DELETION_WINDOW_NS);
-    if (__builtin_add_overflow(store->storage_time_ns,
-                               DELETION_WINDOW_NS + GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS,
-                               &store->storage_deadline_ns))
+    if (ckd_add(&store->storage_deadline_ns, store->storage_time_ns,
+                DELETION_WINDOW_NS + GC_LEASE_STORAGE_CLOCK_RESOLUTION_NS))
         return err_set(gc_run->err, EPROTO, "the storage reports an invalid time");
     if (monotime_is_deadline_reached(store->deadline, monotime_now()))
         return err_set(gc_run->err, ETIME, "the storage did not respond in time");

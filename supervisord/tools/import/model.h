@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_IMPORT_MODEL_H
 #define SUPERVISORD_IMPORT_MODEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_INIT_LAUNCHER_POLICY_H
 #define SUPERVISORD_INIT_LAUNCHER_POLICY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/loop.h"

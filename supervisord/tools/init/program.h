@@ -6,7 +6,6 @@
 #define SUPERVISORD_INIT_PROGRAM_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/err.h"

@@ -5,7 +5,6 @@
 #ifndef SUPERVISORD_INIT_SPAWN_H
 #define SUPERVISORD_INIT_SPAWN_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct init_spawn_params {

@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_INIT_SUPERVISOR_H
 #define SUPERVISORD_INIT_SUPERVISOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/loop.h"

@@ -2,6 +2,7 @@
 #include "supervisord/tools/store/bucket.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -407,7 +408,7 @@ static int read_storage_server_time(struct store *store, int64_t *ret_ns)
     const int r = store_http_perform(http, &(struct store_http_request){.key = STORE_LOCK_KEY});
 
     if (r == 0 && (http->response.date_header_s <= 0 ||
-                   __builtin_mul_overflow(http->response.date_header_s, NS_PER_S, ret_ns)))
+                   ckd_mul(ret_ns, http->response.date_header_s, NS_PER_S)))
         return err_set(store->err, EPROTO, "the storage's responses contain no valid Date header");
     return r;
 }

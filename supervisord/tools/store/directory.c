@@ -659,7 +659,7 @@ static void close_directory(struct store *store)
 static int open_tree(const struct store_directory_params *params)
 {
     CLEANUP(leave_scope)
-    __attribute__((unused)) const struct scope scope = enter_user(params->uid, params->gid);
+    const struct scope scope = enter_user(params->uid, params->gid);
     char path[STORE_KEY_BYTES], *rest = path;
 
     if (chdir(params->root) < 0)

@@ -2,6 +2,7 @@
 #include "supervisord/tools/store/http.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -253,7 +254,7 @@ void store_http_finish(struct store_http_client *http, CURLcode code)
         !strstr(http->response.body, "</ETag>"))
         http->response.status = strstr(http->response.body, "StorageFull</Code>") ? 507 : 500;
     http->response.limit = s3_response_get_limit(http->response.status, http->response.body);
-    if (!__builtin_mul_overflow(http->response.date_header_s, NS_PER_S, &time_ns))
+    if (!ckd_mul(&time_ns, http->response.date_header_s, NS_PER_S))
         store_record_storage_time(http->store, time_ns);
 }
 

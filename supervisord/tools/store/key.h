@@ -9,7 +9,6 @@
 #ifndef SUPERVISORD_STORE_KEY_H
 #define SUPERVISORD_STORE_KEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/digest.h"

@@ -155,7 +155,7 @@ static int tear_down(void **state)
 
 #define EXPECT_WITH_VALUE(lvalue, value, result, message)                                          \
     do {                                                                                           \
-        const __typeof__(lvalue) saved = lvalue;                                                   \
+        const typeof(lvalue) saved = lvalue;                                                       \
         lvalue = value;                                                                            \
         assert_non_null(strstr(result, message));                                                  \
         lvalue = saved;                                                                            \

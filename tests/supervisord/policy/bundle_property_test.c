@@ -12,7 +12,6 @@
  * A stream that violates a property is shrunk to the necessary steps and printed. The states
  * reached are counted. An optional argument sets the number of streams.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
  * that the generator misses. An optional argument sets the number of streams.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

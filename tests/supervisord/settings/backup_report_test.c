@@ -14,7 +14,7 @@
 #define KEPT_REPORT      "../../kept/66119ef2/production/backup.report"
 #define KEPT_FINGERPRINT UINT64_C(0x51341ad362d07021)
 
-__typeof__(server_process_load) __real_server_process_load;
+typeof(server_process_load) __real_server_process_load;
 
 REPLACE(server_process_load);
 int __wrap_server_process_load(const char *path, const struct wire_layout *layout, void *ret_result)

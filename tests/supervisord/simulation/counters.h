@@ -3,7 +3,6 @@
 #ifndef TESTS_SIMULATION_COUNTERS_H
 #define TESTS_SIMULATION_COUNTERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum sim_counter {

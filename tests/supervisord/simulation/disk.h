@@ -9,7 +9,6 @@
 #ifndef TESTS_SIMULATION_DISK_H
 #define TESTS_SIMULATION_DISK_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define SIM_DISK_ENTRIES_MAX 1024

@@ -3,7 +3,6 @@
 #ifndef TESTS_SIMULATION_MACHINE_H
 #define TESTS_SIMULATION_MACHINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/net/address.h"

@@ -24,8 +24,8 @@
 REPLACE(admin_state_install);
 REPLACE(admin_step_decide);
 
-__typeof__(admin_state_install) __real_admin_state_install;
-__typeof__(admin_step_decide) __real_admin_step_decide;
+typeof(admin_state_install) __real_admin_state_install;
+typeof(admin_step_decide) __real_admin_step_decide;
 
 /* Installations. */
 

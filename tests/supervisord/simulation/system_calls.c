@@ -80,10 +80,10 @@ REPLACE(unlink);
 REPLACE(unlinkat);
 REPLACE(write);
 
-__typeof__(access) __real_access;
-__typeof__(getpid) __real_getpid;
-__typeof__(mkdir) __real_mkdir;
-__typeof__(open) __real_open;
+typeof(access) __real_access;
+typeof(getpid) __real_getpid;
+typeof(mkdir) __real_mkdir;
+typeof(open) __real_open;
 
 struct descriptor {
     struct sim_inode *inode; /* NULL if the descriptor is closed. */

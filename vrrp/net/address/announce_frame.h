@@ -10,7 +10,6 @@
 #ifndef VRRP_NET_ADDRESS_ANNOUNCE_FRAME_H
 #define VRRP_NET_ADDRESS_ANNOUNCE_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef VRRP_NET_ADDRESS_ANNOUNCE_RATE_H
 #define VRRP_NET_ADDRESS_ANNOUNCE_RATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

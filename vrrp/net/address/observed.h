@@ -10,7 +10,6 @@
 #ifndef VRRP_NET_ADDRESS_OBSERVED_H
 #define VRRP_NET_ADDRESS_OBSERVED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -269,7 +269,7 @@ int net_address_requester_send(struct net_address_requester *requester,
                                const struct net_address_change *changes, size_t count,
                                struct monotime now)
 {
-    _Alignas(struct nlmsghdr)
+    alignas(struct nlmsghdr)
         uint8_t bytes[NET_ADDRESS_REQUEST_BATCH_SIZE * REQUEST_BYTES_MAX] = {0};
     size_t used_bytes = 0;
     int length = 0;

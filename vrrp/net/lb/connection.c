@@ -6,8 +6,8 @@
 /* Size of a port number in an nftables set key, including padding. */
 #define PORT_FIELD_BYTES 4
 
-_Static_assert(sizeof(struct net_challenge_ack_connection) == 2 * (sizeof(struct address) + 2),
-               "no padding: connections are compared as bytes");
+static_assert(sizeof(struct net_challenge_ack_connection) == 2 * (sizeof(struct address) + 2),
+              "no padding: connections are compared as bytes");
 
 size_t net_lb_connection_parse_key(uint8_t family, const uint8_t *key, size_t key_bytes,
                                    struct net_challenge_ack_connection *ret_connection)

@@ -17,7 +17,7 @@
 #define STRINGIFY(number)       #number
 #define STRINGIFY_VALUE(number) STRINGIFY(number)
 
-_Static_assert(NET_LB_FWMARK_MASK == ~0xf0ffffffU, "$clearmark clears the masked bits");
+static_assert(NET_LB_FWMARK_MASK == ~0xf0ffffffU, "$clearmark clears the masked bits");
 
 static void write_address(FILE *file, const struct address *address)
 {

@@ -74,7 +74,7 @@ void net_netlink_close(struct nl_sock *socket)
 int net_netlink_receive(struct nl_sock *socket,
                         void (*handle_message)(void *owner, struct nlmsghdr *message), void *owner)
 {
-    _Alignas(struct nlmsghdr) uint8_t bytes[NET_NETLINK_DATAGRAM_BYTES];
+    alignas(struct nlmsghdr) uint8_t bytes[NET_NETLINK_DATAGRAM_BYTES];
     struct sockaddr_nl sender = {0};
     socklen_t sender_bytes = sizeof(sender);
     int count = 0;

@@ -5,7 +5,6 @@
 #ifndef VRRP_NET_NETLINK_NETLINK_H
 #define VRRP_NET_NETLINK_NETLINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

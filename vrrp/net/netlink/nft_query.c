@@ -106,7 +106,7 @@ static void add_handle_to_fingerprint(struct net_nft_query_state *query, struct 
 {
     struct nlattr *attrs[NFTA_TABLE_HANDLE + 1];
 
-    _Static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
+    static_assert((int)NFTA_TABLE_HANDLE > (int)NFTA_RULE_HANDLE, "there is room for both");
     if (nlmsg_parse(message, sizeof(struct nfgenmsg), attrs, NFTA_TABLE_HANDLE, NULL) == 0)
         query->fingerprint = fnv64_add_value(query->fingerprint, read_be64(attrs[type]));
 }

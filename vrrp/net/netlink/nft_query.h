@@ -8,7 +8,6 @@
 #ifndef VRRP_NET_NETLINK_NFT_QUERY_H
 #define VRRP_NET_NETLINK_NFT_QUERY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef VRRP_NET_NETLINK_STRING_BUILDER_H
 #define VRRP_NET_NETLINK_STRING_BUILDER_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct net_string_builder {

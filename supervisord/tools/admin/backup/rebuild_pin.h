@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_ADMIN_BACKUP_REBUILD_PIN_H
 #define SUPERVISORD_ADMIN_BACKUP_REBUILD_PIN_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 struct admin_rebuild_pin {

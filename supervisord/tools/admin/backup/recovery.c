@@ -15,8 +15,8 @@
 
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
 
-_Static_assert(ADMIN_RECOVERY_KEY_BYTES == crypto_box_SEEDBYTES, "the recovery key is the seed");
-_Static_assert(ADMIN_RECOVERY_KEY_BYTES == crypto_box_PUBLICKEYBYTES, "both have one parser");
+static_assert(ADMIN_RECOVERY_KEY_BYTES == crypto_box_SEEDBYTES, "the recovery key is the seed");
+static_assert(ADMIN_RECOVERY_KEY_BYTES == crypto_box_PUBLICKEYBYTES, "both have one parser");
 
 static bool parse_key(const char *text, uint8_t ret_bytes[ADMIN_RECOVERY_KEY_BYTES])
 {

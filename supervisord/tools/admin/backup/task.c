@@ -31,7 +31,7 @@
 #define RETRY_DELAY_NS             NS_PER_S
 #define LOGGED_PROGRESS_INTERVAL_S 30
 
-_Static_assert(ADMIN_RECOVERY_KEY_BYTES == BACKUP_SNAPSHOT_KEY_BYTES, "one key has both uses");
+static_assert(ADMIN_RECOVERY_KEY_BYTES == BACKUP_SNAPSHOT_KEY_BYTES, "one key has both uses");
 
 static int select_registry(struct admin_backup_task *task)
 {

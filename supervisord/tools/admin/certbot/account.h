@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_ADMIN_CERTBOT_ACCOUNT_H
 #define SUPERVISORD_ADMIN_CERTBOT_ACCOUNT_H
 
-#include <stdbool.h>
-
 #include "supervisord/tools/admin/certbot/renewal_file.h"
 
 /* Whether the parameters name an account at another CA than Let's Encrypt, where anyone can register. */

@@ -3,8 +3,6 @@
 #ifndef SUPERVISORD_ADMIN_CONFIG_SNAPSHOT_H
 #define SUPERVISORD_ADMIN_CONFIG_SNAPSHOT_H
 
-#include <stdbool.h>
-
 #include "base/arena.h"
 #include "base/err.h"
 

@@ -65,7 +65,7 @@ int admin_stage_parse_storage(const struct admin_snapshot *snapshot,
     const struct admin_file *config = admin_snapshot_find(snapshot, params->config_path);
     struct registry_params staged = *params;
     CLEANUP(cleanup_close)
-    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
+    int fd = stage_environment_file(snapshot, &staged);
     const int r = host_parse_registry_config(&staged, config ? config->data : NULL, ret_info,
                                              ret_storage, err);
 
@@ -374,7 +374,7 @@ int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
     struct bundle bundle = {.count = 0};
     struct registry_params staged = *params;
     CLEANUP(cleanup_close)
-    __attribute__((unused)) int fd = stage_environment_file(snapshot, &staged);
+    int fd = stage_environment_file(snapshot, &staged);
     const struct bundle_builder_command command = {staged.argv, staged.argv_bytes,
                                                    REGISTRY_PARAMS_ENVIRONMENT_SOURCE(&staged)};
     CLEANUP(file_free) struct file encoded = {.bytes = NULL};

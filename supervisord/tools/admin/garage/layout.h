@@ -15,7 +15,6 @@
 #ifndef SUPERVISORD_ADMIN_GARAGE_LAYOUT_H
 #define SUPERVISORD_ADMIN_GARAGE_LAYOUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

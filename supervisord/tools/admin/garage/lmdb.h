@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_ADMIN_GARAGE_LMDB_H
 #define SUPERVISORD_ADMIN_GARAGE_LMDB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct admin_lmdb_header {

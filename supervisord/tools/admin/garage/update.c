@@ -28,7 +28,7 @@
 #define PROGRESS_INTERVAL_NS (10 * NS_PER_S)
 #define WORKER_PAUSE_NS      NS_PER_MINUTE /* The longest pause of a worker after a failure. */
 
-_Static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
+static_assert(SETTINGS_NODES_MAX <= ADMIN_LAYOUT_ROLES_MAX, "each node can have a role");
 
 struct update {
     struct admin_call *call;

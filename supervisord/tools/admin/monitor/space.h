@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_ADMIN_MONITOR_SPACE_H
 #define SUPERVISORD_ADMIN_MONITOR_SPACE_H
 
-#include <stdbool.h>
-
 /*
  * Returns 0, -ENOSPC or -EDQUOT. Only an allocation reveals a user's or a group's quota, but it writes
  * to the file system's journal.

@@ -3,8 +3,6 @@
 #ifndef SUPERVISORD_ADMIN_MONITOR_UNIT_H
 #define SUPERVISORD_ADMIN_MONITOR_UNIT_H
 
-#include <stdbool.h>
-
 enum admin_monitor_unit_state {
     ADMIN_MONITOR_UNIT_RUNNING,  /* Also if it is about to restart, or if systemd does not reply. */
     ADMIN_MONITOR_UNIT_STOPPING, /* Even a killed server stays so for as long as its disk hangs. */

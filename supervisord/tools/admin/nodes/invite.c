@@ -14,7 +14,7 @@
 #include "supervisord/tools/admin/nodes/ticket.h"
 #include "supervisord/tools/admin/shared/shared.h"
 
-_Static_assert(JOIN_FRAME_ADDRESSES_MAX >= SETTINGS_NODES_MAX, "a ticket can name every node");
+static_assert(JOIN_FRAME_ADDRESSES_MAX >= SETTINGS_NODES_MAX, "a ticket can name every node");
 
 struct export
 {

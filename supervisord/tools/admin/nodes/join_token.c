@@ -25,12 +25,12 @@ enum token_offset {
 #define TOKEN_BYTES_MAX            TOKEN_BYTES(ADDRESS_IPV6_BYTES)
 #define HASH_BYTES                 32
 
-_Static_assert(sizeof(PREFIX SEALED_SUFFIX) - 1 +
-                       sodium_base64_ENCODED_LEN(TOKEN_BYTES_MAX, BASE64_VARIANT) <=
-                   ADMIN_JOIN_TOKEN_TEXT_BYTES,
-               "the longest token fits");
-_Static_assert(JOIN_FRAME_ID_BYTES == HASH_BYTES && REQUEST_CRYPTO_KEY_BYTES == HASH_BYTES,
-               "the ID and the key are one hash each");
+static_assert(sizeof(PREFIX SEALED_SUFFIX) - 1 +
+                      sodium_base64_ENCODED_LEN(TOKEN_BYTES_MAX, BASE64_VARIANT) <=
+                  ADMIN_JOIN_TOKEN_TEXT_BYTES,
+              "the longest token fits");
+static_assert(JOIN_FRAME_ID_BYTES == HASH_BYTES && REQUEST_CRYPTO_KEY_BYTES == HASH_BYTES,
+              "the ID and the key are one hash each");
 
 /* Encodes all but the checksum and returns the length. */
 static size_t encode_fields(const struct admin_join_token *token, uint8_t bytes[TOKEN_BYTES_MAX])

@@ -12,7 +12,7 @@ struct header {
     char device_major[8], device_minor[8], prefix[155], padding[12];
 };
 
-_Static_assert(sizeof(struct header) == ADMIN_TAR_BLOCK_BYTES, "a header is one block");
+static_assert(sizeof(struct header) == ADMIN_TAR_BLOCK_BYTES, "a header is one block");
 
 static bool is_safe_path(const char *path)
 {

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_ADMIN_PROXY_TAR_H
 #define SUPERVISORD_ADMIN_PROXY_TAR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define ADMIN_TAR_BLOCK_BYTES ((size_t)512)

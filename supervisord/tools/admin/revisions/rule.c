@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/revisions/rule.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/macro.h"

@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_ADMIN_REVISIONS_RULE_H
 #define SUPERVISORD_ADMIN_REVISIONS_RULE_H
 
-#include <stdbool.h>
-
 enum admin_rule {
     ADMIN_RULE_NONE,   /* The table lacks the key, which is then treated as a secret. */
     ADMIN_RULE_SECRET, /* Kept, and the value is neither recorded nor shown. */

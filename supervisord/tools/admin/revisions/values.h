@@ -11,7 +11,6 @@
 #ifndef SUPERVISORD_ADMIN_REVISIONS_VALUES_H
 #define SUPERVISORD_ADMIN_REVISIONS_VALUES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define ADMIN_VALUES_KEY_BYTES       512

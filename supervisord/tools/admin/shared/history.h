@@ -11,7 +11,6 @@
 #ifndef SUPERVISORD_ADMIN_SHARED_HISTORY_H
 #define SUPERVISORD_ADMIN_SHARED_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,8 +16,8 @@
 #define NONCE_BYTES    crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define OVERHEAD_BYTES (NONCE_BYTES + crypto_aead_xchacha20poly1305_ietf_ABYTES)
 
-_Static_assert(ADMIN_GENERATION_KEY_BYTES == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
-               "the admin key is used directly");
+static_assert(ADMIN_GENERATION_KEY_BYTES == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
+              "the admin key is used directly");
 
 static int encrypt_generation(const struct admin_generation *generation, const uint8_t *key,
                               struct file *ret_cipher, struct err *err)

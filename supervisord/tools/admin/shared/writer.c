@@ -17,7 +17,7 @@
 /* Without a majority, a trial can last for days. */
 #define ISOLATED_PAUSE_COUNT 5
 
-_Static_assert(SETTINGS_NODES_MAX <= BUNDLE_CONSENSUS_NODES_MAX, "the inputs hold all nodes");
+static_assert(SETTINGS_NODES_MAX <= BUNDLE_CONSENSUS_NODES_MAX, "the inputs hold all nodes");
 
 void admin_writer_free(struct admin_writer *writer)
 {

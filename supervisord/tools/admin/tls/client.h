@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_ADMIN_TLS_CLIENT_H
 #define SUPERVISORD_ADMIN_TLS_CLIENT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/net/url.h"

@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_ADMIN_TLS_PEM_H
 #define SUPERVISORD_ADMIN_TLS_PEM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <time.h>
 

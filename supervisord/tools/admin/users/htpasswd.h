@@ -10,7 +10,6 @@
 #ifndef SUPERVISORD_ADMIN_USERS_HTPASSWD_H
 #define SUPERVISORD_ADMIN_USERS_HTPASSWD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"

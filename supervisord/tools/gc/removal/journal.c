@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -45,8 +46,8 @@ static bool read_number(struct cursor *cursor, uint64_t max, const char *separat
     *ret_number = 0;
     for (; cursor->bytes < cursor->end && *cursor->bytes >= '0' && *cursor->bytes <= '9';
          cursor->bytes++)
-        if (__builtin_mul_overflow(*ret_number, 10, ret_number) ||
-            __builtin_add_overflow(*ret_number, *cursor->bytes - '0', ret_number))
+        if (ckd_mul(ret_number, *ret_number, 10) ||
+            ckd_add(ret_number, *ret_number, *cursor->bytes - '0'))
             return false;
     return cursor->bytes > start && *ret_number <= max && skip_text(cursor, separator);
 }

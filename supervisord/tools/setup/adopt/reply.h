@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_REPLY_H
 #define SUPERVISORD_SETUP_ADOPT_REPLY_H
 
-#include <stdbool.h>
-
 #define SETUP_ADOPT_REPLY_HEADER "X-Regha-Adoption"
 
 struct setup_adopt_reply {

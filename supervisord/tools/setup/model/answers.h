@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_SETUP_MODEL_ANSWERS_H
 #define SUPERVISORD_SETUP_MODEL_ANSWERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "supervisord/settings/model/store.h"

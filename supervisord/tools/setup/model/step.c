@@ -31,7 +31,7 @@ static const struct {
     [SETUP_STATE_ADOPTED] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION,
                              SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
 };
-_Static_assert(ARRAY_SIZE(steps_by_state) == SETUP_STATE_COUNT, "each state has a row");
+static_assert(ARRAY_SIZE(steps_by_state) == SETUP_STATE_COUNT, "each state has a row");
 
 enum setup_step setup_step_choose(enum setup_request request, enum setup_state state)
 {

@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_SETUP_MODEL_STEP_H
 #define SUPERVISORD_SETUP_MODEL_STEP_H
 
-#include <stdbool.h>
-
 enum setup_request {
     SETUP_REQUEST_SET_UP,
     SETUP_REQUEST_ADOPT,

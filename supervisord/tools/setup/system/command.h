@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_COMMAND_H
 #define SUPERVISORD_SETUP_SYSTEM_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"

@@ -8,7 +8,6 @@
 #define SUPERVISORD_SETUP_SYSTEM_DIRECTORY_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/err.h"
 

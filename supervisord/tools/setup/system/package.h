@@ -3,8 +3,6 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_PACKAGE_H
 #define SUPERVISORD_SETUP_SYSTEM_PACKAGE_H
 
-#include <stdbool.h>
-
 /* Needs apt-get or dnf, and systemd, which runs the installed programs. */
 bool setup_package_can_install(void);
 

@@ -15,7 +15,6 @@
 #define SUPERVISORD_SETUP_ADOPT_COMPOSE_PLAN_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SETUP_COMPOSE_NAME_BYTES  256

@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_NETFILTER_SPAN_H
 #define SUPERVISORD_SETUP_ADOPT_NETFILTER_SPAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct setup_span {

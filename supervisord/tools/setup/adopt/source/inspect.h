@@ -8,7 +8,6 @@
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_INSPECT_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,8 +3,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_SOURCE_LOSSES_H
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_LOSSES_H
 
-#include <stdbool.h>
-
 #include "base/arena.h"
 #include "base/err.h"
 

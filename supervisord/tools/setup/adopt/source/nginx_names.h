@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_SOURCE_NGINX_NAMES_H
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_NGINX_NAMES_H
 
-#include <stdbool.h>
-
 /* Whether the directive only changes how a request is transported or logged, or is taken over. */
 bool setup_nginx_names_is_harmless(const char *name);
 

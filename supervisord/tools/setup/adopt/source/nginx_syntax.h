@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_SOURCE_NGINX_SYNTAX_H
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_NGINX_SYNTAX_H
 
-#include <stdbool.h>
-
 #include "base/arena.h"
 #include "base/err.h"
 

@@ -8,7 +8,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_SOURCE_PORT_FILTER_H
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_PORT_FILTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct setup_port_filter_query {

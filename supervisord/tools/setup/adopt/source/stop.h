@@ -7,7 +7,6 @@
 #ifndef SUPERVISORD_SETUP_ADOPT_SOURCE_STOP_H
 #define SUPERVISORD_SETUP_ADOPT_SOURCE_STOP_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/err.h"

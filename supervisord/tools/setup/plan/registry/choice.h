@@ -7,8 +7,6 @@
 #ifndef SUPERVISORD_SETUP_PLAN_REGISTRY_CHOICE_H
 #define SUPERVISORD_SETUP_PLAN_REGISTRY_CHOICE_H
 
-#include <stdbool.h>
-
 struct setup_registry_facts {
     bool has_version_3;       /* That build is installed. */
     bool has_default_program; /* So is the default of `registries.command`. */

@@ -8,8 +8,6 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_ZONE_H
 #define SUPERVISORD_SETUP_SYSTEM_FIREWALL_ZONE_H
 
-#include <stdbool.h>
-
 #define SETUP_ZONE_WORD_BYTES 128
 
 struct setup_zone {

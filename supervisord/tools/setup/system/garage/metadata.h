@@ -10,7 +10,6 @@
 #define SUPERVISORD_SETUP_SYSTEM_GARAGE_METADATA_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/err.h"
 #include "supervisord/settings/managed_store.h"

@@ -13,7 +13,7 @@ void setup_interrupt_init(void);
 /* Delays the terminating signals during a few short steps that belong together. */
 #define SETUP_INTERRUPT_BLOCK_IN_SCOPE()                                                           \
     CLEANUP(setup_interrupt_restore)                                                               \
-    __attribute__((unused)) const sigset_t old_mask = setup_interrupt_block()
+    const sigset_t old_mask = setup_interrupt_block()
 
 sigset_t setup_interrupt_block(void);
 void setup_interrupt_restore(const sigset_t *old_mask);

@@ -3,7 +3,6 @@
 #ifndef SUPERVISORD_SETUP_SYSTEM_TERMINAL_PROMPT_H
 #define SUPERVISORD_SETUP_SYSTEM_TERMINAL_PROMPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"
