@@ -35,7 +35,12 @@ def results(request, build):
     items = [item for item in request.session.items if getattr(item, "function", None) is test_column]
     words = [item.callspec.params["word"] for item in items] or COLUMNS
     with multiprocessing.get_context("fork").Pool(AT_ONCE) as pool:
-        yield {word: pool.apply_async(run_column, (build / "bin", word)) for word in words if is_installed(word)}
+        started = {word: pool.apply_async(run_column, (build / "bin", word)) for word in words if is_installed(word)}
+        yield started
+        # The workers inherit a handler for SIGTERM. An idle one can miss that signal, and then blocks for ever.
+        if all(result.ready() for result in started.values()):
+            pool.close()
+            pool.join()
 
 
 @pytest.mark.parametrize("word", COLUMNS)
