@@ -4,10 +4,10 @@
 import os
 import shutil
 import subprocess
+import sys
 
 import pytest
 
-from machine import PYTHON
 from paths import ROOT, TESTS
 from processes import run
 from waiting import wait_for
@@ -43,7 +43,7 @@ def test_hangs():
 def test_crashes():
     os._exit(3)
 """
-PYTEST = (PYTHON, "-m", "pytest", "-c", ROOT / "pytest.ini", "--rootdir", ROOT)
+PYTEST = (sys.executable, "-m", "pytest", "-c", ROOT / "pytest.ini", "--rootdir", ROOT)
 
 
 @pytest.fixture
