@@ -325,8 +325,10 @@ def test_check_counts_the_tests_that_are_no_scenarios(tree):
     status, output = check_files(tree, "unit", USER_ID="0", BROKEN="1")
     assert "FAILED toy lint/toy: tests/lint/toy_test.py test_passes" in output, output
     assert status == 1 and output.endswith("0 passed, 1 failed, 2 skipped\n"), output
-    status, output = check_files(tree, "typo")
+    status, output = check_files(tree, "unit and not unit")
     assert status == 1 and output.endswith("0 passed, 1 failed, 0 skipped\n"), output
+    status, output = check_files(tree, "typo")
+    assert status == 1 and "CollectionError" in output and "typo" in output.rpartition("CollectionError")[2], output
 
 
 def test_serial_file_runs_after_the_others(tree):
