@@ -192,7 +192,7 @@ enum coverage_case {
     CASE_SPARES_MORE,   /* The storage can spare more than one peer. */
     CASE_SEVERAL_OPEN,  /* More than one breaker is open. */
     CASE_BREAKER,       /* First of the breaker's states and reasons. */
-    CASE_COUNT = CASE_BREAKER + BREAKER_STATE_COUNT + BREAKER_REASON_COUNT,
+    CASE_COUNT = CASE_BREAKER + (int)BREAKER_STATE_COUNT + BREAKER_REASON_COUNT,
 };
 
 struct model {
@@ -993,7 +993,7 @@ static void count_breaker_coverage(const struct breaker_decision *verdict, uint6
     coverage[CASE_SEVERAL_OPEN] += verdict->open_breaker_count > 1;
     for (size_t i = 0; i < PEERS; i++) {
         coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
-        coverage[CASE_BREAKER + BREAKER_STATE_COUNT + (int)verdict->peers[i].reason]++;
+        coverage[CASE_BREAKER + (int)BREAKER_STATE_COUNT + (int)verdict->peers[i].reason]++;
     }
 }
 
@@ -1054,7 +1054,7 @@ static void coverage_case_name(size_t coverage_case, char text[64])
         snprintf(text, 64, "%s", failover_reason_text((enum failover_reason)coverage_case));
     else if (coverage_case < CASE_BREAKER)
         snprintf(text, 64, "%s", names[coverage_case - FAILOVER_REASON_COUNT]);
-    else if (coverage_case < CASE_BREAKER + BREAKER_STATE_COUNT)
+    else if (coverage_case < CASE_BREAKER + (int)BREAKER_STATE_COUNT)
         snprintf(text, 64, "breaker %s",
                  breaker_state_name((enum breaker_state)(coverage_case - CASE_BREAKER)));
     else

@@ -41,7 +41,7 @@ struct net_lb_membership {
     char flag_set_name[16], peer_map_name[16];
     size_t count;
     /* The keys are 32-bit numbers in host byte order. */
-    struct net_nft_element elements[NET_LB_FLAG_COUNT + NET_LB_PEER_COUNT];
+    struct net_nft_element elements[(size_t)NET_LB_FLAG_COUNT + (size_t)NET_LB_PEER_COUNT];
 };
 
 void net_lb_membership_build(const struct net_lb_desired_state *desired_state,
