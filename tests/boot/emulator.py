@@ -8,6 +8,7 @@ comes next when nothing happens.
 """
 import collections
 import ctypes
+import importlib.metadata
 import importlib.util
 import lzma
 import os
@@ -190,6 +191,8 @@ def copy_pytest(files):
             files.copy_tree(pathlib.Path(spec.origin).parent, f"{packages}/{spec.name}")
         else:
             files.copy(spec.origin, f"{packages}/{spec.name}.py")
+    for path in importlib.metadata.files("pluggy"):  # pluggy reads its version from the metadata.
+        files.copy(path.locate(), f"{packages}/{path}")
 
 
 def copy_tests(files):
