@@ -70,7 +70,7 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker("long")
 
 
-def pytest_runtest_protocol(item):
+def pytest_runtest_protocol(item, nextitem):
     """The first isolated test of a file runs all of them."""
     marker = item.get_closest_marker("isolated")
     if not marker or os.geteuid() != 0 or item.config.getoption("setupplan"):
@@ -79,6 +79,7 @@ def pytest_runtest_protocol(item):
              if other.path == item.path and other.get_closest_marker("isolated") == marker]
     if item is items[0]:
         isolation.run_isolated(items, marker.args)
+    item.session._setupstate.teardown_exact(nextitem)  # what earlier tests have left set up for this one
     return True
 
 

@@ -66,6 +66,16 @@ def test_results_arrive(sample):
     assert (sample / "cleaned").exists() and not os.listdir(sample / "mounted")
 
 
+def test_next_directory_can_follow(sample):
+    """The first test leaves its directory set up for the isolated one."""
+    for name in ("first/a_test.py", "second/c_test.py"):
+        (sample / name).parent.mkdir()
+        shutil.copy(sample / "b_test.py", sample / name)
+    shutil.copy(sample / "a_test.py", sample / "first/b_test.py")
+    output = run(*PYTEST, "first", "second", "-k", "outside or namespaces", cwd=sample, check=False)
+    assert output.returncode == 0 and "3 passed" in output, output
+
+
 def test_crash_is_a_failure(sample):
     output = run(*PYTEST, sample, "-k", "crashes or outside", cwd=sample, check=False)
     assert output.returncode == 1 and "1 failed, 1 passed" in output and "without a result" in output, output
