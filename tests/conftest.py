@@ -79,7 +79,8 @@ def pytest_runtest_protocol(item, nextitem):
              if other.path == item.path and other.get_closest_marker("isolated") == marker]
     if item is items[0]:
         isolation.run_isolated(items, marker.args)
-    item.session._setupstate.teardown_exact(nextitem)  # what earlier tests have left set up for this one
+    # The child cannot tear down what earlier tests have left set up in this process.
+    item.session._setupstate.teardown_exact(nextitem)
     return True
 
 

@@ -158,7 +158,7 @@ class Files:
 
     def copy_libraries(self, programs):
         """Those that they are linked with; a static one has none, which ldd calls an error."""
-        # The machine has no ld.so.cache, which may prefer other directories on this host.
+        # This host's ld.so.cache may prefer directories in which the machine's loader does not search.
         linked = subprocess.run(["ldd", *programs], env={**os.environ, "LD_LIBRARY_PATH": "/lib/x86_64-linux-gnu"},
                                 capture_output=True, text=True, check=False).stdout
         for library in sorted(set(re.findall(r"(/\S+) \(0x", linked))):
