@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Which versions etc/toolchain accepts, with stand-ins for the tools. boot/plain_build_test.py uses an installation."""
+"""What etc/toolchain accepts and installs, with stand-ins for the tools. boot/plain_build_test.py uses real ones."""
 
 import subprocess
 
@@ -11,6 +11,15 @@ pytestmark = pytest.mark.plain
 
 PYTHON = f"python{(ROOT / '.python-version').read_text().strip()}"
 CURRENT = {"gcc": "echo 16.2.0", "cc": "echo 16", "cmake": "echo cmake version 4.4.0", PYTHON: ""}
+UTILITIES = ("cat", "chmod", "dirname", "find", "ln", "mkdir", "mktemp", "rm", "sed", "sort", "touch", "uname")
+COMPILER_TIME = 1_700_000_000
+MICROMAMBA = f"""while [ "$1" != --prefix ]; do shift; done
+compiler=$2/bin/$(uname -m)-conda-linux-gnu-gcc
+mkdir -p "$2/bin" "$2/lib/gcc"
+printf '#!/bin/sh\\necho 16\\n' >"$compiler"
+chmod 755 "$compiler"
+touch --date=@{COMPILER_TIME} "$compiler"
+"""
 
 
 def check(directory, stand_ins, *words):
@@ -22,7 +31,7 @@ def check(directory, stand_ins, *words):
     for name, body in (CURRENT | stand_ins).items():
         (directory / name).write_text(f"#!/bin/sh\n{body}\n")
         (directory / name).chmod(0o755)
-    for name in ("cat", "dirname", "rm", "sed", "sort"):
+    for name in UTILITIES:
         (directory / name).symlink_to(f"/usr/bin/{name}")
     done = subprocess.run(["/bin/sh", script, *words], env={"PATH": directory}, capture_output=True, check=False)
     return done.returncode, done.stderr.decode()
@@ -55,3 +64,9 @@ def test_only_the_named_tools_are_checked(tmp_path):
 def test_installation_without_micromamba_names_it(tmp_path):
     status, errors = check(tmp_path, {"gcc": "echo 12"}, "--install")
     assert status == 1 and "micromamba" in errors and not (tmp_path / "opt").exists()
+
+
+def test_installed_gcc_has_the_time_of_its_package(tmp_path):
+    """ccache recognizes a compiler by its time, and each hosted job installs the compiler again."""
+    assert check(tmp_path, {"gcc": "echo 12", "id": "echo 0", "micromamba": MICROMAMBA}, "--install") == (0, "")
+    assert (tmp_path / "opt/bin/gcc").stat().st_mtime == COMPILER_TIME
