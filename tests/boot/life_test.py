@@ -28,6 +28,8 @@ pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends
 
 OTHER_VIP = "10.0.0.101"
 NOTICE_LIMIT_S = 300
+# After n4's join, a server can have rows to offload in 64 partitions. While n3 is lost, each one takes a minute.
+JOIN_LIMIT_S = 75 * 60
 FEATURE_ISSUE = re.compile(r"\[(requirement-unmet|renewal-failed|restart-needed|proxy-[\w-]+)\]")
 UNITS = (*DAEMONS, "regha-registry@*", "regha-proxy", "garage")
 # The node, the command that removes a requirement there, and the text with which health names it
@@ -97,7 +99,7 @@ def join(cluster, name, heading):
     # The ARP cache can still have the MAC address of a replaced machine.
     wait_for("ssh", lambda: first.status("ssh", "-o", "ConnectTimeout=3", node.address, "true") == 0, 120, 1)
     line = find_join_line(follow(heading, first))
-    first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'")
+    first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'", seconds=JOIN_LIMIT_S)
     cluster.members.append(node)
     assert list(node.metadata_disk.path.rglob("data.mdb"))
 

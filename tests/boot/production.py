@@ -13,7 +13,16 @@ from boot.disk import Disk
 from boot.operate import REGHA_CONF, blocks, printed_password
 from boot.pebble import SERVER, Pebble
 from boot.production_root import make_production_root
-from boot.recommended import CLIENT_ADDRESS, FIRST_NODES, NAME, VIP, Node, RecommendedCluster, find_password
+from boot.recommended import (
+    CLIENT_ADDRESS,
+    COMMAND_TIMEOUT_S,
+    FIRST_NODES,
+    NAME,
+    VIP,
+    Node,
+    RecommendedCluster,
+    find_password,
+)
 from boot.run import expect
 from processes import run
 from registry_client import RegistryClient
@@ -47,11 +56,12 @@ class ProductionNode(Node):
     def install_regha(self, regha):
         shutil.copy(regha, self.path("/root/regha_1_all.deb"))
 
-    def type(self, script, backup=BACKUP_DIRECTORY):
+    def type(self, script, backup=BACKUP_DIRECTORY, seconds=COMMAND_TIMEOUT_S):
         """Runs commands on a terminal, confirms their offers, and returns the output. Pebble is the ACME server."""
         script = script.replace("certificate certbot ", f"certificate certbot --server {SERVER} ")
         answers = {r"(?i)\[y/n\] $": "y", r"^Daily backup to .*: $": backup}
-        status, output = converse(self, f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}", answers)
+        command = f"set -e; export DEBIAN_FRONTEND=noninteractive\n{script}"
+        status, output = converse(self, command, answers, seconds=seconds)
         expect(status == 0, f"{self.node_name}: {script[:200]}: status {status}: {output[-1500:]}")
         return output
 
