@@ -21,7 +21,7 @@ jobs:
     container:
       image: debian:12
       # The options of "Other systems" in tests/README.md. The runner's first process reaps no orphans, so --init is added.
-      options: --privileged --cgroupns=host --tmpfs /run -v /dev:/dev --init
+      options: --privileged --cgroupns=host --tmpfs /run --shm-size=8g -v /dev:/dev --init
     steps:
       - run: apt-get update -q && apt-get install -qy --no-install-recommends git ca-certificates zstd
       - uses: actions/checkout@v4

@@ -74,6 +74,11 @@ class Hosts(unittest.TestCase):
                     self.assertIn(reason, done.stdout)
                     self.assertEqual(done.returncode, 1)
 
+    def test_only_the_full_check_refuses_little_shared_memory(self):
+        host = "mount -t tmpfs -o size=64m tmpfs /dev/shm;"
+        self.assertIn("/dev/shm, which has 64 MiB", self.run_on(host, "tests/check --full").stdout)
+        self.assertEqual(self.run_on(host, "tests/check").stdout, "installs --check\n")
+
     def test_sufficient_hosts_are_accepted(self):
         for host, command, packages in (
             ("", "tests/check", "--check"),
