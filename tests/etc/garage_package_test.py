@@ -198,9 +198,14 @@ class GaragePackage(unittest.TestCase):
         self.assert_refused([], "micromamba cannot fetch garage=")
         self.assert_refused(["--crate"], "cargo cannot download the crate")
 
-    @unittest.skipIf(pathlib.Path("/usr/bin/micromamba").exists(), "micromamba cannot be hidden")
     def test_machine_without_micromamba_gets_the_crate(self):
         (self.inputs / "micromamba").unlink()
+        programs = self.inputs / "bin"
+        programs.mkdir()
+        for program in pathlib.Path("/usr/bin").iterdir():
+            if program.name != "micromamba":
+                (programs / program.name).symlink_to(program)
+        self.machine["PATH"] = f"{self.inputs}:{programs}"
         self.assert_refused([], "wrong checksum: the crate")
         self.assert_refused(["--prebuilt"], "micromamba is not installed")
 

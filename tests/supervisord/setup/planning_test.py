@@ -164,9 +164,9 @@ class TestEdits:
             entry = f'{{ name = "r{port}"; config = "/etc/docker/registry/{port}.yml"; }}'
             host.write(CONF, re.sub(r"(?ms)^(registries = .*?\}) \);$", rf"\1, {entry} );", host.read(CONF)))
         host.plan("setup --yes", r"set net\S+=800 in")
-        # This listener is like a registry that has a capability.
+        # This listener is like a registry that has a capability. The host's mounts can hide the tests' own Python.
         program = "import signal, socket; server = socket.create_server(('127.0.0.1', 800)); signal.pause()"
-        pid = host.shell(f'{sys.executable} -c "{program}" >/dev/null 2>&1 & echo $!')
+        pid = host.shell(f'/usr/bin/python3 -c "{program}" >/dev/null 2>&1 & echo $!')
         request.addfinalizer(lambda: host.shell(f"kill {pid}"))
         host.wait_for_listener(800)
         host.plan("setup --yes", r"set net\S+=900 in")
