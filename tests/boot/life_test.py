@@ -17,7 +17,7 @@ from boot.operate import CLUSTER_KEY, REGHA_CONF, blocks, differing_files, inlin
 from boot.procedure_cluster import ProcedureCluster
 from boot.production import BACKUP_DIRECTORY, COMMANDS, DENIED_ADDRESS, INSTALL, NEW_NAME, WEB_FILES
 from boot.push_ledger import Ledger
-from boot.recommended import ADDRESSES, FIRST_NODES, find_join_line
+from boot.recommended import ADDRESSES, COMMAND_TIMEOUT_S, FIRST_NODES, find_join_line
 from boot.storage_steps import health
 from boot.system.monitors import DAEMONS
 from oci import make_image
@@ -29,7 +29,7 @@ pytestmark = [pytest.mark.long, pytest.mark.steps, pytest.mark.usefixtures("ends
 OTHER_VIP = "10.0.0.101"
 NOTICE_LIMIT_S = 300
 # After n4's join, a server can have rows to offload in 64 partitions. While n3 is lost, each one takes a minute.
-JOIN_LIMIT_S = 75 * 60
+REPLACEMENT_LIMIT_S = 75 * 60
 FEATURE_ISSUE = re.compile(r"\[(requirement-unmet|renewal-failed|restart-needed|proxy-[\w-]+)\]")
 UNITS = (*DAEMONS, "regha-registry@*", "regha-proxy", "garage")
 # The node, the command that removes a requirement there, and the text with which health names it
@@ -94,12 +94,12 @@ def step(cluster, ledger):
     check_cluster(cluster, ledger)
 
 
-def join(cluster, name, heading):
+def join(cluster, name, heading, seconds=COMMAND_TIMEOUT_S):
     (node,), first = cluster.provision(name), cluster.members[0]
     # The ARP cache can still have the MAC address of a replaced machine.
     wait_for("ssh", lambda: first.status("ssh", "-o", "ConnectTimeout=3", node.address, "true") == 0, 120, 1)
     line = find_join_line(follow(heading, first))
-    first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'", seconds=JOIN_LIMIT_S)
+    first.type(f"/usr/lib/regha/join-nodes {node.address} <<<'{line}'", seconds=seconds)
     cluster.members.append(node)
     assert list(node.metadata_disk.path.rglob("data.mdb"))
 
@@ -136,7 +136,7 @@ def test_replace_a_node(cluster, ledger):
     for node in cluster.members:
         wait_for("the loss", lambda node=node: re.search(r"n3 .*unreachable", node.shell("reghactl show cluster")))
     with step(cluster, ledger):
-        join(cluster, "n3", "Replace a node")
+        join(cluster, "n3", "Replace a node", REPLACEMENT_LIMIT_S)
         cluster.members[0].type(inline("Replace a node", "reghactl wait"))
 
 
