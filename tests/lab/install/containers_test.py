@@ -110,7 +110,8 @@ class Example:
             shutil.copy(registry.package(), context)
         root = fresh_root(print, codename())
         # crun refuses a host with cgroups of both versions. This mount namespace is the lab's own.
-        kernel.mount("none", "/sys/fs/cgroup", "cgroup2")
+        if not os.path.exists("/sys/fs/cgroup/cgroup.procs"):
+            kernel.mount("none", "/sys/fs/cgroup", "cgroup2")
         (ram / "containers.conf").write_text(CONTAINERS_CONF + f'tmp_dir = "{ram}/libpod"\n')
         (ram / "storage.conf").write_text(STORAGE_CONF.format(root=ram / "images", run=ram / "images-run", others=[]))
         (ram / "registries.conf").write_text('[[registry]]\nlocation = "docker.io"\nblocked = true\n')
