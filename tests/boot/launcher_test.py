@@ -19,6 +19,7 @@ HOLD = "/etc/regha/hold"  # while it is there no launcher starts
 HOME = "/var/lib/docker-registry"
 PODMAN_ENVIRONMENT = (f"HOME={HOME}", "PATH=/usr/bin:/bin")
 PODMAN = ("/usr/bin/podman", "--cgroup-manager=cgroupfs", "run", "--rm", "--replace", "--name", "registry", "--network", "host",
+          "--cgroupns=private",  # the default with cgroup v2
           "--cgroups=disabled", "--volume", "{bundle}/registry.yml:/registry.yml:ro",
           "--volume", f"{HOME}/storage:/var/lib/docker-registry", "localhost/registry:lab", REGISTRY, "serve", "/registry.yml")
 # Of nothing but the registry's binary.
