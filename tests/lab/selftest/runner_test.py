@@ -86,6 +86,7 @@ def tree():
         for name in RUNNER:
             (tree / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, tree / name)
+        (tree / ".venv").symlink_to(sys.prefix)  # Otherwise tests/python may choose a Python without pytest.
         yield tree
 
 
