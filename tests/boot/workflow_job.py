@@ -21,6 +21,10 @@ WORKSPACE, HOST_CACHE = "/srv/workspace", "/srv/host-cache"
 RUNNER_UID = 1001
 # Debian's image has fewer packages than a fresh server.
 REDUCE_TO_IMAGE = f"SUDO_FORCE_REMOVE=yes apt-get purge -qy --autoremove {BASE.replace(',', ' ')}"
+# The container has only cgroup v2, which lacks the memory controller if this host binds that controller to version 1.
+PROVIDE_MEMORY_CONTROLLER = (
+    "if grep -q :memory: /proc/self/cgroup; then mount --mkdir -t cgroup -o memory none /srv/memory-cgroup; fi"
+)
 # {path} is the action's parameter of that name.
 ACTIONS = {
     "actions/checkout": f"git clone --quiet /srv/regha . && chown {RUNNER_UID} .",
@@ -54,11 +58,14 @@ def run_job(job, run_number):
     inputs = job.get("with", {})
     if "uses" in job:
         (job,) = read_jobs(job["uses"]).values()
+    job_options = shlex.split(job["container"].get("options", ""))
     commands = [REDUCE_TO_IMAGE, *list_commands(job, inputs)]
+    if "--privileged" in job_options:
+        commands.insert(0, PROVIDE_MEMORY_CONTROLLER)
     script = "\n".join(shlex.join(["sh", "-exc", command]) for command in commands)
     variables = {"CI": "true", "GITHUB_OUTPUT": "/dev/null", "GITHUB_RUN_NUMBER": run_number}
     options = [
-        *shlex.split(job["container"].get("options", "")),
+        *job_options,
         *("--rm", f"--workdir={WORKSPACE}", f"--volume={CACHE}:{HOST_CACHE}:ro"),
         *(f"--env={name}={value}" for name, value in variables.items()),
     ]
