@@ -147,6 +147,13 @@ def own_cgroups(name):
     return folders
 
 
+def own_v1_memory_cgroup():
+    """None unless the memory controller is mounted in version 1, which a container can do at any path."""
+    own = re.search(r":memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text())
+    mount = re.search(r"^\S+ (\S+) cgroup \S*\bmemory\b", pathlib.Path("/proc/self/mounts").read_text(), re.M)
+    return pathlib.Path(mount[1], own[1]) if own and mount else None
+
+
 class Lan:
     """A switch that machines are plugged into, in the network namespace of a client."""
 
@@ -218,9 +225,9 @@ class Machine(BaseMachine):
 
     def boot(self):
         cgroups = own_cgroups(self.name)
-        memory_v1 = re.search(r":memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text())
+        memory_v1 = own_v1_memory_cgroup()
         if self.memory_mib and memory_v1:
-            cgroups.append(pathlib.Path("/sys/fs/cgroup/memory", memory_v1[1], self.name))
+            cgroups.append(memory_v1 / self.name)
         for folder in cgroups:
             self._remove_cgroup(folder)  # of the previous boot
             folder.mkdir()
