@@ -76,8 +76,9 @@ def replace_user(clients, node):
 
 def find_newest_expired_tag(clients):
     deleted = {write.key for write in clients.history.select("write", "delete")}
+    acknowledged = {write.key for write in clients.history.select("write") if not write.error}
     for key in reversed(list(clients.images)[-40:]):
-        if key.startswith(RETAINED_PREFIX) and key not in deleted:
+        if key.startswith(RETAINED_PREFIX) and key in acknowledged and key not in deleted:
             read = clients.pull(key)
             if not read.value and not read.error:
                 return key
