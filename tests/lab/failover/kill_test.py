@@ -34,12 +34,12 @@ class Watch:
 
     def __init__(self, cluster, every_ms=10):
         self.cluster = cluster
-        self.primary = cluster.wait_primary()
         cluster.wait_serving()
         self.api = cluster.meter_api(every_ms=every_ms, is_patient=True)
         self.address = cluster.meter_address()
         self.begun = kernel.now_ns()
         self.api.wait_good(0, count=50)
+        self.primary = cluster.wait_primary()  # Not earlier: on a busy machine, the VIP can move while a cluster starts.
 
     def settle(self, fault, count=100):
         self.api.wait_good(fault + 20_000_000, count=count)
