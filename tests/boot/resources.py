@@ -69,4 +69,4 @@ class CpuMeter:
         work()
         elapsed_s, used = time.monotonic() - started, cpu_seconds(self._nodes) - before
         used.subtract({program: rate * elapsed_s for program, rate in self._idle_rates.items()})
-        return elapsed_s, used
+        return elapsed_s, +used  # A program that ran only in the idle sample must not lower the total.
