@@ -287,7 +287,7 @@ def whole(summary, package):
                     lambda own: run_computing_steps(own, package, with_package, with_sanitizers), niceness=19)]
     print("== unit tests", flush=True)
     unit_tests(summary, "build", "unit", "-LE", "^(sanitized|computes)$")
-    check_pytest.run_files(summary, "plain", "build", "not (unit or sanitized or computes)", int(JOBS), FILE_LIMIT_S)
+    check_pytest.run_files(summary, "plain", "build", "not (unit or sanitized or computes)", int(JOBS) + 1, FILE_LIMIT_S)
     if os.geteuid() == 0:
         owner_only = ("--ignore=tests/lint", "--ignore=tests/etc/prefix_test.py")  # of the tree or the build
         with aside(summary, "pytest without root",
