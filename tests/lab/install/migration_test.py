@@ -22,7 +22,9 @@ from scenario import require
 from waiting import LabError, wait_for
 
 NAMES = ("n1", "n2", "n3")
-PRIORITIES = {"n1": 150, "n2": 140, "n3": 130, "n4": 120}
+# When the holder leaves, each point of priority gives a Backup a lead of 1/256 of the interval. n3 is far behind, so
+# that it does not also take over if a busy machine delays its rival.
+PRIORITIES = {"n1": 190, "n2": 180, "n3": 20, "n4": 10}
 PATH = "/etc/keepalived/keepalived.conf"
 GAP_LIMIT_MS = 4000  # of a takeover; far more than it takes, for machines that are busy
 TWICE_LIMIT_MS = 1000  # of two holders; none is wanted, and a second is spared for the same machines
