@@ -99,12 +99,17 @@ class Client(ClientMachine):
 class ContainerdClient(Client):
     PROCESS = "containerd_clie"
 
+    def prepare(self):
+        """Compiles the program now, because the compiler would slow the pushes of the other clients."""
+        super().prepare()
+        self.pusher = Containerd(self.cluster, self.cluster.client.using(network=self.name))
+        return self
+
     def build(self, repository, push):
         """This client generates its layers."""
 
     def send(self, repository, push):
-        client = Containerd(self.cluster, self.cluster.client.using(network=self.name))
-        result = client.push_at_once(repository, 1, layers=push.layer_count, bytes=push.layer_bytes, attempts=1)
+        result = self.pusher.push_at_once(repository, 1, layers=push.layer_count, bytes=push.layer_bytes, attempts=1)
         assert result["finished"] == 1, result
 
 
