@@ -4,7 +4,7 @@
 #   rpmbuild -bb rpm/regha.spec
 Name:           regha
 # A source RPM cannot read debian/changelog, which sets the version. tests/etc/version_test.py compares the two.
-Version:        0.7.0
+Version:        0.8.0~dev
 Release:        1%{?dist}
 Summary:        High availability for a container registry
 License:        GPL-2.0-or-later
