@@ -22,7 +22,7 @@ from paths import ROOT
 from processes import run
 from waiting import LabError
 
-LATEST_RELEASE = "00b6d25a"  # The upgrade tests begin with it.
+LATEST_RELEASE = "71442b24"  # The upgrade tests begin with it.
 VIP, STORAGE_VIP, CLIENT = "192.0.2.100", "192.0.2.101", "192.0.2.200"
 NODES = ("n1", "n2", "n3", "n4")
 ADDRESSES = {name: f"192.0.2.{11 + at}" for at, name in enumerate(NODES)}
