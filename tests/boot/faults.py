@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Faults of one node of the recommended cluster. Each is a context manager that repairs the fault at its end."""
+"""Faults of one booted node. Each is a context manager that repairs the fault at its end."""
 
 import contextlib
 import itertools
 import os
 import pathlib
+import shutil
 import tempfile
 import threading
 
 from boot.nspawn_machine import own_cgroups
+from boot.recommended import ADDRESSES
 from processes import run
 from waiting import wait_for
 
@@ -213,6 +215,14 @@ def crash(node, unit):
 
 
 @contextlib.contextmanager
+def kill(node, unit):
+    """Unlike after a crash, systemd does not restart the service."""
+    node.shell(f"systemctl kill --kill-who=main --signal=SIGKILL {unit}; systemctl stop {unit}")
+    yield
+    node.shell(f"systemctl start {unit}")
+
+
+@contextlib.contextmanager
 def hang(node, unit):
     node.run("systemctl", "kill", "--kill-who=main", "--signal=SIGSTOP", unit)
     yield
@@ -224,3 +234,37 @@ def stop(node, unit):
     node.run("systemctl", "--no-block", "stop", unit)
     yield
     node.shell(f"systemctl start {unit}")
+
+
+# -- MinIO ---------------------------------------------------------------------------------------
+# After each of these, MinioCluster.wait_for_all_drives() waits until the store can bear the next one.
+
+
+def killed_minio(node):
+    return kill(node, "minio")
+
+
+def hung_minio(node):
+    return hang(node, "minio")
+
+
+def cut_off_minio(node, verdict="drop"):
+    """A firewall separates the server from its peers. It still answers clients, and every request to the VIP."""
+    peers = ", ".join(address for address in ADDRESSES.values() if address != node.address)
+    sent = f"ip daddr {{ {peers} }} tcp dport 9000 {verdict}"
+    received = f"ip saddr {{ {peers} }} ip daddr {node.address} tcp dport 9000 {verdict}"
+    return nft_table(node.name, "inet cut_off_minio", [("output", sent), ("input", received)])
+
+
+def rejected_minio(node):
+    return cut_off_minio(node, "reject with tcp reset")
+
+
+@contextlib.contextmanager
+def lost_drive(node):
+    """The server keeps running without its drive. It then gets an empty one, which it formats and heals."""
+    node.run("mount", "-t", "tmpfs", "-o", "ro", "lost", "/srv/minio")
+    yield
+    for entry in node.drive.iterdir():
+        shutil.rmtree(entry)
+    node.run("umount", "--lazy", "/srv/minio")

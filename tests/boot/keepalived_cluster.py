@@ -137,9 +137,9 @@ class Load:
 
 
 class KeepalivedCluster(MinioCluster):
-    """The primary gets regha from `cmake --install`, and the other nodes from `package`."""
+    """The primary gets regha from `cmake --install`, and the other nodes from `package`, which may be a build too."""
 
-    def __init__(self, design, package):
+    def __init__(self, design, package=BUILD):
         super().__init__(package)
         self.design = design
         self.node_class = DockerNode if design.has_containers else MinioNode

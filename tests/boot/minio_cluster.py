@@ -42,8 +42,9 @@ class MinioNode(BootedNode):
     def prepare(self, minio_program, regha, needs_registry):
         """Boots a machine that runs MinIO, and installs `regha`, which is a package or a build directory."""
         self.open()
-        (self.folder / "minio").mkdir()
-        self.options += [f"--bind-ro={minio_program}:/usr/local/bin/minio", f"--bind={self.folder}/minio:/srv/minio"]
+        self.drive = self.folder / "minio"
+        self.drive.mkdir()
+        self.options += [f"--bind-ro={minio_program}:/usr/local/bin/minio", f"--bind={self.drive}:/srv/minio"]
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {self.name}\n")
         self.write("/etc/default/minio", MINIO_SETTINGS, 0o600)
         self.start_minio()
@@ -100,10 +101,14 @@ class MinioCluster(BootedCluster):
             self.nodes[name] = self.node_class(name, root, self.lan)
             self.callback(self.nodes[name].close)
         self.on_all(lambda node: self.prepare_node(node, program), self.nodes.values())
-        for address in ADDRESSES.values():
-            url = f"http://{address}:9000/minio/health/cluster"
-            wait_for(f"MinIO at {address}", lambda: self._curl(url).returncode == 0, 120, 0.2)
+        self.wait_for_all_drives()
         self.client = RegistryClient(self.lan.name, f"{VIP}:5000", reuses_connection=False, answers_challenge=False)
+
+    def wait_for_all_drives(self, seconds=600):
+        """A server allows its own maintenance only if the other three drives are online, and none is healing."""
+        for address in ADDRESSES.values():
+            url = f"http://{address}:9000/minio/health/cluster?maintenance=true"
+            wait_for(f"all drives at {address}", lambda: self._curl(url).returncode == 0, seconds, 0.2)
 
     def _curl(self, *words, data=None):
         argv = ["ip", "netns", "exec", self.lan.name, "curl", "-sS", "--fail-with-body", "-m", "30", *words]
