@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from kept import speaker, stage
+from kept import breaks, speaker, stage
 from kept.peers_stage import HEALTH, HEALTH_ISSUE, LB_QUALITY, REGISTRY, SOURCES, Former
 from kept.releases import STAGE_MARKS, releases_with
 from kept.stage import check
@@ -48,7 +48,7 @@ def check_health(nodes, former):
     issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:]
     # A code follows the text since 5e29ecbc, and binary fields follow the code since 6e95bff9.
     issue, code = (field.decode() for field in (issue + b"\0").split(b"\0")[:2])
-    expected = json.loads((nodes.kept / "wire/cluster.json").read_text())
+    expected = json.loads(breaks.read_text(nodes.kept / "wire/cluster.json"))
     wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items())
     wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"] and code in row["code"]
                                                for row in former.node.ctl_json("show", "health")))
@@ -56,7 +56,7 @@ def check_health(nodes, former):
 
 def test_understands(nodes, former):
     """All that the former node says of itself."""
-    wanted = json.loads((nodes.kept / "wire/node.json").read_text())
+    wanted = json.loads(breaks.read_text(nodes.kept / "wire/node.json"))
     wait_for("the former node to be heard", lambda: former.row()["reachable"])
     found = wait_for("its news", lambda: former.row()["digest"] and former.row())
     check("what is shown of it", wanted.items() <= found.items(), f"{found}, was {wanted}")

@@ -4,6 +4,7 @@ import pathlib
 import re
 
 import processes
+from kept import breaks
 
 PROGRAMS = ("reghad", "reghactl", "regha-vrrp", "regha-net", "regha-launcher", "regha-init", "regha-gc",
             "regha-import", "regha-issuer")
@@ -73,7 +74,7 @@ def values(text):
 
 def read(path):
     """The lines of a list; those with # are for people."""
-    return [line for line in pathlib.Path(path).read_text().splitlines() if line and not line.startswith("#")]
+    return [line for line in breaks.read_text(pathlib.Path(path)).splitlines() if line and not line.startswith("#")]
 
 
 def configuration(folder, text, here):

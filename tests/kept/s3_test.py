@@ -9,7 +9,7 @@ import pytest
 import minio
 import oci
 from gc_clients import Client, Image
-from kept import s3_stage, speaker
+from kept import breaks, s3_stage, speaker
 from kept.releases import STAGE_MARKS, releases_with
 from kept.s3_stage import LOCK, UNTAGGED, gc, shown
 from kept.stage import check
@@ -99,7 +99,8 @@ def test_environment(nodes, former):
     s3_stage.wait_ready(nodes, node)
     Client(nodes).pull(image(nodes, "tagged"))
     probes = [probe["name"] for probe in node.ctl_json("show", "probes") if probe["type"] == "s3"]
-    check("the derived S3 probes", set(probes) >= set(json.loads(sample(nodes, "probes.json"))), probes)
+    kept_probes = json.loads(breaks.read_text(nodes.kept / "s3/probes.json"))
+    check("the derived S3 probes", set(probes) >= set(kept_probes), probes)
     for name in probes:
         node.ctl("-t", "60s", "wait", "60s", "up", name, seconds=90)
     report, expected = shown(node), json.loads(sample(nodes, "dry-run.json"))
