@@ -11,7 +11,7 @@ add_library(registry_launcher STATIC bundle/selector.c bundle/dir.c backend/dbus
   spawn/child.c gc_runner.c backend/exec.c jobs/exec_probes.c bundle/config_capture.c ipc_server.c
   spawn/helper_process.c jobs/hooks.c instance.c spawn/allowlist.c port/checker.c spawn/process.c
   backend/process_tracker.c backend/program.c report.c spawn/program_runner.c backend/state_file.c
-  supervisor.c backend/unit.c drain/meter.c)
+  supervisor.c backend/unit.c drain/meter.c inert.c)
 target_link_libraries(registry_launcher
   PUBLIC registry_launcher_pure registry_message base PkgConfig::SODIUM
   PRIVATE certificate PkgConfig::SYSTEMD)

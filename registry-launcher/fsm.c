@@ -299,6 +299,8 @@ static unsigned handle_process_exit(struct registry_fsm *fsm, enum registry_exit
     }
     if (fsm->state != REGISTRY_STARTING && fsm->state != REGISTRY_RUNNING)
         return 0;
+    if (fsm->was_inert)
+        fsm->exit_cause = REGISTRY_EXIT_KILLED_BY_LAUNCHER;
 
     const int64_t restart_delay_ns =
         registry_restart_record_crash(&fsm->restart_history, &fsm->restart_policy, now);
@@ -375,6 +377,14 @@ static unsigned handle_activity(struct registry_fsm *fsm, const struct registry_
     return check_drain_deadlines(fsm, now);
 }
 
+static unsigned handle_inert_process(struct registry_fsm *fsm)
+{
+    if (fsm->state != REGISTRY_RUNNING)
+        return 0;
+    fsm->sigkill_sent = fsm->was_inert = true;
+    return REGISTRY_FSM_ACTION_SEND_SIGKILL;
+}
+
 struct monotime registry_fsm_get_deadline(const struct registry_fsm *fsm)
 {
     struct monotime deadline = fsm->deadline;
@@ -395,6 +405,7 @@ static void handle_spawned(struct registry_fsm *fsm, struct monotime now)
     if (!fsm->is_spawning)
         return;
     fsm->is_spawning = false;
+    fsm->was_inert = false;
     if (!fsm->sigkill_sent)
         fsm->spawn_timeout_count = 0;
     if (fsm->state == REGISTRY_STOPPING)
@@ -432,6 +443,8 @@ unsigned registry_fsm_handle_event(struct registry_fsm *fsm, const struct regist
         return handle_draining_process_exit(fsm, event->slot, now);
     case REGISTRY_FSM_EVENT_ACTIVITY:
         return handle_activity(fsm, event, now);
+    case REGISTRY_FSM_EVENT_INERT:
+        return handle_inert_process(fsm);
     case REGISTRY_FSM_EVENT_TIMER:
         return check_drain_deadlines(fsm, now) | handle_timer(fsm, now);
     }

@@ -18,7 +18,8 @@
  * registry that does not support the overlap is stopped first.
  *
  * Only crashes count against the restart limit: a start that fails because of a busy port, the
- * allowlist or a missing binary is retried indefinitely.
+ * allowlist or a missing binary is retried indefinitely. An inert process would not drain, so it is
+ * killed at once, which counts as a crash.
  */
 #ifndef REGISTRY_LAUNCHER_FSM_H
 #define REGISTRY_LAUNCHER_FSM_H
@@ -69,6 +70,7 @@ enum registry_fsm_event_kind {
     REGISTRY_FSM_EVENT_DRAINING_PROCESS_ADOPTED,
     REGISTRY_FSM_EVENT_DRAINING_PROCESS_EXITED, /* An old process has exited. */
     REGISTRY_FSM_EVENT_ACTIVITY, /* The connections of a draining process were measured. */
+    REGISTRY_FSM_EVENT_INERT,    /* The current process has stopped running; see inert.h. */
     REGISTRY_FSM_EVENT_TIMER,
 };
 
@@ -122,9 +124,10 @@ enum registry_fsm_action {
 
 struct registry_fsm {
     enum registry_state state;
-    bool should_run;     /* The desired state is that the registry runs. */
-    bool is_spawning;    /* A start attempt is in progress. */
-    bool sigkill_sent;   /* The launcher has sent SIGKILL to the current process. */
+    bool should_run;   /* The desired state is that the registry runs. */
+    bool is_spawning;  /* A start attempt is in progress. */
+    bool sigkill_sent; /* The launcher has sent SIGKILL to the current process. */
+    bool was_inert;    /* That was the reason for the SIGKILL. Valid until the next process runs. */
     bool waits_for_port; /* The next attempt waits for the draining process to release the port. */
     unsigned spawn_timeout_count; /* Attempts that have timed out since the last successful one. */
     struct monotime overlap_started_at; /* When the last overlapping restart began. */

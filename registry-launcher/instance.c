@@ -438,6 +438,15 @@ static void handle_activity(void *owner, uint8_t slot, pid_t pid,
         dispatch_event(owner, &event, NULL, now);
 }
 
+static void handle_inert(void *owner, pid_t pid, struct monotime now)
+{
+    static const struct registry_fsm_event event = {.kind = REGISTRY_FSM_EVENT_INERT};
+    struct registry_instance *instance = owner;
+
+    if (pid == instance->saved_state.pid)
+        dispatch_event(instance, &event, NULL, now);
+}
+
 void registry_instance_init(struct registry_instance *instance,
                             const struct registry_launcher_context *context,
                             const struct registry_desired_state *desired_state)
@@ -451,6 +460,8 @@ void registry_instance_init(struct registry_instance *instance,
     instance->processes.on_drained = handle_drained;
     registry_drain_meter_init(&instance->drain_meter, context->loop, instance);
     instance->drain_meter.on_measured = handle_activity;
+    registry_inert_check_init(&instance->inert_check, context->loop, instance);
+    instance->inert_check.on_inert = handle_inert;
     registry_unit_init(&instance->unit, context->loop, context->state_dir, &backend_callbacks,
                        instance);
     registry_config_capture_init(&instance->config_capture, context,
@@ -526,6 +537,9 @@ void registry_instance_set_desired_state(struct registry_instance *instance,
                                          const struct registry_desired_state *desired_state,
                                          bool is_first_since_connect, struct monotime now)
 {
+    if (desired_state->unanswered_ns > instance->desired_state.unanswered_ns)
+        registry_inert_check_start(&instance->inert_check, instance->context,
+                                   &desired_state->params, (pid_t)instance->saved_state.pid, now);
     instance->is_configured = true;
     apply_desired_state(instance, desired_state, is_first_since_connect, now);
 }
@@ -670,6 +684,7 @@ bool registry_instance_is_idle(const struct registry_instance *instance)
     return registry_fsm_is_fully_stopped(&instance->fsm) &&
            !registry_helper_process_is_busy(&instance->config_capture.helper) &&
            !registry_helper_process_is_busy(&instance->drain_meter.helper) &&
+           !registry_helper_process_is_busy(&instance->inert_check.helper) &&
            !registry_helper_process_is_busy(&instance->bundle_selector.helper) &&
            !registry_helper_process_is_busy(&instance->port_checker.owner_search_helper);
 }
@@ -680,6 +695,7 @@ void registry_instance_fini(struct registry_instance *instance)
     registry_process_tracker_detach(&instance->processes);
     registry_unit_detach(&instance->unit);
     registry_helper_process_fini(&instance->drain_meter.helper);
+    registry_helper_process_fini(&instance->inert_check.helper);
     registry_config_capture_fini(&instance->config_capture);
     registry_bundle_selector_fini(&instance->bundle_selector);
     registry_helper_process_fini(&instance->port_checker.owner_search_helper);

@@ -10,6 +10,7 @@
  * - `bundle_selector`: selects the configuration to start with and writes it to a directory;
  * - `port_checker`: checks whether the listen port is free, and which process owns it if not;
  * - `drain_meter`: measures whether the connections of stopping processes make progress;
+ * - `inert_check`: checks whether a process that does not answer has stopped running;
  * - `processes` or `unit`: the registry's processes, as children of the launcher or as systemd
  *   units.
  *

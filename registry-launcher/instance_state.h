@@ -11,6 +11,7 @@
 #include "registry-launcher/bundle/selector.h"
 #include "registry-launcher/drain/meter.h"
 #include "registry-launcher/fsm.h"
+#include "registry-launcher/inert.h"
 #include "registry-launcher/port/checker.h"
 
 struct registry_instance {
@@ -31,6 +32,7 @@ struct registry_instance {
     struct registry_process_tracker processes;
     struct registry_unit unit;
     struct registry_drain_meter drain_meter;
+    struct registry_inert_check inert_check;
     struct registry_config_capture config_capture;
     struct registry_bundle_selector bundle_selector;
     struct registry_port_checker port_checker;

@@ -47,6 +47,7 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_BOOL_FIELD(registry_desired_state, wants_drain_status),
     WIRE_INT_FIELD(registry_desired_state, users_item),
     WIRE_BOOL_FIELD(registry_desired_state, params.has_created_store),
+    WIRE_BOUNDED_INT_FIELD(registry_desired_state, unanswered_ns, INT64_MAX),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -41,7 +41,7 @@ enum registry_state {
 enum registry_exit_cause {
     REGISTRY_EXIT_CAUSE_NONE,
     REGISTRY_EXIT_STOP_REQUESTED,     /* Exited in time after the launcher's SIGTERM. */
-    REGISTRY_EXIT_KILLED_BY_LAUNCHER, /* Killed by the launcher when its drain ended. */
+    REGISTRY_EXIT_KILLED_BY_LAUNCHER, /* Killed when its drain ended, or as inert. */
     REGISTRY_EXIT_ON_ITS_OWN,         /* Exited on its own with an exit status. */
     REGISTRY_EXIT_SIGNALLED,          /* Killed by a signal that regha did not send. */
     REGISTRY_EXIT_OOM,                /* Killed by the OOM killer. */
@@ -76,6 +76,11 @@ struct registry_desired_state {
      * processes get these users without a restart.
      */
     uint16_t users_item;
+    /*
+     * When the registry last left a probe unanswered, on CLOCK_MONOTONIC, or 0. At each new time,
+     * the launcher kills the process if it is inert; see inert.h.
+     */
+    int64_t unanswered_ns;
 };
 
 struct registry_status {

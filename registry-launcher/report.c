@@ -26,7 +26,10 @@ static void describe_exit(const struct registry_backend_exit_info *exit_info,
                                            : "");
         return;
     case REGISTRY_EXIT_KILLED_BY_LAUNCHER:
-        if (fsm->drains[fsm->slot].is_stalled)
+        if (fsm->was_inert)
+            strbuf_add(text,
+                       "was killed, because it had stopped running and accepted no connection");
+        else if (fsm->drains[fsm->slot].is_stalled)
             strbuf_add(text, "was killed after SIGTERM, because its connections had stalled");
         else
             strbuf_format(text, "did not exit within %lld%s of SIGTERM and was killed",

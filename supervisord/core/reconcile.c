@@ -159,6 +159,7 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
             .wants_drain_status = true,
             .users_item = registry->bundle.users_item,
+            .unanswered_ns = registry->hang.unanswered_at.ns,
         };
 
         if (space_watch_must_end_drain(registry) || registry->filter.failure)

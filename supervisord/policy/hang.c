@@ -45,6 +45,7 @@ void hang_update_verdict(struct hang_state *state, const struct hang_inputs *inp
 {
     record_response(state, inputs->readiness_probe);
     record_response(state, inputs->liveness_probe);
+    state->unanswered_at = (struct monotime){0};
     if (!is_timing_out(state, inputs->readiness_probe)) {
         state->verdict = HANG_VERDICT_NO_TIMEOUT;
         return;
@@ -63,6 +64,9 @@ void hang_update_verdict(struct hang_state *state, const struct hang_inputs *inp
         state->verdict = HANG_VERDICT_SLOW;
     else
         state->verdict = HANG_VERDICT_PENDING;
+    if (state->verdict != HANG_VERDICT_SLOW && !inputs->is_paused &&
+        inputs->readiness_probe->health == PROBE_HEALTH_DOWN)
+        state->unanswered_at = inputs->readiness_probe->attempt_ended_at;
 }
 
 void hang_set_awaits_restart(struct hang_state *state, bool awaits_restart, struct monotime now)

@@ -6,6 +6,9 @@
  * registry is not fast. A restart would not speed it up, and refuses clients until the new process
  * listens. So a copy of the probe with a long timeout, the liveness probe, runs while the timeouts
  * last. A registry is hung only if it passes neither probe for that long.
+ *
+ * A process that does not run at all cannot be slow, and its clients wait until it is killed.
+ * regha-launcher therefore checks for that as soon as the timeouts have taken the probe down.
  */
 #ifndef SUPERVISORD_POLICY_HANG_H
 #define SUPERVISORD_POLICY_HANG_H
@@ -33,6 +36,8 @@ struct hang_state {
     enum hang_verdict verdict;
     struct monotime timeouts_began_at, last_timeout_at;
     struct monotime responded_at; /* When the registry last passed either probe. */
+    /* The latest timeout, while regha-launcher should check whether the process is inert. */
+    struct monotime unanswered_at;
     struct monotime awaits_restart_since;
     /* Until when a restart may delay those of other nodes, if the new process does not respond. */
     struct monotime turn_ends_at;
@@ -41,6 +46,7 @@ struct hang_state {
 struct hang_inputs {
     const struct probe_state *readiness_probe, *liveness_probe; /* Each may be NULL. */
     struct monotime process_started_at;
+    bool is_paused; /* An operator has paused the automatic reactions. */
 };
 
 /* Returns the timeout of the liveness probe. */

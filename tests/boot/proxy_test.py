@@ -293,9 +293,10 @@ def test_nginx_fails(cluster, fault, is_active):
 @pytest.mark.parametrize("unit", ["regha-issuer", "regha-registry@*"], ids=["issuer", "registry"])
 def test_server_behind_nginx_hangs(cluster, unit):
     node = next(member for member in cluster.members if not member.has_vip())
+    pid = node.show_json("registries")[0]["pid"]
     try:
         measure_outage(cluster, lambda: node.shell(f"systemctl kill -s STOP '{unit}'"))
-        assert node.status("reghactl", "nagios") != 0
+        assert node.status("reghactl", "nagios") != 0 or node.show_json("registries")[0]["pid"] != pid
     finally:
         node.try_shell(f"systemctl kill -s CONT '{unit}'")
 

@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from boot.faults import starved_cpu
+from boot.faults import nft_table, starved_cpu
 from boot.run import say
 from boot.slow_store import store_proxy
 from oci import make_image
@@ -140,8 +140,10 @@ def test_starved_processors(cluster):
 
 
 def test_hung_registries_restart_one_at_a_time(cluster):
+    """The probes get no response from processes that still run. Stopped processes would be killed at once."""
     cluster.wait_healthy()
     hung_pids = {node: registry_pid(node) for node in cluster.members}
+    hangs = {node: contextlib.ExitStack() for node in cluster.members}
     stopped_after_s, replaced_after_s = {}, {}
 
     def are_all_replaced():
@@ -149,11 +151,13 @@ def test_hung_registries_restart_one_at_a_time(cluster):
             pid, elapsed_s = registry_pid(node), time.monotonic() - started
             if pid != hung_pid:
                 stopped_after_s.setdefault(node, elapsed_s)
+                hangs[node].close()
             if pid and pid != hung_pid:
                 replaced_after_s.setdefault(node, elapsed_s)
         return len(replaced_after_s) == len(hung_pids)
 
-    cluster.on_all(lambda node: node.shell(f"kill -STOP {hung_pids[node]}"))
+    for node, hang in hangs.items():
+        hang.enter_context(nft_table(node.name, "inet hang", [("input", "ip daddr 127.0.0.1 tcp dport 5000 drop")]))
     started = time.monotonic()
     wait_for("new registry processes", are_all_replaced, 240, 1)
     for earlier, later in itertools.pairwise(stopped_after_s):

@@ -71,6 +71,9 @@ static const struct row rows[] = {
     {"not wanted: nothing", STOPPED, STOP, REGISTRY_STOPPED, 0, NEVER},
     {"changed, not wanted: its identity is read", STOPPED, CHANGED_OFF, REGISTRY_STOPPED,
      REGISTRY_FSM_ACTION_READ_CONFIG, NEVER},
+    {"inert: killed without a drain", RUNNING, EVENT(INERT), REGISTRY_RUNNING,
+     REGISTRY_FSM_ACTION_SEND_SIGKILL, NEVER},
+    {"inert, but already gone: nothing", STOPPED, EVENT(INERT), REGISTRY_STOPPED, 0, NEVER},
     {"found running: runs on", STOPPED, EVENT(PROCESS_ADOPTED), REGISTRY_RUNNING, 0, NEVER},
 
     {"spawned: must survive", SPAWNING, EVENT(SPAWNED), REGISTRY_STARTING, 0,

@@ -14,6 +14,12 @@ IGNORES_TERM = "import signal,time; signal.signal(signal.SIGTERM, signal.SIG_IGN
 MOVES_CHILD = ("import os,time; child = os.fork(); child or os.setsid(); child and open('/tmp/regha-left','w').write('x'); "
                "time.sleep(1000)")
 LEAVES_CHILD = MOVES_CHILD.replace("child or os.setsid(); ", "")
+LISTENS = f"import os,socket,time; server = socket.create_server(('127.0.0.1', {PORT})); "
+SLOW_SERVERS = {
+    "busy": LISTENS + "sum(iter(int, 1))",
+    "waiting": LISTENS + "list(iter(server.accept, None))",
+    "wrapper": "import os; os.fork() and os.wait(); " + LISTENS + "time.sleep(1000)",
+}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -282,6 +288,34 @@ def test_drain(stage, want):
     want.state("it drains", state="stopping", passing=True)
     want.state("then it is killed", state="stopped", cause="killed", text="did not exit within 400ms of SIGTERM")
     check("at the deadline", 0.35 < time.monotonic() - begun < 20 and not is_alive(pid), f"{time.monotonic() - begun:.2f} s")
+
+
+@contextlib.contextmanager
+def unanswered_client(stage, want, text):
+    """Yields the server's PID, and a function that reports another timeout of its probe."""
+    goal = stage.program(text) | {"listen": f"127.0.0.1:{PORT}"}
+    stage.policy(f"registry docker-registry {PYTHON}")
+    want.send(goal)
+    pid = want.state("the server runs", state="running")["pid"]
+    with socket.socket() as client:
+        wait_for("a connection", lambda: client.connect_ex(("127.0.0.1", PORT)) == 0)
+        yield int(pid), lambda: want.send(goal | {"unanswered_ns": time.monotonic_ns()})
+    want.send(goal | {"run": 0})
+    want.state("stopped", state="stopped")
+
+
+def test_inert_process_is_killed_and_replaced(stage, want):
+    with unanswered_client(stage, want, LISTENS + "time.sleep(1000)") as (pid, report_timeout):
+        wait_for("the kill", lambda: report_timeout() or not is_alive(pid), every=0.2)
+        want.state("a new process", state="running", cause="killed", text="had stopped running")
+
+
+@pytest.mark.parametrize("kind", SLOW_SERVERS)
+def test_slow_process_is_not_killed(stage, want, kind):
+    with unanswered_client(stage, want, SLOW_SERVERS[kind]) as (pid, report_timeout):
+        ends_at = time.monotonic() + 1.2  # A check takes 0.5 s.
+        wait_for("two checks", lambda: report_timeout() or time.monotonic() > ends_at, every=0.1)
+        assert is_alive(pid)
 
 
 def test_files(stage, want):

@@ -98,6 +98,8 @@ static void set_desired_state_field(struct registry_desired_state *desired_state
         set_text(desired_state->bundle_digest, sizeof(desired_state->bundle_digest), value);
     else if (strcmp(key, "users_item") == 0)
         desired_state->users_item = (uint16_t)number;
+    else if (strcmp(key, "unanswered_ns") == 0)
+        desired_state->unanswered_ns = number;
     else if (strcmp(key, "environment_file") == 0)
         set_text(params->environment_file, sizeof(params->environment_file), value);
 }

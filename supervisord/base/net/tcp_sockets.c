@@ -36,6 +36,7 @@ static struct tcp_socket parse_socket(struct nlmsghdr *header)
         .local_address = address_from_bytes(message->idiag_family, message->id.idiag_src),
         .local_port = ntohs(message->id.idiag_sport),
         .inode = message->idiag_inode,
+        .queue_length = message->idiag_rqueue,
         .uid = message->idiag_uid,
     };
 

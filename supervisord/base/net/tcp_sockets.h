@@ -16,6 +16,7 @@ struct tcp_socket {
     struct address local_address;
     uint16_t local_port;
     uint32_t inode;
+    uint32_t queue_length; /* Unaccepted connections of a listener, otherwise unread bytes. */
     uid_t uid;
     uint64_t cgroup_id; /* The inode of the cgroup's directory; 0 if unknown. */
     struct tcp_statistics statistics;

@@ -87,6 +87,7 @@ void hang_watch_update(struct core *core, struct monotime now)
             .readiness_probe = world_readiness_find_probe(&core->world, registry),
             .liveness_probe = find_liveness_probe(core, registry->settings.params.name),
             .process_started_at = {registry->status.started_ns},
+            .is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns),
         };
 
         hang_update_verdict(&registry->hang, &inputs, now);

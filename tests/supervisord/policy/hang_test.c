@@ -18,6 +18,7 @@ struct registry {
     struct hang_state state;
     struct probe_state readiness, liveness;
     struct monotime started_at;
+    bool is_paused;
 };
 
 static struct monotime at(int seconds)
@@ -28,7 +29,7 @@ static struct monotime at(int seconds)
 static enum hang_verdict evaluate(struct registry *registry, int seconds)
 {
     const struct hang_inputs inputs = {&registry->readiness, &registry->liveness,
-                                       registry->started_at};
+                                       registry->started_at, registry->is_paused};
 
     hang_update_verdict(&registry->state, &inputs, at(seconds));
     return registry->state.verdict;
@@ -75,6 +76,32 @@ static void each_process_gets_the_whole_limit(void **unused)
     assert_int_equal(evaluate(&registry, 70), HANG_VERDICT_HUNG);
     registry.readiness.params.timeout_ns = 60 * NS_PER_S;
     assert_int_equal(evaluate(&registry, 159), HANG_VERDICT_PENDING);
+}
+
+static int64_t get_unanswered_ns_after_timeout(struct registry *registry, int seconds)
+{
+    registry->readiness.attempt_ended_at = at(seconds);
+    evaluate(registry, seconds);
+    return registry->state.unanswered_at.ns;
+}
+
+static void only_a_silent_registry_is_checked_for_an_inert_process(void **unused)
+{
+    struct registry registry = begin_timeouts();
+
+    (void)unused;
+    registry.readiness.health = PROBE_HEALTH_UP;
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 2), 0);
+    registry.readiness.health = PROBE_HEALTH_DOWN;
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 4), at(4).ns);
+    registry.is_paused = true;
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 6), 0);
+    registry.is_paused = false;
+    pass(&registry.liveness, 7);
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 8), 0);
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 37), at(37).ns);
+    registry.readiness.reason = PROBE_REASON_CONNECTION_REFUSED;
+    assert_int_equal(get_unanswered_ns_after_timeout(&registry, 38), 0);
 }
 
 /* A probe that is down without timeouts would cause a restart. */
@@ -172,6 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(registry_is_slow_as_long_as_it_responds),
         cmocka_unit_test(each_process_gets_the_whole_limit),
+        cmocka_unit_test(only_a_silent_registry_is_checked_for_an_inert_process),
         cmocka_unit_test(timeouts_last_until_the_probe_is_up),
         cmocka_unit_test(refused_connection_ends_the_wait),
         cmocka_unit_test(turn_ends_with_the_first_response),
