@@ -359,21 +359,31 @@ static bool is_same_host(const struct breaker_inputs *inputs, size_t a, size_t b
            (inputs->peers[a].host_id != 0 && inputs->peers[a].host_id == inputs->peers[b].host_id);
 }
 
-/* Counts the remote hosts, other than that of peer `i`, on which a peer is marked. */
-static unsigned count_other_hosts(const struct breaker_inputs *inputs, size_t i,
-                                  const bool is_marked[BREAKER_PEERS_MAX])
+/* Counts the remote hosts on which a peer is marked. */
+static unsigned count_hosts(const struct breaker_inputs *inputs,
+                            const bool is_marked[BREAKER_PEERS_MAX])
 {
     unsigned count = 0;
 
     for (size_t other = 0; other < inputs->peer_count; other++) {
-        bool is_new_host = is_marked[other] && !inputs->peers[other].is_local_host &&
-                           !is_same_host(inputs, i, other);
+        bool is_new_host = is_marked[other] && !inputs->peers[other].is_local_host;
 
         for (size_t earlier = 0; earlier < other && is_new_host; earlier++)
             is_new_host = !is_marked[earlier] || !is_same_host(inputs, earlier, other);
         count += is_new_host;
     }
     return count;
+}
+
+/* Counts the remote hosts, other than that of peer `i`, on which a peer is marked. */
+static unsigned count_other_hosts(const struct breaker_inputs *inputs, size_t i,
+                                  const bool is_marked[BREAKER_PEERS_MAX])
+{
+    bool is_counted[BREAKER_PEERS_MAX] = {false};
+
+    for (size_t other = 0; other < inputs->peer_count; other++)
+        is_counted[other] = is_marked[other] && !is_same_host(inputs, i, other);
+    return count_hosts(inputs, is_counted);
 }
 
 /* Counts the hosts other than that of `i` that are, or may soon be, unavailable to the storage. */
@@ -414,6 +424,32 @@ static unsigned count_certainly_unavailable_peers(const struct breaker *breaker,
     return count_other_hosts(inputs, i, is_unavailable);
 }
 
+/*
+ * Returns how many hosts may be unavailable. Without the drive counts, hosts that are off can raise
+ * the limit. This node cannot reach them anyway, and each remaining server has at least one drive
+ * for the read quorum.
+ */
+static unsigned get_loss_limit(const struct breaker *breaker, const struct breaker_inputs *inputs,
+                               struct monotime now)
+{
+    const struct breaker_params *params = &inputs->params;
+    const unsigned limit = breaker_max_unavailable_peers(params);
+    bool is_off[BREAKER_PEERS_MAX] = {false}, is_on[BREAKER_PEERS_MAX] = {false};
+
+    if (limit == 0 || params->read_quorum == 0 || params->drives_per_node != 0 ||
+        params->drives_per_erasure_set != 0)
+        return limit;
+    for (size_t i = 0; i < inputs->peer_count; i++) {
+        is_off[i] = inputs->peers[i].host_reachability == BREAKER_HOST_HEARTBEATS_MISSING &&
+                    is_peer_unreachable(breaker, inputs, i, now);
+        is_on[i] = !is_off[i];
+    }
+    const unsigned remaining_count = count_hosts(inputs, is_on) + 1; /* With this node. */
+    const unsigned off_count = count_hosts(inputs, is_off);
+
+    return remaining_count >= params->read_quorum ? MAX(limit, off_count) : limit;
+}
+
 static enum breaker_reason decide_whether_to_open_breaker(const struct breaker *breaker,
                                                           const struct breaker_inputs *inputs,
                                                           size_t i, struct monotime now)
@@ -438,7 +474,7 @@ static enum breaker_reason decide_whether_to_open_breaker(const struct breaker *
         !monotime_is_deadline_reached(peer_state->backoff_until, now))
         return BREAKER_REASON_BACKOFF;
     if (count_possibly_unavailable_peers(breaker, inputs, i, now) + 1 >
-        breaker_max_unavailable_peers(&inputs->params))
+        get_loss_limit(breaker, inputs, now))
         return BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE;
     return reason;
 }
@@ -510,7 +546,7 @@ static enum breaker_reason evaluate_open_breaker(struct breaker *breaker,
         return BREAKER_REASON_NONE;
     }
     if (count_certainly_unavailable_peers(breaker, inputs, i, now) + 1 >
-        breaker_max_unavailable_peers(&inputs->params)) {
+        get_loss_limit(breaker, inputs, now)) {
         leave_open_state(peer_state, BREAKER_CLOSED, now);
         return BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE;
     }
@@ -654,7 +690,7 @@ struct breaker_decision breaker_evaluate(struct breaker *breaker,
     decision.has_reghad_stalled = detect_local_stall(breaker, inputs, count, now);
     if (are_all_peers_unreachable(breaker, inputs, now))
         breaker->all_peers_unreachable_at = now;
-    decision.max_unavailable_peers = breaker_max_unavailable_peers(&inputs->params);
+    decision.max_unavailable_peers = get_loss_limit(breaker, inputs, now);
     decision.next_evaluation_at = MONOTIME_NEVER;
     /* Evaluate open breakers first, because closing one breaker may allow another to open. */
     for (size_t i = 0; i < count; i++)

@@ -83,12 +83,12 @@ def test_frozen_minio(cluster, repeat):
 
 
 def test_two_silent(cluster):
-    """The same fault three times: regha does nothing, as it comes (the store may spare one), and with its drives known."""
-    off, plain, known = (max(read_stall(cluster, extra, wanted)) for extra, wanted in ((OFF, 0), ("", 0), (DRIVES, 4)))
+    """The same fault three times: regha does nothing, as it comes, and with its drives known."""
+    off, plain, known = (max(read_stall(cluster, extra, wanted)) for extra, wanted in ((OFF, 0), ("", 4), (DRIVES, 4)))
     require(plain < 1.5 * off and known < 1.5 * off,
             f"reads after {plain:.0f} and {known:.0f} ms with the breaker, {off:.0f} ms where regha does nothing")
-    return (f"reads are back after {off:.0f} ms where regha does nothing, {plain:.0f} ms with it (0 opened), {known:.0f} ms where "
-            "the drives are known (2 at each of the others)")
+    return (f"reads are back after {off:.0f} ms where regha does nothing, {plain:.0f} ms with it, {known:.0f} ms where "
+            "the drives are known")
 
 
 @pytest.mark.default_repeat(2)

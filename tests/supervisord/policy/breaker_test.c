@@ -43,7 +43,7 @@ struct row {
     /* If set, they describe the third peer, whose last answer is then old. */
     int64_t third_probed, third_connected, third_refused;
     bool is_excluded, is_off;
-    bool is_third_on_same_host;
+    bool is_third_on_same_host, lacks_third_heartbeats;
     enum breaker_state state;           /* State before the evaluation. */
     int64_t since, renewed, barred_for; /* Timing of that state. */
     int64_t late;                       /* How late the evaluation runs. */
@@ -70,7 +70,8 @@ struct row {
     .host = BREAKER_HOST_REACHABLE, .first_probe_ago = 1510 * MS, .second_probe_ago = 1430 * MS,   \
     .connected_ago = 1509 * MS, .probe_count = 5, .answered_ago = 2200 * MS,                       \
     .others_answered = 30 * MS, .max_open = 1
-#define OPEN_BREAKER SILENT_HOST, .state = BREAKER_OPEN, .since = 400 * MS
+#define TWO_HOSTS_OFF SILENT_HOST, .third_probed = 160 * MS, .lacks_third_heartbeats = true
+#define OPEN_BREAKER  SILENT_HOST, .state = BREAKER_OPEN, .since = 400 * MS
 
 /* Rows deliberately override the initializers of these macros. */
 #pragma GCC diagnostic push
@@ -200,6 +201,21 @@ static const struct row rows[] = {
      .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
     {"more than one only where drives are known", SILENT_HOST, .third_probed = 160 * MS,
      .max_open = 2, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"two hosts are off, and the rest are a read quorum", TWO_HOSTS_OFF, .quorum = 2,
+     .expected_state = BREAKER_OPEN, .reason = BREAKER_REASON_HOST_SILENT},
+    {"two hosts are off, and stay blocked", TWO_HOSTS_OFF, .quorum = 2, .state = BREAKER_OPEN,
+     .since = 400 * MS, .third_probed = 1600 * MS, .expected_state = BREAKER_OPEN,
+     .reason = BREAKER_REASON_HOST_SILENT},
+    {"two hosts are off, and the rest are too few", TWO_HOSTS_OFF, .quorum = 3,
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"two hosts are off, in a store without a known quorum", TWO_HOSTS_OFF,
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"two hosts are off, with max_open 0", TWO_HOSTS_OFF, .quorum = 2, .max_open = 0,
+     .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"the second host accepts connections, so it may be slow", TWO_HOSTS_OFF, .quorum = 2,
+     .third_connected = 159 * MS, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
+    {"the second host sends heartbeats, so it may be slow", SILENT_HOST, .third_probed = 160 * MS,
+     .quorum = 2, .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
     {"4 nodes of 4, quorum 12: one", SILENT_HOST, .third_probed = 160 * MS, .max_open = 2,
      .drives_per_node = 4, .drives_per_set = 16, .quorum = 12,
      .reason = BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE},
@@ -298,7 +314,8 @@ static struct breaker_inputs make_inputs(const struct row *row)
     };
     if (row->third_probed || row->third_refused)
         inputs.peers[2] = (struct breaker_peer_probe_status){
-            .host_reachability = BREAKER_HOST_REACHABLE,
+            .host_reachability = row->lacks_third_heartbeats ? BREAKER_HOST_HEARTBEATS_MISSING
+                                                             : BREAKER_HOST_REACHABLE,
             .answered_at = ago(5000 * MS),
             .answered_probe_started_at = ago(5001 * MS),
             .unanswered_since = ago(row->third_probed),

@@ -54,7 +54,7 @@ MUTANTS = (
     ("health takes the candidacy", "failover.c", "        .may_become_active = true,", "        .may_become_active = history->registry_failure_expires_at.ns == 0,",
      "health alone"),
     ("the breaker knows no limit", "breaker.c",
-     "if (count_possibly_unavailable_peers(breaker, inputs, i, now) + 1 >\n        breaker_max_unavailable_peers(&inputs->params))\n        return BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE;",
+     "if (count_possibly_unavailable_peers(breaker, inputs, i, now) + 1 >\n        get_loss_limit(breaker, inputs, now))\n        return BREAKER_REASON_TOO_MANY_PEERS_UNAVAILABLE;",
      "", "never makes"),
     ("the breaker counts drives as nodes", "breaker.c",
      "(params->drives_per_erasure_set - params->read_quorum) / params->drives_per_node", "params->drives_per_erasure_set - params->read_quorum",
