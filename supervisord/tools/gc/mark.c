@@ -197,8 +197,6 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
         gc_graph_add_repository(mark, parent, (size_t)(strstr(parent, "/_") + 1 - parent));
     if (!repository)
         return gc_graph_fail_no_memory(mark);
-    if (repository->omission_check_scan == mark->scan_number)
-        return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
     if (repository->last_single_listing_scan != mark->scan_number)
         repository->single_listing_count = 0;
     repository->last_single_listing_scan = mark->scan_number;
@@ -209,18 +207,6 @@ static int visit_revision_directory(struct gc_mark_state *mark, const char *pare
         return store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
     repository->last_full_listing_scan = mark->scan_number;
     return store_enqueue(mark->store, STORE_LIST_RECURSIVE, NULL, "%s", parent);
-}
-
-/* Queues a listing of one tag's directory, unless the tag is already known. */
-static int visit_tag_directory(struct gc_mark_state *mark, const char *directory)
-{
-    char key[STORE_KEY_BYTES + sizeof("current/link")];
-
-    snprintf(key, sizeof(key), "%scurrent/link", directory);
-    const struct gc_link_file *link = gc_graph_find_link(mark, key);
-    return link && link->fingerprint != 0
-               ? 0
-               : store_enqueue(mark->store, STORE_LIST_RECURSIVE, mark, "%s", directory);
 }
 
 /* Queues a listing of a layer link's directory if the link would keep condemned data. */
@@ -244,15 +230,6 @@ static int visit_layers_directory(const struct gc_mark_state *mark, const char *
                : store_enqueue(mark->store, STORE_LIST_ONE_LEVEL, NULL, "%s", directory);
 }
 
-/*
- * MinIO can omit links from recursive listings, but no directories (see "Listings" in README.md).
- * A versioned bucket would show the directory of every deleted manifest and tag.
- */
-static bool must_find_omissions(const struct store *store, const struct gc_repository *repository)
-{
-    return store->is_minio && !store->is_versioned && repository->omission_check_scan == 0;
-}
-
 static int visit_manifests_directory(struct gc_mark_state *mark, const char *parent,
                                      const char *directory)
 {
@@ -261,15 +238,10 @@ static int visit_manifests_directory(struct gc_mark_state *mark, const char *par
 
     if (!repository)
         return gc_graph_fail_no_memory(mark);
-    const bool finds_omissions = must_find_omissions(store, repository);
     /* Deeper rescans list these links again, because only that finds objects that hide some. */
-    if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS && !finds_omissions)
+    if (repository->is_watched && mark->depth == GC_RESCAN_MANIFESTS)
         return 0;
     int r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%srevisions/sha256/", directory);
-    if (r == 0 && finds_omissions) {
-        repository->omission_check_scan = mark->scan_number;
-        r = store_enqueue(store, STORE_LIST_ONE_LEVEL, NULL, "%stags/", directory);
-    }
     /* Check for an object named revisions/sha256, which could hide entries of that directory. */
     if (r == 0 && store->is_minio && mark->depth != GC_RESCAN_MANIFESTS)
         r = store_enqueue(store, STORE_LOOKUP_EXACT_KEY, NULL, "%srevisions/sha256", directory);
@@ -286,8 +258,6 @@ static int visit_directory(struct gc_mark_state *mark, const char *parent, const
         return visit_revision_directory(mark, parent, directory);
     if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_LAYERS_DIR "sha256/") == 0)
         return visit_layer_directory(mark, directory);
-    if (repository_suffix && strcmp(repository_suffix, "/" STORE_KEY_TAGS_DIR) == 0)
-        return visit_tag_directory(mark, directory);
     if (repository_suffix) /* `name` is a digest algorithm's directory in _layers or revisions. */
         return strcmp(name, "sha256/") == 0 ? 0 : queue_recursive_listing(mark->store, directory);
     if (name[0] != '_')
@@ -722,7 +692,7 @@ static int check_root_directory_not_hidden(struct gc_mark_state *mark)
 /*
  * Returns true if one recursive listing is cheaper than a scan directory by directory. A versioned
  * bucket still lists the directories of emptied repositories, and scanning each of those costs
- * several requests.
+ * several requests. On MinIO, a recursive listing visits those directories too.
  */
 static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
 {
@@ -732,7 +702,7 @@ static bool is_recursive_list_cheaper(const struct gc_mark_state *mark)
     /* The requests for one repository count as one page, because only they can run in parallel. */
     if (mark->store->kind->reads_whole_pages)
         return mark->link_count / KEYS_PER_PAGE < mark->repository_count;
-    return mark->object_version_count > 0 &&
+    return !mark->store->is_minio && mark->object_version_count > 0 &&
            empty_repository_count * LIST_REQUESTS_PER_REPOSITORY * REQUEST_COST_IN_LISTED_KEYS >
                mark->object_version_count;
 }

@@ -54,8 +54,6 @@ struct gc_repository {
     uint32_t last_single_listing_scan;
     /* Number of the last storage scan that listed all revision links of the repository at once. */
     uint32_t last_full_listing_scan;
-    /* Number of the rescan that has looked for links that MinIO omits, or 0. */
-    uint32_t omission_check_scan;
 };
 
 /* A file named "link" in the registry's storage. It contains the digest of a blob. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/macro.h"
+#include "base/strbuf.h"
 
 #define DIGITS                      "0123456789"
 #define LOWER_ALPHANUMERIC          DIGITS "abcdefghijklmnopqrstuvwxyz"
@@ -215,6 +216,31 @@ struct store_parsed_key store_key_parse(const char *key)
             parsed_key.kind = STORE_KEY_OTHER;
     }
     return parsed_key;
+}
+
+static bool is_upload_directory(const char *directory)
+{
+    const size_t repository_length = store_key_parse(directory).repo_prefix_length;
+    const char *rest = directory + repository_length;
+
+    return repository_length > 0 && skip_prefix(&rest, STORE_KEY_UPLOADS_DIR) &&
+           strcmp(rest + strcspn(rest, "/"), "/") == 0;
+}
+
+bool store_key_get_main_object(const char *directory, char ret_key[STORE_KEY_BYTES])
+{
+    static const char *const names[] = {"data", "link", "current/link"};
+
+    if (is_upload_directory(directory))
+        return strbuf_format_exact(ret_key, STORE_KEY_BYTES, "%sstartedat", directory) == 0;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        if (strbuf_format_exact(ret_key, STORE_KEY_BYTES, "%s%s", directory, names[i]) < 0)
+            return false;
+        const enum store_key_kind kind = store_key_parse(ret_key).kind;
+        if (kind != STORE_KEY_OTHER && kind != STORE_KEY_DIRECTORY)
+            return true;
+    }
+    return false;
 }
 
 bool store_key_parse_digest(const char *bytes, size_t length,

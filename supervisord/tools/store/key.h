@@ -45,6 +45,12 @@ struct store_parsed_key {
 struct store_parsed_key store_key_parse(const char *key);
 
 /*
+ * Returns true if the directory holds one blob, link, tag or upload. `ret_key` then receives the key
+ * of its main object: the data, the link, the current link or "startedat".
+ */
+bool store_key_get_main_object(const char *directory, char ret_key[STORE_KEY_BYTES]);
+
+/*
  * Returns true if the bytes are exactly one digest, "ALGORITHM:HEX", and copies it to `ret_digest`.
  */
 bool store_key_parse_digest(const char *bytes, size_t length,

@@ -165,7 +165,7 @@ static int parse_entry(struct text_slice element, enum listing_entry_kind kind,
                         find_string(element, "<StorageClass>DEEP_ARCHIVE<");
     if (kind >= LISTING_ENTRY_VERSION)
         read_entry_version(element, &entry);
-    if (kind == LISTING_ENTRY_OBJECT &&
+    if ((kind == LISTING_ENTRY_OBJECT || kind == LISTING_ENTRY_VERSION) &&
         !(read_element_number(element, "Size", &entry.size_bytes) &&
           read_element_time(element, "LastModified", &entry.written_ns) &&
           read_element_text(element, "ETag", entry.etag, sizeof(entry.etag))))

@@ -152,6 +152,14 @@ int store_handle_read(struct store *store, const struct store_handlers *handlers
     return handlers->on_read(handlers->owner, request, bytes, length);
 }
 
+int store_handle_empty_listing(const struct store *store, const struct store_handlers *handlers,
+                               const struct store_request *request)
+{
+    return store->may_hide_directories && handlers->on_empty_listing
+               ? handlers->on_empty_listing(handlers->owner, request)
+               : 0;
+}
+
 int store_handle_read_error(struct store *store, const struct store_handlers *handlers,
                             const struct store_request *request,
                             const struct store_read_failure *failure, int error)

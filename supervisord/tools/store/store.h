@@ -4,8 +4,8 @@
  *
  * Object keys are relative to docker/registry/v2/. Requests are queued, and store_run_requests()
  * executes them in any order. Its handlers may queue more. The first error ends the call, so a
- * result of 0 means that every listing was read to its end. Functions block, and return 0 or a
- * negative errno with a message in `err`.
+ * result of 0 means that each listing has reported, in any order, every object that existed
+ * throughout the call. Functions block, and return 0 or a negative errno with a message in `err`.
  */
 #ifndef SUPERVISORD_STORE_STORE_H
 #define SUPERVISORD_STORE_STORE_H
@@ -29,11 +29,7 @@
 #define STORE_HEADER_VALUE_BYTES 128    /* Buffer size for an ETag or an S3 version ID. */
 
 enum store_operation {
-    /*
-     * List all current objects below a directory, recursively. A context marks the directory of one
-     * blob, link or tag, for which MinIO is not asked whether more objects follow.
-     */
-    STORE_LIST_RECURSIVE,
+    STORE_LIST_RECURSIVE, /* List all current objects below a directory. */
     /*
      * Like STORE_LIST_RECURSIVE, but includes old versions and delete markers. Only used if
      * `must_list_versions` is set.
@@ -43,6 +39,7 @@ enum store_operation {
      * List one directory level, with versions if `must_list_versions`. Subdirectories end in "/".
      */
     STORE_LIST_ONE_LEVEL,
+    STORE_LIST_PAGE, /* One request of a listing on MinIO. Only walk.c queues it. */
     /* Look up the object or delete marker that has exactly this key. Only supported by MinIO. */
     STORE_LOOKUP_EXACT_KEY,
     STORE_READ,
@@ -83,10 +80,7 @@ struct store_request {
     char key[];
 };
 
-/*
- * One entry of a listing. Version listings fill in only `key`, `version_id`,
- * `is_latest_version` and `is_delete_marker`.
- */
+/* One entry of a listing. A delete marker has no size, time or ETag. */
 struct store_listing_entry {
     const char *key;
     uint64_t size_bytes;
@@ -312,6 +306,10 @@ void store_record_storage_time(struct store *store, int64_t time_ns);
 /* For drivers: passes an object's content to on_read(). */
 int store_handle_read(struct store *store, const struct store_handlers *handlers,
                       const struct store_request *request, const char *bytes, size_t length);
+
+/* For drivers: calls on_empty_listing() if an object could hide the directory. */
+int store_handle_empty_listing(const struct store *store, const struct store_handlers *handlers,
+                               const struct store_request *request);
 
 /* For drivers: passes the failed read to on_read_error(), or returns `error` to end all requests. */
 int store_handle_read_error(struct store *store, const struct store_handlers *handlers,

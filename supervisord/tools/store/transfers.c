@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/strbuf.h"
+#include "supervisord/tools/store/walk.h"
 
 #define CONCURRENT_REQUESTS_MAX 8 /* Maximum number of concurrent S3 requests. */
 #define RANGE_HEADER_BYTES      64
@@ -21,7 +22,6 @@ struct request_slot {
     struct store_request *request; /* The running request; NULL if this slot is free. */
     struct store_page_cursor cursor;
     bool has_entries; /* The listing has returned at least one key below the requested directory. */
-    char last_page_key[STORE_KEY_BYTES]; /* With the bucket's prefix; "" if the page is empty. */
     unsigned attempt_count;
     unsigned lone_failure_count; /* Failed reads in a row after which the bucket has answered. */
     struct monotime first_attempt_at;
@@ -87,6 +87,8 @@ static int send_request_in_slot(struct request_slot *slot)
         .data_bytes = slot->request->length,
     };
 
+    if (operation == STORE_LIST_PAGE)
+        store_walk_select_page(slot->request, &request, &slot->cursor);
     if (operation == STORE_WRITE_PART) {
         const struct store_upload *upload = slot->request->context;
 
@@ -126,26 +128,21 @@ static int handle_listing_entry(void *owner, struct store_listing_entry *entry)
     struct request_slot *slot = owner;
     const struct store_handlers *handlers = slot->transfers->handlers;
 
-    snprintf(slot->last_page_key, sizeof(slot->last_page_key), "%s", entry->key);
     if (!store_page_strip_prefix(slot->transfers->store, entry, slot->request->key))
         return -EBADMSG;
     slot->has_entries |= strcmp(entry->key, slot->request->key) != 0;
     return handlers->on_entry(handlers->owner, slot->request, entry);
 }
 
-/*
- * MinIO reads about 1,070 objects from each drive for a page, including those whose deletion the
- * drive has missed. With many of them, it returns a short page and reports the end of the listing.
- * Only an empty page is therefore the end.
- */
-static void continue_after_short_page(const struct request_slot *slot,
-                                      struct store_page_cursor *next_cursor)
+static int handle_walk_page(struct request_slot *slot)
 {
-    if (!slot->transfers->store->is_minio || slot->request->verb != STORE_LIST_RECURSIVE ||
-        next_cursor->token[0] != '\0' || slot->request->context)
-        return;
-    snprintf(next_cursor->token, sizeof(next_cursor->token), "%s", slot->last_page_key);
-    next_cursor->is_key = true;
+    struct store_transfers *transfers = slot->transfers;
+
+    slot->cursor.token[0] = '\0'; /* The walk queues its next pages as new requests. */
+    if (slot->http.response.status != 200)
+        return store_http_set_error(&slot->http, slot->request->key, "listed");
+    return store_walk_handle_page(&transfers->walks, slot->request, &slot->http.response,
+                                  transfers->handlers);
 }
 
 static int handle_listing_page(struct request_slot *slot)
@@ -153,26 +150,22 @@ static int handle_listing_page(struct request_slot *slot)
     const struct store_http_response *response = &slot->http.response;
     const struct store_listing_page page = {response->body, response->body_bytes,
                                             get_listing_kind(slot) == STORE_HTTP_LIST_VERSIONS};
-    const struct store_handlers *handlers = slot->transfers->handlers;
     const struct store *store = slot->transfers->store;
     struct store_page_cursor next_cursor = {.is_key = false};
 
     if (response->status != 200)
         return store_http_set_error(&slot->http, slot->request->key, "listed");
-    slot->last_page_key[0] = '\0';
     const int r = store_page_parse(&page, handle_listing_entry, slot, &next_cursor);
     if (r < 0)
         return r == -EBADMSG ? store_page_fail_incomplete(store, slot->request->key) : r;
-    continue_after_short_page(slot, &next_cursor);
     if (next_cursor.token[0] != '\0' && strcmp(next_cursor.token, slot->cursor.token) == 0 &&
         strcmp(next_cursor.version_id, slot->cursor.version_id) == 0)
         return store_page_fail_incomplete(store, slot->request->key);
     slot->cursor = next_cursor;
     slot->attempt_count = 0;
-    if (next_cursor.token[0] != '\0' || slot->has_entries || !store->may_hide_directories ||
-        !handlers->on_empty_listing)
+    if (next_cursor.token[0] != '\0' || slot->has_entries)
         return 0;
-    return handlers->on_empty_listing(handlers->owner, slot->request);
+    return store_handle_empty_listing(store, slot->transfers->handlers, slot->request);
 }
 
 /*
@@ -257,6 +250,8 @@ static int handle_response(struct request_slot *slot)
                    : store_http_set_error(&slot->http, request->key, "deleted");
     if (request->verb == STORE_WRITE || request->verb == STORE_WRITE_PART)
         return handle_write_response(slot);
+    if (request->verb == STORE_LIST_PAGE)
+        return handle_walk_page(slot);
     if (get_listing_kind(slot) != STORE_HTTP_NO_LISTING)
         return handle_listing_page(slot);
     if (request->verb == STORE_LOOKUP_EXACT_KEY)
@@ -350,6 +345,22 @@ static int finish_request_in_slot(struct request_slot *slot)
     return r;
 }
 
+static int start_next_request(struct request_slot *slot)
+{
+    struct store_transfers *transfers = slot->transfers;
+    struct store *store = transfers->store;
+
+    slot->request = store_dequeue(store);
+    if (store->is_minio && get_listing_kind(slot) != STORE_HTTP_NO_LISTING) {
+        const int r = store_walk_begin(&transfers->walks, store, slot->request);
+
+        slot->request = r == 0 ? store_dequeue(store) : NULL;
+        if (r < 0)
+            return r;
+    }
+    return send_request_in_slot(slot);
+}
+
 /*
  * Repeats the requests that are due. Starts queued requests in the free slots, unless a throttled
  * request is waiting. Returns the number of busy slots, or a negative errno.
@@ -368,9 +379,10 @@ static int start_queued_requests(struct store_transfers *transfers)
         const bool is_retry_due =
             slot->retry_at.ns != 0 && monotime_is_deadline_reached(slot->retry_at, now);
 
-        if (is_retry_due ||
-            (!slot->request && !is_throttled && (slot->request = store_dequeue(transfers->store))))
+        if (is_retry_due)
             r = send_request_in_slot(slot);
+        else if (!slot->request && !is_throttled && transfers->store->queue)
+            r = start_next_request(slot);
         busy_slot_count += slot->request != NULL;
     }
     return r < 0 ? r : busy_slot_count;
@@ -442,6 +454,7 @@ int store_transfers_run(struct store_transfers *transfers, const struct store_ha
     wait_for_pending_deletes(transfers);
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         release_slot(&transfers->slots[i]);
+    store_walk_free_all(&transfers->walks);
     return r;
 }
 

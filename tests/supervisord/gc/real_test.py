@@ -213,8 +213,7 @@ class Listings(Case):
             for number in range(1200):
                 shutil.copytree(link.parent, link.parent.with_name(f"{number:063x}{drive[-1]}"))
         self.assertNotIn(revision(images[0], "team/app"), self.bucket.keys(), "MinIO now lists all manifests")
-        MINIO.wait_for_next_second()
-        self.assertRegex(self.collect().reason, "^$|incomplete listing")
+        self.succeeds()
         self.assertEqual([image for image in images if self.bucket.get(data(image)) is None], [], "lost image")
 
     def test_a_new_image_is_hidden_just_before_the_deletion(self):
@@ -300,7 +299,7 @@ class Listings(Case):
         self.assertLess(requests() - before, 80)
         for number in range(30):
             self.hide(revision(self.image, f"emptied{number}"), True)
-        self.assertLess(requests() - before, 80)
+        self.assertLess(requests() - before, 80 + 30 * 30)  # Only its directories show that a repository is empty.
         late = self.bucket.layer("late")
         self.assertEqual(self.succeeds(on={"begin": lambda: self.bucket.image(late, repository="emptied0") and None}).deleted, 0)
 

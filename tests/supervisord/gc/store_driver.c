@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs one operation of regha-gc's store for store_test.py, and prints the errno, the number of
+ * Runs one operation of regha-gc's store for store_driver.py, and prints the errno, the number of
  * calls to on_progress() and the message. on_progress() fails at its call number FAIL_AT.
  *
  *   store_driver CONFIG.YML FAIL_AT write KEY CONTENT... | copy SOURCE TARGET BYTES | purge PREFIX
+ *   store_driver CONFIG.YML FAIL_AT list|level|versions DIRECTORY
+ *
+ * A listing first prints the key of each entry, and then the number of requests.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,6 +51,24 @@ static int open_store(const char *path, struct registry_storage *config, struct 
                : store_bucket_open(&config->s3, ret_store, err);
 }
 
+static int print_entry(void *owner, const struct store_request *request,
+                       const struct store_listing_entry *entry)
+{
+    (void)owner, (void)request;
+    puts(entry->key);
+    return 0;
+}
+
+static int list(struct store *store, enum store_operation verb, const char *directory)
+{
+    store->request_count = 0;
+    const int r = store_run_request(store, verb, directory,
+                                    &(struct store_handlers){.on_entry = print_entry});
+
+    printf("%" PRIu64 "\n", store->request_count);
+    return r;
+}
+
 static int run_operation(struct store *store, char **words)
 {
     int r = store->driver->detect_properties(store);
@@ -55,6 +77,12 @@ static int run_operation(struct store *store, char **words)
         return store_copy(store, words[1], words[2], strtoull(words[3], NULL, 10));
     if (r == 0 && strcmp(words[0], "purge") == 0)
         return store_purge_versions(store, words[1]);
+    if (r == 0 && strcmp(words[0], "list") == 0)
+        return list(store, STORE_LIST_RECURSIVE, words[1]);
+    if (r == 0 && strcmp(words[0], "level") == 0)
+        return list(store, STORE_LIST_ONE_LEVEL, words[1]);
+    if (r == 0 && strcmp(words[0], "versions") == 0)
+        return list(store, STORE_LIST_VERSIONS, words[1]);
     for (words++; r == 0 && *words; words += 2)
         r = store_enqueue_write(store, words[0], words[1]);
     return r < 0 ? r : store_run_requests(store, NULL);

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Writing, copying and purging in each kind of store."""
 
-import collections
 import contextlib
 import errno
 import http.server
@@ -14,23 +13,12 @@ import unittest
 
 import pytest
 
-from paths import BUILD
 from supervisord.gc import pretended, real
+from supervisord.gc.store_driver import run
 
 pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
 
-DRIVER = BUILD / "tests/store_driver"
-Result = collections.namedtuple("Result", "error progress_count message")
 SOURCE, TARGET = "blobs/sha256/ab/abcd/data", "regha/gc-trash/1/abcd"
-
-
-def run(yaml, *words, fail_at=0):
-    with tempfile.NamedTemporaryFile("w") as config:
-        config.write("version: 0.1\n" + yaml.removeprefix("version: 0.1\n"))
-        config.flush()
-        output = subprocess.check_output([DRIVER, config.name, str(fail_at), *map(str, words)], text=True, timeout=300)
-    error, count, message = output.split(" ", 2)
-    return Result(int(error), int(count), message.strip())
 
 
 class CopyLimit(http.server.BaseHTTPRequestHandler):
