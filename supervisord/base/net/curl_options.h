@@ -6,7 +6,8 @@
  * CURLE_UNKNOWN_OPTION and works without it. The consequences are:
  * - A renewed ca_file takes effect up to a day later.
  * - reghad may wait for a DNS lookup when it exits.
- * - Before libcurl 7.80, a probe reuses its connection until the server closes it.
+ * - Before libcurl 7.80, a probe reuses its connection until the server closes it, and the tools
+ *   open a connection for each change to a bucket.
  */
 #ifndef SUPERVISORD_BASE_NET_CURL_OPTIONS_H
 #define SUPERVISORD_BASE_NET_CURL_OPTIONS_H
@@ -19,6 +20,9 @@
 
 #if LIBCURL_VERSION_NUM < 0x075000
 #define CURLOPT_MAXLIFETIME_CONN ((CURLoption)(CURLOPTTYPE_LONG + 314))
+#define CURLOPT_PREREQFUNCTION   ((CURLoption)(CURLOPTTYPE_FUNCTIONPOINT + 312))
+#define CURLOPT_PREREQDATA       ((CURLoption)(CURLOPTTYPE_CBPOINT + 313))
+#define CURL_PREREQFUNC_OK       0
 #endif
 
 #if LIBCURL_VERSION_NUM < 0x075500

@@ -18,6 +18,7 @@
 /* A backup can be on any S3 product, and its readers write their pins without the lock. */
 static const struct store_policy archive_policy = {
     .tolerated_outage_ns = SHORT_OUTAGE_NS,
+    .has_no_pushes = true,
     .allows_replication = true,
     .allows_unlocked_writes = true,
     .avoids_conditional_writes = true,

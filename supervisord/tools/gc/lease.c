@@ -244,6 +244,7 @@ int gc_lease_init(struct gc_run *gc_run)
     gc_run->store->on_progress = run_periodic_tasks;
     gc_run->store->owner = gc_run;
     gc_run->store->max_requests_per_s = gc_run->job->settings.max_requests_per_s;
+    gc_run->store->settle_ns = gc_run->job->settings.unanswered_request_wait_ns;
     return 0;
 }
 

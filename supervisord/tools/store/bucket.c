@@ -18,6 +18,7 @@
 
 #define TEST_TIMEOUT_NS           (5 * NS_PER_S)
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
+#define DEFAULT_SETTLE_NS         (30 * NS_PER_S) /* The default of gc.settle. */
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
 #define LISTING_TEST_KEY_PREFIX   GC_OWN_OBJECTS_KEY_PREFIX "markers/"
 
@@ -514,6 +515,7 @@ int store_bucket_open(const struct s3_config *config, struct store **ret_store, 
     bucket->store = (struct store){.driver = &driver,
                                    .err = err,
                                    .deadline = MONOTIME_NEVER,
+                                   .settle_ns = DEFAULT_SETTLE_NS,
                                    .bucket = config->bucket,
                                    .prefix = bucket->prefix};
     bucket->blocking_http = bucket->cleanup_http = bucket->copy_http = http;

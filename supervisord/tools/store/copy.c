@@ -88,7 +88,7 @@ int store_copy_complete_upload(struct store_http_client *http, struct store_uplo
         "POST", upload->key, .query_parameter = {"uploadId", upload->id}, .body = body,
         .extra_timeout_ns = get_extra_timeout_ns(size_bytes)};
     const int r = send_request(http, &request);
-    upload->may_be_completing = !is_refused(&http->response);
+    upload->may_be_completing = !is_refused(&http->response) || http->has_pending_attempt;
     return r < 0 && is_already_completed(http, upload) ? 0 : r;
 }
 

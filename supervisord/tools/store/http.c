@@ -16,10 +16,11 @@
 #include "base/net/trace_curl.h"
 #include "base/strbuf.h"
 
-#define REQUEST_TIMEOUT_NS   (30 * NS_PER_S)
-#define DATA_BYTES_PER_S_MIN (16 * 1024) /* Extends the timeout of a request with much data. */
-#define RECEIVE_BUFFER_BYTES (256L * 1024)
-#define ATTEMPTS_MAX         4 /* Unless the storage is throttling, or outages are tolerated. */
+#define REQUEST_TIMEOUT_NS     (30 * NS_PER_S)
+#define DATA_BYTES_PER_S_MIN   (16 * 1024) /* Extends the timeout of a request with much data. */
+#define RECEIVE_BUFFER_BYTES   (256L * 1024)
+#define CHANGE_IDLE_TIME_MAX_S 1L
+#define ATTEMPTS_MAX           4 /* Unless the storage is throttling, or outages are tolerated. */
 /* The lock is not renewed during a blocking request, so this is less than its shortest lifetime. */
 #define BLOCKING_RETRY_TIMEOUT_NS (10 * NS_PER_S)
 /* Longest validity of a presigned request that AWS Signature Version 4 allows. */
@@ -210,6 +211,37 @@ static void set_transport_options(struct store_http_client *http, int64_t extra_
     curl_easy_setopt(curl, CURLOPT_NOPROGRESS, (long)!http->response.is_slow);
 }
 
+static int count_send(void *owner, char *server_address, char *local_address, int server_port,
+                      int local_port)
+{
+    struct store_http_response *response = owner;
+
+    (void)server_address, (void)local_address, (void)server_port, (void)local_port;
+    response->send_count++;
+    return CURL_PREREQFUNC_OK;
+}
+
+/* For a request that changes the bucket, and whose repetition therefore matters. */
+static void set_change_options(struct store_http_client *http)
+{
+    CURL *curl = http->curl;
+
+    /* An idle connection may lead to a server that has since lost the VIP. */
+    curl_easy_setopt(curl, CURLOPT_MAXAGE_CONN, CHANGE_IDLE_TIME_MAX_S);
+    curl_easy_setopt(curl, CURLOPT_PREREQDATA, &http->response);
+    if (curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, count_send) == CURLE_OK)
+        return;
+    /* libcurl repeats no request on a new connection. */
+    curl_easy_setopt(curl, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(curl, CURLOPT_FORBID_REUSE, 1L);
+}
+
+static bool is_change(const struct store_http_request *request)
+{
+    return request->method && strcmp(request->method, "GET") != 0 &&
+           strcmp(request->method, "HEAD") != 0;
+}
+
 static void set_data_options(struct store_http_client *http,
                              const struct store_http_request *request)
 {
@@ -239,6 +271,8 @@ int store_http_prepare(struct store_http_client *http, const struct store_http_r
     set_transport_options(http, request->extra_timeout_ns + transfer_ns);
     if (request->data_bytes > 0)
         set_data_options(http, request);
+    if (is_change(request))
+        set_change_options(http);
     return set_request_options(http, request);
 }
 
@@ -256,6 +290,20 @@ void store_http_finish(struct store_http_client *http, CURLcode code)
     http->response.limit = s3_response_get_limit(http->response.status, http->response.body);
     if (!ckd_mul(&time_ns, http->response.date_header_s, NS_PER_S))
         store_record_storage_time(http->store, time_ns);
+}
+
+bool store_http_may_still_execute(const struct store_http_client *http)
+{
+    const struct store_http_response *response = &http->response;
+    const struct store_kind_info *kind = http->store->kind;
+
+    if (response->send_count > 1)
+        return true;
+    if (response->status == 0)
+        return response->send_count > 0 || response->curl_result != CURLE_COULDNT_CONNECT;
+    if (response->status < 500)
+        return false;
+    return !strstr(response->body, "<Code>") || (kind && kind->failed_writes_may_persist);
 }
 
 static bool is_transient_error(const struct store_http_client *http)
@@ -340,6 +388,7 @@ int store_http_perform(struct store_http_client *http, const struct store_http_r
     struct monotime send_at = monotime_now();
     const struct monotime give_up_at = monotime_add(send_at, BLOCKING_RETRY_TIMEOUT_NS);
 
+    http->has_pending_attempt = false;
     for (unsigned count = 1; send_at.ns != MONOTIME_NEVER.ns; count++) {
         int r = wait_for_retry(http->store, send_at);
 
@@ -349,6 +398,7 @@ int store_http_perform(struct store_http_client *http, const struct store_http_r
             return r;
         http->store->request_count++;
         store_http_finish(http, curl_easy_perform(http->curl));
+        http->has_pending_attempt |= store_http_may_still_execute(http);
         if (http->response.progress_error < 0)
             return http->response.progress_error;
         send_at = store_http_get_retry_time(http, count, give_up_at);

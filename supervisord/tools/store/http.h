@@ -15,6 +15,8 @@
 /* An S3 response. Members for absent headers are "" or 0. */
 struct store_http_response {
     CURLcode curl_result;
+    /* libcurl sends a request again if a reused connection breaks before the response. */
+    unsigned send_count;
     long status; /* HTTP status code; 0 if no complete response was received. */
     char *body;  /* NUL-terminated. */
     size_t body_bytes;
@@ -42,6 +44,8 @@ struct store_http_client {
     struct curl_slist *headers;
     struct store_http_response response;
     struct monotime first_failure_at; /* Of the current request. */
+    /* store_http_may_still_execute() held for an attempt of the last store_http_perform(). */
+    bool has_pending_attempt;
 };
 
 enum store_http_listing_kind {
@@ -83,6 +87,13 @@ struct store_http_request {
  */
 int store_http_prepare(struct store_http_client *http, const struct store_http_request *request);
 void store_http_finish(struct store_http_client *http, CURLcode code);
+
+/*
+ * Returns true if the storage may yet execute the last request, or execute it again. That is so for
+ * each transmission without a response, and after a 5xx from a gateway or from a storage whose failed
+ * writes persist.
+ */
+bool store_http_may_still_execute(const struct store_http_client *http);
 
 /*
  * Returns the time at which to repeat the last request, or MONOTIME_NEVER if its result is final.

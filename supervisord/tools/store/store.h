@@ -135,6 +135,7 @@ struct store_policy {
      * then counts as damage only if the bucket answers other requests.
      */
     int64_t tolerated_outage_ns;
+    bool has_no_pushes;      /* No registry writes to this store. */
     bool allows_replication; /* No registry writes to a replica of the bucket. */
     bool allows_unlocked_writes;
     /* An unreadable object or a symbolic link is an error, because no image may be left out. */
@@ -200,6 +201,7 @@ struct store {
      * it. 0 means no deadline.
      */
     int64_t storage_deadline_ns;
+    int64_t settle_ns; /* How long a bucket may take to execute a request that got no response. */
     uint32_t max_requests_per_s; /* Maximum requests per second; 0 means no limit. */
     struct monotime next_request_at;
     uint64_t request_count;
@@ -273,7 +275,8 @@ int store_purge_versions(struct store *store, const char *prefix);
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
- * NULL if there are only deletions.
+ * NULL if there are only deletions. If a write to a tag had to be repeated, the call lasts until its
+ * first transmission can no longer take effect.
  * Delete the registry's keys with gc_lease_run_deletions().
  */
 int store_run_requests(struct store *store, const struct store_handlers *handlers);

@@ -33,6 +33,8 @@ struct store_transfers {
     struct store_http_client *blocking_http;
     CURLM *curl_multi;
     const struct store_handlers *handlers;
+    struct store_walk *walks;
+    struct monotime tags_settled_at; /* Until then, an unanswered write may replace a tag. */
     struct request_slot slots[CONCURRENT_REQUESTS_MAX];
 };
 
@@ -270,18 +272,13 @@ static int handle_response(struct request_slot *slot)
                              is_missing ? NULL : response->body, response->body_bytes);
 }
 
-/*
- * Returns true if the response is the storage's final result. After a 5xx from a gateway or from a
- * storage whose failed writes persist, or without a response, the request may still take effect.
- */
-static bool is_definitive_storage_response(const struct request_slot *slot)
+static int fail_pending_delete(const struct request_slot *slot)
 {
-    const struct store_http_response *response = &slot->http.response;
-
-    if (response->status < 500)
-        return response->status != 0;
-    return strstr(response->body, "<Code>") &&
-           !slot->transfers->store->kind->failed_writes_may_persist;
+    if (slot->http.response.send_count > 1)
+        return err_set(slot->transfers->store->err, EIO,
+                       "%s cannot be deleted: the connection broke before the response",
+                       slot->request->key);
+    return store_http_set_error(&slot->http, slot->request->key, "deleted");
 }
 
 static bool is_bucket_answering(struct store_transfers *transfers)
@@ -322,9 +319,9 @@ static int finish_request_in_slot(struct request_slot *slot)
     const bool tolerates_outage = store->policy.tolerated_outage_ns > 0;
 
     /* A repeated DELETE stays in `unanswered_delete_count`, so the lock is left to expire. */
-    if (slot->request->verb == STORE_DELETE && !is_definitive_storage_response(slot) &&
+    if (slot->request->verb == STORE_DELETE && store_http_may_still_execute(&slot->http) &&
         !tolerates_outage)
-        return store_http_set_error(&slot->http, slot->request->key, "deleted");
+        return fail_pending_delete(slot);
     if (slot->http.response.status == 0 && slot->attempt_count == 1 &&
         slot->first_attempt_at.ns < store->resumed_at.ns) {
         slot->attempt_count = 0;
@@ -388,6 +385,19 @@ static int start_queued_requests(struct store_transfers *transfers)
     return r < 0 ? r : busy_slot_count;
 }
 
+/* A tag is the only one of the registry's keys whose content depends on who writes it last. */
+static void track_pending_change(const struct request_slot *slot)
+{
+    const struct store_request *request = slot->request;
+    struct store *store = slot->transfers->store;
+
+    if (!store_http_may_still_execute(&slot->http))
+        store->unanswered_delete_count -= request->verb == STORE_DELETE;
+    else if (request->verb == STORE_WRITE && !store->policy.has_no_pushes &&
+             store_key_parse(request->key).kind == STORE_KEY_TAG_CURRENT_LINK)
+        slot->transfers->tags_settled_at = monotime_add(monotime_now(), store->settle_ns);
+}
+
 /* Returns the next slot whose transfer has ended, or NULL. */
 static struct request_slot *get_next_finished_slot(struct store_transfers *transfers)
 {
@@ -401,8 +411,7 @@ static struct request_slot *get_next_finished_slot(struct store_transfers *trans
         slot++;
     store_http_finish(&slot->http, message->data.result);
     curl_multi_remove_handle(transfers->curl_multi, slot->http.curl);
-    transfers->store->unanswered_delete_count -=
-        slot->request->verb == STORE_DELETE && is_definitive_storage_response(slot);
+    track_pending_change(slot);
     return slot;
 }
 
@@ -444,6 +453,18 @@ static int process_transfers(struct store_transfers *transfers)
     return r;
 }
 
+/* Keeps the first transmission of a repeated write from undoing a push that follows the call. */
+static int wait_for_pending_tags(const struct store_transfers *transfers)
+{
+    int r = 0;
+
+    while (r == 0 && !monotime_is_deadline_reached(transfers->tags_settled_at, monotime_now())) {
+        store_sleep_until(monotime_add(monotime_now(), POLL_TIMEOUT_MS * NS_PER_MS));
+        r = transfers->store->on_progress(transfers->store->owner);
+    }
+    return r;
+}
+
 int store_transfers_run(struct store_transfers *transfers, const struct store_handlers *handlers)
 {
     int r;
@@ -455,7 +476,7 @@ int store_transfers_run(struct store_transfers *transfers, const struct store_ha
     for (size_t i = 0; i < CONCURRENT_REQUESTS_MAX; i++)
         release_slot(&transfers->slots[i]);
     store_walk_free_all(&transfers->walks);
-    return r;
+    return r < 0 ? r : wait_for_pending_tags(transfers);
 }
 
 struct store_transfers *store_transfers_new(struct store_http_client *blocking_http)

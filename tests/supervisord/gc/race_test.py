@@ -193,6 +193,42 @@ class Races(unittest.TestCase):
             self.assertTrue({("PUT", key), ("COPY", key)} & set(self.store.asked))
             self.assert_whole("new")
 
+    def test_a_deletion_that_libcurl_has_repeated_may_still_take_effect(self):
+        def push_and_break_connection():
+            self.push("new")
+            raise ConnectionAbortedError
+
+        self.before_deletion_of(key := data(self.layer), push_and_break_connection)
+        self.assertIn("the connection broke", self.expire().reason)
+        self.assertEqual(self.store.asked.count(("DELETE", key)), 2)
+        self.store.remove(key)  # The first transmission arrives.
+        self.assertEqual(self.collect(task="resume").reason, "")
+        self.assert_whole("new")
+
+    def test_a_repeated_write_of_a_tag_undoes_no_push(self):
+        """The first transmission arrives with the collector's next request for the lease, after a client's push."""
+        steps = ["break the connection", "arrive"]
+
+        def fault(verb, key):
+            if key == tag_key("old") and verb == "DELETE":
+                self.store.age = 5
+                self.push("old")
+            elif key == tag_key("old") and verb == "PUT" and len(steps) == 2:
+                steps.pop(0)
+                raise ConnectionAbortedError
+
+        def arrive():
+            with self.store.lock:
+                if steps == ["arrive"] and tag_key("old") in self.store.objects:
+                    steps.pop()
+                    self.store.age = 0
+                    self.store.tag(self.kept, "old")
+                    self.store.put(tag_key("old"), f"sha256:{self.image}")
+
+        self.store.fault = fault
+        self.assertEqual((self.expire(settle=2.5, on={"lease": arrive}).reason, steps), ("", []))
+        self.assertEqual(self.store.objects[tag_key("old")][0], f"sha256:{self.kept}", "lost image")
+
     def test_a_stop_rolls_the_removal_of_links_back(self):
         stop = {
             "lease": lambda: data(self.image) not in self.store.objects and not self.reghad.restored_keys and "stop"

@@ -4,8 +4,8 @@
 import contextlib
 import errno
 import http.server
+import itertools
 import os
-import subprocess
 import tempfile
 import threading
 import time
@@ -36,8 +36,10 @@ class CopyLimit(http.server.BaseHTTPRequestHandler):
             status, text = pretended.error(400, "InvalidRequest")
         elif self.server.failing_part in self.path:
             status, text = pretended.error(507, "XMinioStorageFull")
-        elif self.server.completion_error and self.command == "POST" and "uploadId" in self.path:
-            status, text = pretended.error(*self.server.completion_error)
+        elif self.server.completion_errors and self.command == "POST" and "uploadId" in self.path:
+            if not (error := next(self.server.completion_errors)):
+                raise ConnectionAbortedError
+            status, text = pretended.error(*error)
         else:
             response = real.send(self.server.target_port, self.command, self.path, body, dict(self.headers))
             status, text = response.status, response.body.decode()
@@ -50,10 +52,11 @@ class CopyLimit(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def copy_limit(bucket, failing_part=0, completion_error=None):
+def copy_limit(bucket, failing_part=0, completion_errors=None):
+    """`completion_errors` yields the status and the code of each response, or None to close the connection."""
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), CopyLimit) as proxy:
         proxy.target_port, proxy.requests, proxy.failing_part = bucket.minio.port, [], f"partNumber={failing_part}&"
-        proxy.completion_error = completion_error
+        proxy.completion_errors = completion_errors
         proxy.handle_error = lambda *_: None  # the collector resets its connections
         proxy.yaml = bucket.yaml_for(proxy.server_port)
         threading.Thread(target=proxy.serve_forever, args=(0.01,), daemon=True).start()
@@ -114,8 +117,9 @@ class AnyBucket(AnyStore):
     def test_only_a_refused_completion_is_aborted(self):
         content = os.urandom(33 << 20)
         self.store.put(SOURCE, content)
-        for error, abort_count in ((400, "InvalidPart"), 1), ((503, "ServiceUnavailable"), 0):
-            with copy_limit(self.store, completion_error=error) as proxy:
+        refusal = (400, "InvalidPart")
+        for errors, abort_count in ([refusal], 1), ([(503, "ServiceUnavailable")], 0), ([None, refusal], 0):
+            with copy_limit(self.store, completion_errors=itertools.cycle(errors)) as proxy:
                 self.assertNotEqual(run(proxy.yaml, "copy", SOURCE, TARGET, len(content)).error, 0)
             self.assertEqual([method for method, *_ in proxy.requests].count("DELETE"), abort_count)
 
