@@ -56,7 +56,7 @@ regha_program(regha-import tools/import/main.c)
 target_link_libraries(regha-import PRIVATE import)
 
 # Reads and writes a bucket or a directory in the layout of a registry.
-regha_layer(tools/store s3 PkgConfig::SODIUM)
+regha_layer(tools/store s3 settings PkgConfig::SODIUM)
 
 # Copies images between a registry's storage and a backup.
 regha_layer(tools/backup gc PkgConfig::CRYPTO)

@@ -2,19 +2,29 @@
 #include "supervisord/settings/minio_server.h"
 
 #include <glob.h>
+#include <stdlib.h>
 
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
 #include "supervisord/settings/server_process.h"
 
-#define SAVED_PATH   PROCESS_RUNTIME_DIR "/minio"
-#define DRIVE_MARKER "/.minio.sys"
-#define BLANKS       " \t\n"
+#define SAVED_PATH               PROCESS_RUNTIME_DIR "/minio"
+#define DRIVE_MARKER             "/.minio.sys"
+#define BLANKS                   " \t\n"
+#define FULLY_LISTED_DRIVE_COUNT 4
+
+/* The drives that the server's arguments name. */
+struct volumes {
+    glob_t local_drives;
+    unsigned pool_count;       /* Only those with the expansion notation. */
+    unsigned long drive_count; /* On all hosts. */
+};
 
 static const struct wire_field fields[] = {
     WIRE_INT_FIELD(minio_server, pid),
     WIRE_VARIABLE_BYTES_FIELD(minio_server, drives, drives_bytes),
+    WIRE_BOOL_FIELD(minio_server, lists_from_few_drives),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -36,16 +46,45 @@ static void find_drives(const char *word, glob_t *drives)
         (void)glob(bytes, drives->gl_pathv ? GLOB_APPEND : 0, NULL, drives);
 }
 
-/* Searches `words`, and returns the number of pools that have the expansion notation. */
-static unsigned find_drives_of_pools(char *words, glob_t *drives)
+/* Returns the number of names for which a word with ranges such as "{1...4}" stands. */
+static unsigned long count_expansions(const char *word)
 {
-    unsigned pool_count = 0;
+    unsigned long count = 1;
+
+    for (char *end; (word = strchr(word, '{')); word = end) {
+        const unsigned long first = strtoul(word + 1, &end, 10);
+
+        if (string_has_prefix(end, "..."))
+            count *= strtoul(end + strlen("..."), &end, 10) - first + 1;
+    }
+    return count;
+}
+
+static struct volumes read_volumes(char *words)
+{
+    struct volumes volumes = {};
 
     for (const char *word; (word = strsep(&words, BLANKS));) {
-        pool_count += strstr(word, "...") != NULL;
-        find_drives(word, drives);
+        const size_t former_count = volumes.local_drives.gl_pathc;
+
+        find_drives(word, &volumes.local_drives);
+        volumes.pool_count += strstr(word, "...") != NULL;
+        if (strstr(word, "://") || volumes.local_drives.gl_pathc > former_count)
+            volumes.drive_count += count_expansions(word);
     }
-    return pool_count;
+    return volumes;
+}
+
+/* See getListQuorum() and erasureObjects.listPath() in MinIO's cmd/metacache-set.go. */
+static bool lists_from_few_drives(int pid, unsigned long drive_count)
+{
+    char quorum[16] = "";
+    struct strbuf value = strbuf_from_buffer(quorum, sizeof(quorum));
+
+    (void)server_process_find_word(pid, "environ", "MINIO_API_LIST_QUORUM", &value);
+    if (drive_count == 1 || quorum[0] == '\0' || strcmp(quorum, "strict") == 0)
+        return false;
+    return drive_count != FULLY_LISTED_DRIVE_COUNT || strcmp(quorum, "auto") == 0;
 }
 
 static void add_drive(struct minio_server *server, char *path)
@@ -63,18 +102,19 @@ void minio_server_inspect(struct minio_server *ret_server)
                         : server_process_find(store_kind_get(STORE_KIND_SILO)->process_name);
     char bytes[32768];
     struct strbuf words = strbuf_from_buffer(bytes, sizeof(bytes));
-    glob_t drives = {.gl_pathc = 0};
 
-    *ret_server = (struct minio_server){.pid = 0};
     server_process_read_arguments(pid, &words);
-    unsigned pool_count = find_drives_of_pools(bytes, &drives);
+    struct volumes volumes = read_volumes(bytes);
+    glob_t *drives = &volumes.local_drives;
     words = strbuf_from_buffer(bytes, sizeof(bytes));
-    if (drives.gl_pathc == 0 && server_process_find_word(pid, "environ", "MINIO_VOLUMES", &words))
-        pool_count = find_drives_of_pools(bytes, &drives);
-    for (size_t i = 0; i < drives.gl_pathc && pool_count <= 1; i++)
-        add_drive(ret_server, drives.gl_pathv[i]);
+    if (drives->gl_pathc == 0 && server_process_find_word(pid, "environ", "MINIO_VOLUMES", &words))
+        volumes = read_volumes(bytes);
+    *ret_server = (struct minio_server){.lists_from_few_drives =
+                                            lists_from_few_drives(pid, volumes.drive_count)};
+    for (size_t i = 0; i < drives->gl_pathc && volumes.pool_count <= 1; i++)
+        add_drive(ret_server, drives->gl_pathv[i]);
     ret_server->pid = ret_server->drives_bytes > 0 ? pid : 0;
-    globfree(&drives);
+    globfree(drives);
 }
 
 int minio_server_save(const struct minio_server *server)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * minio_server - finds the drives of the MinIO or Silo server on this host.
+ * minio_server - finds the drives and the list quorum of the MinIO or Silo server on this host.
  *
  * reghad cannot see that process, so `regha-admin store` saves the result for it.
  */
@@ -13,6 +13,7 @@ struct minio_server {
     int32_t pid; /* 0 if no drive was found. */
     uint16_t drives_bytes;
     char drives[SETTINGS_STORE_DISKS_BYTES]; /* Consecutive NUL-terminated paths. */
+    bool lists_from_few_drives; /* MINIO_API_LIST_QUORUM makes a listing skip some drives. */
 };
 
 /* Blocks. Finds no drives if there are several pools, because a full pool does not stop writes. */

@@ -11,6 +11,7 @@
 
 #include "base/macro.h"
 #include "base/strbuf.h"
+#include "supervisord/settings/minio_server.h"
 #include "supervisord/tools/store/copy.h"
 #include "supervisord/tools/store/listing_lock.h"
 #include "supervisord/tools/store/lock.h"
@@ -317,6 +318,18 @@ static int enable_version_listings_if_needed(struct bucket *bucket)
                    bucket->blocking_http.response.status, store_kind_get(bucket->kind)->product);
 }
 
+/* No response shows MinIO's list quorum, so only that of this host's server is known. */
+static int check_list_quorum(const struct store *store)
+{
+    struct minio_server server;
+
+    if (!store->is_minio || minio_server_load(&server) < 0 || !server.lists_from_few_drives)
+        return 0;
+    return err_set(store->err, ENOTSUP,
+                   "MinIO's listings can omit images, because MINIO_API_LIST_QUORUM is not strict; "
+                   "remove that variable, and restart each MinIO server");
+}
+
 static int detect_bucket_properties(struct store *store)
 {
     struct bucket *bucket = (struct bucket *)store;
@@ -324,6 +337,8 @@ static int detect_bucket_properties(struct store *store)
 
     if (r == 0)
         r = identify_s3_product(bucket);
+    if (r == 0)
+        r = check_list_quorum(store);
     return r < 0 ? r : enable_version_listings_if_needed(bucket);
 }
 
