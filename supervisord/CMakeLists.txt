@@ -7,7 +7,7 @@ regha_pure(supervisord policy/bundle_consensus policy/bundle_install policy/bund
   distribution/registry_schema distribution/registry_endpoint settings/model/router_family policy/yield
   distribution/registry_version tools/admin/proxy/tar tools/setup/plan/registry/choice policy/oom/oom
   distribution/yaml_value policy/breaker policy/handover policy/hang policy/run_policy policy/failover
-  policy/storage_policy policy/warm_up policy/operator policy/lb/lb policy/lb/evidence policy/lb/outlier
+  policy/storage_policy policy/quorum policy/warm_up policy/operator policy/lb/lb policy/lb/evidence policy/lb/outlier
   policy/free_space policy/gc_lease policy/hook_state policy/nfs_policy policy/outdated settings/check/check
   settings/check/environment settings/check/probe keepalived/token tools/setup/model/answers settings/garage_toml
   tools/admin/shared/history tools/admin/shared/step tools/admin/garage/layout tools/setup/system/garage/config

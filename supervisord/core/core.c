@@ -48,6 +48,7 @@
 #include "supervisord/settings/allowlist.h"
 #include "supervisord/settings/applied.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/own_server.h"
 
 #define PERIODIC_TASKS_INTERVAL_NS (1 * NS_PER_S)
 #define READINESS_POLL_INTERVAL_NS (20 * NS_PER_MS)
@@ -377,8 +378,10 @@ static void run_deferred_updates(void *owner, struct monotime now)
     run_config_replication_step(core, now);
     if (core->are_settings_stale)
         core_recompute_default_settings(core, now);
-    if (core->needs_reconcile)
-        reconcile_run(core, now);
+    if (!core->needs_reconcile)
+        return;
+    core_schedule_evaluation(core, world_own_server_update(&core->world, now));
+    reconcile_run(core, now);
 }
 
 /* IPC channels to regha-vrrp, regha-net and regha-launcher. */

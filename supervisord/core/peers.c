@@ -21,6 +21,7 @@
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/rotation_files.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
 
@@ -166,25 +167,39 @@ static void add_registries_to_status(const struct core *core, struct peer_status
     }
 }
 
+static void add_probe_result_to_status(const struct probe_state *state, struct peer_status *status,
+                                       struct monotime now)
+{
+    const bool compares_image = probe_params_reads_harbor_image(&state->params);
+
+    if (status->probe_count == PEER_STATUS_PROBES_MAX)
+        return;
+    status->probes[status->probe_count++] = (struct peer_status_probe){
+        .name_hash = peer_status_hash_name(state->params.name),
+        .health = (uint8_t)state->health,
+        .last_success_age_ns = compute_age_ns(state->last_success_started_at, now),
+        .failure_streak_age_ns = compute_age_ns(state->first_failure_started_at, now),
+        .image_pull_error = (uint8_t)state->pull_error,
+        .image_presence = (uint8_t)(compares_image ? state->image_presence : PROBE_IMAGE_UNKNOWN),
+    };
+}
+
 static void add_probe_results_to_status(const struct probe_set *probes, struct peer_status *status,
                                         struct monotime now)
 {
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
-        const bool compares_image = probe_params_reads_harbor_image(&state->params);
 
-        if ((state->params.failure_scope != PROBE_FAILURE_SCOPE_SHARED && !compares_image) ||
-            status->probe_count == PEER_STATUS_PROBES_MAX)
-            continue;
-        status->probes[status->probe_count++] = (struct peer_status_probe){
-            .name_hash = peer_status_hash_name(state->params.name),
-            .health = (uint8_t)state->health,
-            .last_success_age_ns = compute_age_ns(state->last_success_started_at, now),
-            .failure_streak_age_ns = compute_age_ns(state->first_failure_started_at, now),
-            .image_pull_error = (uint8_t)state->pull_error,
-            .image_presence =
-                (uint8_t)(compares_image ? state->image_presence : PROBE_IMAGE_UNKNOWN),
-        };
+        if (state->params.failure_scope == PROBE_FAILURE_SCOPE_SHARED ||
+            probe_params_reads_harbor_image(&state->params))
+            add_probe_result_to_status(state, status, now);
+    }
+    /* These come last, because validation reserves the space for the probes of shared scope. */
+    for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
+        const struct probe_state *state = probe_set_get_state(probes, i);
+
+        if (world_own_server_is_quorum_probe(&state->params))
+            add_probe_result_to_status(state, status, now);
     }
 }
 

@@ -559,10 +559,10 @@ static const struct config_key registry_config_keys[] = {
 };
 
 /*
- * Extra capacity for automatically generated probes: up to 16 per registry, and one for the
+ * Extra capacity for automatically generated probes: up to 18 per registry, and one for the
  * gateway.
  */
-#define GENERATED_PROBES_MAX   (16 * SETTINGS_REGISTRIES_MAX + 1)
+#define GENERATED_PROBES_MAX   (18 * SETTINGS_REGISTRIES_MAX + 1)
 #define ERASURE_SET_DRIVES_MAX 1024
 #define SOCKET_PATH_MAX        (sizeof(((struct sockaddr_un *)0)->sun_path) - 1)
 

@@ -35,6 +35,7 @@
 #include "supervisord/world/gc.h"
 #include "supervisord/world/lb.h"
 #include "supervisord/world/node.h"
+#include "supervisord/world/own_server_state.h"
 #include "supervisord/world/replica.h"
 #include "supervisord/world/router.h"
 #include "supervisord/world/space.h"
@@ -292,6 +293,7 @@ struct world {
     struct world_lb_port lb_ports[SETTINGS_LB_PORTS_MAX];
     struct probe_set *probes;
     struct breaker_view breakers;
+    struct world_own_server own_server;
     struct world_gc_pause gc_pause;
     uint32_t gc_removal_name_hash; /* See struct peer_status. */
     uint64_t probe_health_change_count;

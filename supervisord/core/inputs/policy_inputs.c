@@ -8,6 +8,7 @@
 #include "supervisord/core/membership.h"
 #include "supervisord/policy/storage_policy.h"
 #include "supervisord/settings/model/router_family.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/sync_group.h"
 
@@ -270,7 +271,8 @@ static void gather_required_probes(const struct core *core, const struct world_r
             continue;
         collected_failover_inputs->required_probe_names[inputs->required_probe_count] = name;
         inputs->required_probes[inputs->required_probe_count++] = (struct required_probe_status){
-            .health = state->health,
+            .health = world_own_server_get_required_health(&core->world, state,
+                                                           inputs->state == VRRP_ACTIVE),
             .scope = state->params.failure_scope,
             .is_storage_probe = probe_params_is_storage_probe(&state->params),
             .reads_storage = state->params.storage_probe_name[0] != '\0',

@@ -7,6 +7,7 @@
 #include "base/macro.h"
 #include "base/net/issuer_names.h"
 #include "supervisord/policy/storage_policy.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/readiness.h"
 
 #define FAILED_BUCKET_PROBE_INTERVAL_NS (2 * NS_PER_S)
@@ -43,7 +44,7 @@ void storage_watch_run_probes_now(struct core *core, struct monotime now)
 
     for (size_t i = 0; i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
-        if (is_cluster_wide_probe(state))
+        if (is_cluster_wide_probe(state) || world_own_server_is_quorum_probe(&state->params))
             probe_set_run_probe_now(probes, state->params.name, now);
     }
 }
@@ -74,6 +75,22 @@ void storage_watch_handle_peer_status(struct core *core, const struct peer_statu
     }
 }
 
+/* Whether another node may need this node's quorum as the proof that its own server has failed. */
+static bool may_peer_await_quorum(const struct world *world, const struct probe_state *state,
+                                  struct monotime now)
+{
+    for (size_t i = 0; i < world->node_count; i++) {
+        const struct world_node *node = world->nodes[i];
+        const struct peer_status_probe *peer_probe =
+            peer_status_probe(&node->status, state->params.name);
+
+        if (peer_probe && peer_probe->failure_streak_age_ns >= 0 &&
+            world_node_has_recent_status(node, now))
+            return true;
+    }
+    return world->breakers.has_recent_peer_failure;
+}
+
 /*
  * A change in a related probe may indicate a change in the storage, so the cluster-wide storage
  * probes are run immediately. A probe is related if it tests one part of the storage or a service
@@ -84,6 +101,12 @@ void storage_watch_handle_probe_result(struct core *core, const struct probe_sta
 {
     /* A new mount can change which nodes serve, without a change of the probe's health. */
     core->needs_reconcile |= state->params.type == PROBE_TYPE_FILE;
+    if (world_own_server_is_quorum_probe(&state->params) &&
+        may_peer_await_quorum(&core->world, state, now)) {
+        /* A repeated success would otherwise be sent up to a second later. */
+        core->status_sent_at = (struct monotime){0};
+        core->needs_reconcile = true;
+    }
     if (state->outcome == PROBE_OUTCOME_FAILURE && is_cluster_wide_storage_probe(state))
         core->storage_probe_failed_at = now;
     if (state->outcome == PROBE_OUTCOME_UNKNOWN || state->streak_length != 1 ||

@@ -8,6 +8,7 @@
 #include "base/strbuf.h"
 #include "probes/message.h"
 #include "supervisord/settings/model/probe_retarget.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/redundancy.h"
 #include "supervisord/world/spare_nodes.h"
@@ -198,7 +199,10 @@ void maintenance_query_start(struct maintenance_query *query, const struct world
         set_query_result(query, STORAGE_MAINTENANCE_DRIVES_HEALING, "copies are missing", err.text);
         return;
     }
-    if (minio_probe) {
+    if (minio_probe && world_own_server_is_outside_quorum(world, now)) {
+        set_query_result(query, STORAGE_MAINTENANCE_ALLOWED, minio_probe->url,
+                         "only this server lacks the quorum");
+    } else if (minio_probe) {
         if (!build_local_minio_probe_params(query, world->settings, minio_probe, &params[count])) {
             set_query_result(query, STORAGE_MAINTENANCE_INCONCLUSIVE, minio_probe->url,
                              "this node's own address is not known");

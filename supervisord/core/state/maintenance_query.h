@@ -5,7 +5,8 @@
  * MinIO's health check with maintenance=true reports whether the cluster would work without the
  * server that answers, so only the local server can be queried. For other stores regha counts the
  * unavailable nodes (world/spare_nodes.h), and Garage must also report that all nodes are online.
- * The queries use a temporary probe set.
+ * A MinIO server that is already outside the quorum is not queried, because its reply would be
+ * wrong or missing. The queries use a temporary probe set.
  */
 #ifndef SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H
 #define SUPERVISORD_CORE_STATE_MAINTENANCE_QUERY_H

@@ -13,6 +13,8 @@
 #define MINIO_LIVENESS_PROBE_NAME     "minio"
 #define MINIO_CLUSTER_PROBE_NAME      "cluster"
 #define MINIO_CLUSTER_READ_PROBE_NAME "cluster-read"
+#define MINIO_QUORUM_PROBE_NAME       "quorum"
+#define MINIO_QUORUM_READ_PROBE_NAME  "quorum-read"
 #define UPSTREAM_PROBE_NAME           "upstream"
 #define GATEWAY_PROBE_NAME            "gateway"
 #define TOKEN_PROBE_NAME              "token"
@@ -23,6 +25,10 @@
 
 #define UPSTREAM_PROBE_INTERVAL_NS (10 * NS_PER_S)
 #define UPSTREAM_PROBE_TIMEOUT_NS  (5 * NS_PER_S)
+
+#define QUORUM_PROBE_INTERVAL_NS NS_PER_S
+/* A failover also needs the success of a peer, so a third failure would only add time. */
+#define QUORUM_PROBE_FALL_COUNT 2
 
 #define DEFAULT_RISE_COUNT 2
 #define DEFAULT_FALL_COUNT 3
@@ -72,7 +78,7 @@ static bool is_storage_or_redis_probe_name(const char *name)
         MINIO_LIVENESS_PROBE_NAME, MINIO_CLUSTER_PROBE_NAME, MINIO_CLUSTER_READ_PROBE_NAME,
         REDIS_PROBE_NAME,          BUCKET_READ_PROBE_NAME,   BUCKET_WRITE_PROBE_NAME,
         STORAGE_DIR_PROBE_NAME,    STORE_HEALTH_PROBE_NAME,  UPSTREAM_PROBE_NAME,
-        TOKEN_PROBE_NAME};
+        TOKEN_PROBE_NAME,          MINIO_QUORUM_PROBE_NAME,  MINIO_QUORUM_READ_PROBE_NAME};
 
     for (size_t i = 0; i < ARRAY_SIZE(base_names); i++) {
         const size_t length_bytes = strlen(base_names[i]);
@@ -275,8 +281,26 @@ static void use_registry_ca_file(const struct registry_probe_context *context,
     probe->also_trust_system_cas = probe->tls_verify;
 }
 
-static void add_minio_liveness_probe(const struct registry_probe_context *context,
-                                     const struct url *endpoint)
+/* Adds a cluster check of the server that `liveness_probe` addresses; see world/own_server.h. */
+static void add_minio_quorum_probe(const struct registry_probe_context *context,
+                                   const struct probe_params *liveness_probe,
+                                   enum probe_minio_check check, const char *name)
+{
+    struct probe_params probe = *liveness_probe;
+
+    memset(probe.name, 0, sizeof(probe.name));
+    snprintf(probe.name, sizeof(probe.name), "%s", name);
+    probe.minio_check = (uint8_t)check;
+    probe.interval_ns = QUORUM_PROBE_INTERVAL_NS;
+    struct probe_params *added_probe = add_registry_probe(context, &probe);
+
+    added_probe->fall = QUORUM_PROBE_FALL_COUNT;
+    defaults_record_origin(context->defaults, added_probe, "interval", "the probe's name");
+    defaults_record_origin(context->defaults, added_probe, "fall", "the probe's name");
+}
+
+static void add_minio_server_probes(const struct registry_probe_context *context,
+                                    const struct url *endpoint)
 {
     struct defaults_context *defaults = context->defaults;
     struct settings *settings = defaults->settings;
@@ -300,8 +324,13 @@ static void add_minio_liveness_probe(const struct registry_probe_context *contex
     }
     use_registry_ca_file(context, &probe);
     const struct probe_params *added_probe = add_registry_probe(context, &probe);
-    if (location == SERVER_AT_VIP)
-        add_required_probe(defaults, router, added_probe->name);
+    if (location != SERVER_AT_VIP)
+        return;
+    add_required_probe(defaults, router, added_probe->name);
+    /* All other storage probes reach only the Active node's server. */
+    add_minio_quorum_probe(context, &probe, PROBE_MINIO_CHECK_CLUSTER, MINIO_QUORUM_PROBE_NAME);
+    add_minio_quorum_probe(context, &probe, PROBE_MINIO_CHECK_CLUSTER_READ,
+                           MINIO_QUORUM_READ_PROBE_NAME);
 }
 
 static void add_minio_cluster_probe(const struct registry_probe_context *context,
@@ -498,7 +527,7 @@ static void add_minio_probes(const struct registry_probe_context *context)
     if (context->info->s3_uses_http_proxy &&
         classify_server_location(context->defaults, url.host, &router) == SERVER_ON_OTHER_HOST)
         return;
-    add_minio_liveness_probe(context, &url);
+    add_minio_server_probes(context, &url);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER, MINIO_CLUSTER_PROBE_NAME);
     add_minio_cluster_probe(context, PROBE_MINIO_CHECK_CLUSTER_READ, MINIO_CLUSTER_READ_PROBE_NAME);
 }

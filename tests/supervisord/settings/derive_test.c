@@ -424,6 +424,15 @@ static void test_local_minio_is_probed_at_node_address(void **state)
     assert_string_equal(find_probe(settings, "minio")->url, "http://10.0.0.11:9000");
     assert_int_equal(find_probe(settings, "minio")->failure_scope, PROBE_FAILURE_SCOPE_LOCAL);
     assert_string_equal(find_probe(settings, "cluster")->url, "http://10.0.0.101:9000");
+    const struct probe_params *quorum = find_probe(settings, "quorum"),
+                              *quorum_read = find_probe(settings, "quorum-read");
+    assert_string_equal(quorum->url, "http://10.0.0.11:9000");
+    assert_string_equal(quorum_read->url, quorum->url);
+    assert_int_equal(quorum->minio_check, PROBE_MINIO_CHECK_CLUSTER);
+    assert_int_equal(quorum_read->minio_check, PROBE_MINIO_CHECK_CLUSTER_READ);
+    assert_int_equal(quorum->failure_scope, PROBE_FAILURE_SCOPE_LOCAL);
+    assert_int_equal(quorum->interval_ns, NS_PER_S);
+    assert_true(quorum->timeout_ns > 10 * NS_PER_S); /* MinIO's wait for a silent server. */
     assert_int_equal(settings->routers[0].required_probe_count, 1);
     assert_string_equal(settings->routers[0].required_probes[0], "registry-read");
     assert_int_equal(settings->routers[1].required_probe_count, 1);
