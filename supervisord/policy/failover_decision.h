@@ -99,6 +99,8 @@ struct failover_history {
     struct monotime storage_last_unstable_at;
     bool is_readonly;            /* The registries reject pushes. */
     bool is_stopped_for_storage; /* The registries are stopped because of the storage. */
+    /* Storage servers were unresponsive during the current read-only period. */
+    bool were_servers_lost;
     /*
      * `last_verdict` is valid for use during an operator's pause. It was either made before the
      * pause or found the node healthy.

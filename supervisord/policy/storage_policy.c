@@ -248,6 +248,9 @@ void storage_policy_evaluate(const struct failover_inputs *inputs, struct failov
     const struct operation_health write_health =
         combine_probe_health(inputs, STORAGE_OPERATION_WRITE);
 
+    history->were_servers_lost =
+        history->is_readonly &&
+        (history->were_servers_lost || (write_health.is_down && inputs->is_storage_unstable));
     if (read_health.is_down) {
         handle_read_outage(inputs, history, &read_health, now, ret_next_check);
         return;
@@ -261,7 +264,10 @@ void storage_policy_evaluate(const struct failover_inputs *inputs, struct failov
     /* An UNKNOWN result changes nothing: registries stay read-only until a write probe succeeds. */
     if (read_health.is_up || write_health.is_up)
         history->is_stopped_for_storage = false;
-    if (!write_health.is_up || !history->is_readonly ||
+    if (!write_health.is_up || !history->is_readonly)
+        return;
+    /* The delay guards against a fault that comes and goes. Returning servers explain the recovery. */
+    if (!history->were_servers_lost &&
         !has_readonly_delay_elapsed(inputs, write_health.state_since, now, ret_next_check))
         return;
     /*

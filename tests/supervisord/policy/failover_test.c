@@ -747,6 +747,32 @@ static void first_write_success_does_not_skip_readonly_hold(void **unused)
     assert_true(failover_evaluate(&inputs, &memory, (struct monotime){NOW + 1}).is_readonly);
 }
 
+static bool is_readonly_after(struct failover_history *memory, enum probe_health write_health,
+                              bool is_server_silent, int64_t now_ns)
+{
+    struct failover_inputs inputs = make_inputs(&rows[1]);
+
+    inputs.is_storage_unstable = is_server_silent;
+    inputs.storage_probes[0].cluster_wide_state = (struct cluster_wide_probe_state){
+        .health = write_health,
+        .changed_at = {write_health == PROBE_HEALTH_UP ? now_ns : now_ns - READONLY_HOLD_NS}};
+    return failover_evaluate(&inputs, memory, (struct monotime){now_ns}).is_readonly;
+}
+
+static void only_returning_servers_skip_readonly_hold(void **unused)
+{
+    struct failover_history memory = fresh_memory();
+
+    (void)unused;
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_DOWN, true, NOW));
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_DOWN, true, NOW + 1));
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_UP, true, NOW + 2));
+    assert_false(is_readonly_after(&memory, PROBE_HEALTH_UP, false, NOW + 3));
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_DOWN, false, NOW + 4));
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_DOWN, false, NOW + 5));
+    assert_true(is_readonly_after(&memory, PROBE_HEALTH_UP, false, NOW + 6));
+}
+
 /*
  * If no local network contains the addresses, the interface is a guess, and the adverts of an
  * Active node in the real network would not arrive.
@@ -1003,6 +1029,7 @@ int main(void)
         cmocka_unit_test(storage_is_suspected_unless_seen_working),
         cmocka_unit_test(degraded_priorities_keep_node_order),
         cmocka_unit_test(first_write_success_does_not_skip_readonly_hold),
+        cmocka_unit_test(only_returning_servers_skip_readonly_hold),
         cmocka_unit_test(guessed_interface_causes_no_split_brain),
         cmocka_unit_test(pause_freezes_verdict),
         cmocka_unit_test(pause_at_startup_freezes_only_once_healthy),

@@ -164,6 +164,7 @@ struct node {
     /* State for the property checks. */
     struct monotime yielded;
     bool was_readonly, was_yielding;
+    bool has_stalled_while_readonly;
     struct failover_decision previous_verdict;
 };
 
@@ -465,8 +466,11 @@ static void check_readonly(struct model *model, struct node *node)
                        model->stream->policy.on_storage_readonly !=
                                ON_STORAGE_FAILURE_GO_READONLY ||
                            (node->write.health == PROBE_HEALTH_UP &&
-                            monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS),
-                       "back only when writes have worked for readonly_hold");
+                            (node->has_stalled_while_readonly ||
+                             monotime_since(node->write.changed, model->now) >= READONLY_HOLD_NS)),
+                       "back only when writes have worked for readonly_hold, or servers returned");
+    node->has_stalled_while_readonly =
+        is_readonly && (node->has_stalled_while_readonly || model->stalls);
     /*
      * The switch must also happen in time: at most one tick late, because the model evaluates once
      * per tick.
