@@ -66,6 +66,16 @@ static bool overflows_int32(const char *word)
     return strtoull(digits, NULL, base) > INT32_MAX || errno == ERANGE;
 }
 
+/* Omits leading zeros, because libconfig 1.7.3 and 1.8 would read such a number as octal. */
+static void write_integer(const char *word, FILE *out)
+{
+    if (*word == '-' || *word == '+')
+        fputc(*word++, out);
+    while (word[0] == '0' && isdigit((unsigned char)word[1]))
+        word++;
+    fputs(word, out);
+}
+
 static bool is_bool_or_float(const char *word)
 {
     char *end;
@@ -88,7 +98,9 @@ static enum settings_scan_result finish_value_token(struct settings_scanner *sca
     scanner->last_token = SETTINGS_TOKEN_VALUE;
     if (is_integer(scanner->word) && overflows_int32(scanner->word))
         fprintf(out, "\"%c%s\"", SETTINGS_SCAN_BIG_INTEGER_PREFIX, scanner->word);
-    else if (is_integer(scanner->word) || is_bool_or_float(scanner->word))
+    else if (is_integer(scanner->word))
+        write_integer(scanner->word, out);
+    else if (is_bool_or_float(scanner->word))
         fputs(scanner->word, out);
     else if (may_be_next_name)
         return set_syntax_error(scanner, scanner->token_location,
@@ -328,6 +340,12 @@ static enum settings_scan_result scan_escape(struct settings_scanner *scanner, c
 {
     if (byte == '\n')
         return fail_unterminated_string(scanner);
+    /*
+     * Any other backslash stands for itself, as patterns need. Unless it is doubled, libconfig 1.8
+     * takes \a, \b and \v for control characters.
+     */
+    if (!strchr("nrtfxX\"\\", byte))
+        fputc('\\', out);
     fputc(byte, out);
     scanner->state = SETTINGS_SCAN_IN_STRING;
     return SETTINGS_SCAN_CONTINUE;

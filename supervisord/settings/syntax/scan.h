@@ -4,7 +4,7 @@
  *
  * It is fed byte by byte and passes the text on without comments. Where libconfig only reports
  * "syntax error", it names the cause: a missing quote, comma or bracket, an extra comma, or a word
- * that needs quotes.
+ * that needs quotes. It also rewrites the forms that versions of libconfig read differently.
  */
 #ifndef SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
 #define SUPERVISORD_SETTINGS_SYNTAX_SCAN_H
