@@ -9,9 +9,20 @@
 #include "supervisord/keepalived/token.h"
 
 #define DEFINITION_BYTES_MAX 65536 /* Maximum size of a multi-line definition. */
+#define CONFIG_DIR           "/etc/keepalived/"
+#define COPY_HINT                                                                                  \
+    "copy the node's whole /etc/keepalived into a directory of its own, and import from there"
+
+struct keepalived_text_included_file {
+    dev_t device;
+    ino_t inode;
+    const char *node_name;
+    struct keepalived_text_included_file *next;
+};
 
 struct config_reader {
     const struct keepalived_text_params *params;
+    const char *copy_dir; /* Stands for CONFIG_DIR; NULL if the file is this machine's own. */
     struct keepalived_expander expand;
     struct keepalived_tree tree;
     unsigned depth;
@@ -66,9 +77,13 @@ static void parse_include_statement(struct config_reader *config_reader,
     const struct keepalived_host_ops *const host = config_reader->params->host;
     const struct keepalived_source_location include_loc = config_reader->include_loc;
     char path[KEEPALIVED_HOST_PATH_BYTES];
+    const bool is_in_copy = config_reader->copy_dir && string_has_prefix(pattern, CONFIG_DIR);
+    const char *const dir = is_in_copy          ? config_reader->copy_dir
+                            : pattern[0] == '/' ? ""
+                                                : config_reader->dir;
 
-    if (strbuf_format_exact(path, sizeof(path), "%s%s", pattern[0] == '/' ? "" : config_reader->dir,
-                            pattern) < 0) {
+    if (strbuf_format_exact(path, sizeof(path), "%s%s", dir,
+                            pattern + (is_in_copy ? strlen(CONFIG_DIR) : 0)) < 0) {
         report_invalid_input(config_reader, loc, pattern, "not included: the path is too long");
         return;
     }
@@ -80,7 +95,9 @@ static void parse_include_statement(struct config_reader *config_reader,
     config_reader->include_loc = loc;
     config_reader->depth++;
     if (host->find_files(host->owner, path, include_file, config_reader) < 0)
-        report_invalid_input(config_reader, loc, pattern, "no file matches this include");
+        report_invalid_input(config_reader, loc, pattern,
+                             is_in_copy ? "no file beside this copy matches the include: " COPY_HINT
+                                        : "no file matches this include");
     config_reader->depth--;
     config_reader->include_loc = include_loc;
 }
@@ -227,6 +244,50 @@ static const char *find_encoding_error(const struct file *file)
     return NULL;
 }
 
+/* Records the file, and returns whether another node has included it too. */
+static bool record_included_file(const struct keepalived_text_params *params,
+                                 const struct stat *status)
+{
+    struct keepalived_text_included_file *const record =
+        arena_allocate(params->arena, 1, sizeof(*record));
+
+    if (record != NULL) {
+        *record = (struct keepalived_text_included_file){
+            status->st_dev, status->st_ino, params->node_name, params->includes->first};
+        params->includes->first = record;
+    }
+    for (const struct keepalived_text_included_file *other = params->includes->first; other;
+         other = other->next)
+        if (other->device == status->st_dev && other->inode == status->st_ino &&
+            strcmp(other->node_name, params->node_name) != 0)
+            return true;
+    return false;
+}
+
+static bool is_outside_copy(const char *copy_dir, const char *path)
+{
+    return copy_dir != NULL && path[0] == '/' &&
+           (copy_dir[0] != '/' || !string_has_prefix(path, copy_dir));
+}
+
+/* Each node has its own included files, which often hold exactly the settings that differ. */
+static void check_origin_of_include(const struct config_reader *config_reader, const char *path,
+                                    const struct file *file)
+{
+    const struct keepalived_text_params *const params = config_reader->params;
+    const bool is_shared = record_included_file(params, &file->stat);
+    const char *reason = NULL;
+
+    if (is_outside_copy(config_reader->copy_dir, path))
+        reason =
+            "this machine's file was included for another node: copy that node's file, and name the copy in the include";
+    else if (is_shared)
+        reason = "the same file was included for several nodes: " COPY_HINT;
+    if (reason != NULL)
+        keepalived_diag_add(params->diags, KEEPALIVED_DIAG_NEEDS_REVIEW, config_reader->include_loc,
+                            path, reason);
+}
+
 static int read_config_file(struct config_reader *config_reader, const char *path, struct err *err)
 {
     const struct keepalived_text_params *const params = config_reader->params;
@@ -238,6 +299,8 @@ static int read_config_file(struct config_reader *config_reader, const char *pat
     const int r = params->host->read_file(params->host->owner, path, &file, err);
     if (r < 0)
         return r;
+    if (config_reader->depth > 0 && params->includes != NULL)
+        check_origin_of_include(config_reader, path, &file);
     const char *const path_copy = arena_strdup(params->arena, path);
     char *const dir = copy_dirname(params->arena, path);
     const char *const reason = find_encoding_error(&file);
@@ -254,11 +317,18 @@ static int read_config_file(struct config_reader *config_reader, const char *pat
     return 0;
 }
 
+static bool is_copy(const struct keepalived_text_params *params)
+{
+    return params->includes != NULL && strcmp(params->node_name, params->host->name) != 0 &&
+           !string_has_prefix(params->path, CONFIG_DIR);
+}
+
 const struct keepalived_statement *
 keepalived_text_parse_file(const struct keepalived_text_params *params, struct err *err)
 {
     struct config_reader config_reader = {
         .params = params,
+        .copy_dir = is_copy(params) ? copy_dirname(params->arena, params->path) : NULL,
         .expand = {.arena = params->arena, .diags = params->diags, .node_name = params->node_name},
         .definition_text = arena_allocate(params->arena, 1, DEFINITION_BYTES_MAX),
     };

@@ -4,6 +4,8 @@
  *
  * The number of files, the include depth and the size are limited. See keepalived.conf(5) of
  * version 2.2.7.
+ *
+ * Another node's keepalived.conf is a copy, and its directory stands for that node's /etc/keepalived.
  */
 #ifndef SUPERVISORD_KEEPALIVED_TEXT_H
 #define SUPERVISORD_KEEPALIVED_TEXT_H
@@ -14,6 +16,11 @@
 #define KEEPALIVED_TEXT_INCLUDE_DEPTH_MAX 8
 #define KEEPALIVED_TEXT_FILES_MAX         256
 
+/* The included files of the nodes that have been read so far. */
+struct keepalived_text_includes {
+    struct keepalived_text_included_file *first;
+};
+
 struct keepalived_text_params {
     const char *path;
     /* Name of the node, used for keepalived's "@id" conditionals and ${_INSTANCE}. */
@@ -21,6 +28,8 @@ struct keepalived_text_params {
     const struct keepalived_host_ops *host;
     struct arena *arena;
     struct keepalived_diag_list *diags;
+    /* Set it if the file can be another node's. Includes that may be the wrong ones are then reported. */
+    struct keepalived_text_includes *includes;
 };
 
 /*

@@ -237,14 +237,16 @@ static bool is_duplicate_node_name(const struct import_source_file *sources, siz
  * Reads one node's keepalived.conf into sources[i]. On failure, prints the reason and returns
  * false.
  */
-static bool read_keepalived_conf(struct import_source_file *sources, size_t i, FILE *err)
+static bool read_keepalived_conf(struct import_source_file *sources, size_t i,
+                                 struct keepalived_text_includes *includes, FILE *err)
 {
     struct import_source_file *const source = &sources[i];
     const struct keepalived_text_params params = {.path = source->path,
                                                   .node_name = source->node_name,
                                                   .host = source->host,
                                                   .arena = source->arena,
-                                                  .diags = source->diags};
+                                                  .diags = source->diags,
+                                                  .includes = includes};
     struct err read_err;
 
     source->node_name = import_model_sanitize_name(source->arena, source->node_name);
@@ -331,6 +333,7 @@ static int run_import(struct arena *arena, const struct keepalived_host_ops *hos
 {
     struct keepalived_diag_list diags = {.arena = arena};
     struct import_source_file *const sources = arena_allocate(arena, count, sizeof(*sources));
+    struct keepalived_text_includes includes = {.first = NULL};
     struct import_merged_config config;
 
     if (sources == NULL)
@@ -338,7 +341,7 @@ static int run_import(struct arena *arena, const struct keepalived_host_ops *hos
     for (size_t i = 0; i < count; i++) {
         sources[i] = (struct import_source_file){.arena = arena, .diags = &diags, .host = host};
         if (!parse_input_argument(&sources[i], args[i]) ||
-            !read_keepalived_conf(sources, i, streams[1]))
+            !read_keepalived_conf(sources, i, &includes, streams[1]))
             return IMPORT_EXIT_FAILED;
     }
     import_merge_node_configs(sources, count, &config);

@@ -4,6 +4,8 @@
  * complete results. REGHA_WRITE_GOLDEN=1 rewrites the expected files; review them with git diff.
  */
 #include <errno.h>
+#include <ftw.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,10 +13,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "base/macro.h"
+#include "base/os/file_save.h"
+#include "base/strbuf.h"
 #include "supervisord/tools/import/import.h"
 #include "tests/supervisord/host_fixture.h"
 
@@ -390,6 +395,119 @@ static void test_rejects_invalid_import_arguments(void **state)
     free_outcome(&outcome);
 }
 
+/* Includes of several nodes. The tests run in a new directory. */
+
+static void save(const char *path, const char *text)
+{
+    char *const absolute_path = realpath(".", NULL);
+    char full_path[PATH_MAX];
+    struct err err;
+
+    assert_int_equal(
+        strbuf_format_exact(full_path, sizeof(full_path), "%s/%s", absolute_path, path), 0);
+    assert_int_equal(file_save_text(full_path, text, 0600, FILE_SAVE_MAKE_PARENTS, &err), 0);
+    free(absolute_path);
+}
+
+static int enter_new_directory(void **state)
+{
+    char dir[] = "/tmp/regha-import-XXXXXX";
+
+    *state = realpath(".", NULL);
+    assert_int_equal(chdir(mkdtemp(dir)), 0);
+    save("n1/conf.d/front.conf", FRONT_INSTANCE("priority 150\n"));
+    save("n2/conf.d/front.conf", FRONT_INSTANCE("priority 120\n"));
+    return 0;
+}
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+    (void)status;
+    (void)kind;
+    (void)walk;
+    return remove(path);
+}
+
+static int remove_directory(void **state)
+{
+    char *const dir = realpath(".", NULL);
+    const int r = chdir(*state) < 0 ? -1 : nftw(dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
+
+    free(dir);
+    free(*state);
+    return r;
+}
+
+/* Both nodes have a keepalived.conf with only this include. */
+static struct outcome import_with_include(const char *first_path, const char *second_path,
+                                          const char *pattern)
+{
+    char text[PATH_MAX], first[64], second[64];
+
+    snprintf(text, sizeof(text), "include %s\n", pattern);
+    save(first_path, text);
+    save(second_path, text);
+    snprintf(first, sizeof(first), "n1@10.0.0.11=%s", first_path);
+    snprintf(second, sizeof(second), "n2@10.0.0.12=%s", second_path);
+    return run_import((const char *[]){first, second}, 2);
+}
+
+static void test_each_node_gets_the_includes_of_its_copy(void **state)
+{
+    static const char *const patterns[] = {"/etc/keepalived/conf.d/*.conf", "conf.d/*.conf"};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
+        struct outcome outcome =
+            import_with_include("n1/keepalived.conf", "n2/keepalived.conf", patterns[i]);
+
+        assert_int_equal(outcome.status, IMPORT_EXIT_OK);
+        assert_non_null(strstr(outcome.out, "priority = 150"));
+        assert_non_null(strstr(outcome.out, "priority = 120"));
+        free_outcome(&outcome);
+    }
+}
+
+static void assert_incomplete(struct outcome outcome, const char *message)
+{
+    if (outcome.status != IMPORT_EXIT_INCOMPLETE || !strstr(outcome.err, message))
+        fail_msg("status %d\n%s", outcome.status, outcome.err);
+    free_outcome(&outcome);
+}
+
+static void test_includes_of_the_wrong_node_are_reported(void **state)
+{
+    char *const local_file = realpath("n1/conf.d/front.conf", NULL);
+
+    (void)state;
+    assert_incomplete(
+        import_with_include("n1/keepalived.conf", "n2.conf", "/etc/keepalived/conf.d/*.conf"),
+        "n2.conf:1: /etc/keepalived/conf.d/*.conf: no file beside this copy");
+    assert_incomplete(
+        import_with_include("n1/keepalived.conf", "n1/n2.conf", "conf.d/*.conf"),
+        "n2.conf:1: n1/conf.d/front.conf: the same file was included for several nodes");
+    assert_incomplete(import_with_include("n1/keepalived.conf", "n2/keepalived.conf", local_file),
+                      "this machine's file was included for another node");
+    free(local_file);
+}
+
+static void test_own_file_includes_any_path(void **state)
+{
+    char text[PATH_MAX], *const local_file = realpath("n1/conf.d/front.conf", NULL);
+
+    (void)state;
+    snprintf(text, sizeof(text), "include %s\n", local_file);
+    save("keepalived.conf", text);
+    struct outcome outcome = run_import((const char *[]){"keepalived.conf"}, 1);
+    assert_int_equal(outcome.status, IMPORT_EXIT_OK);
+    assert_non_null(strstr(outcome.out, "vrid = 61"));
+    free_outcome(&outcome);
+    free(local_file);
+}
+
+#define IN_NEW_DIRECTORY(test)                                                                     \
+    cmocka_unit_test_setup_teardown(test, enter_new_directory, remove_directory)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -398,6 +516,9 @@ int main(void)
         cmocka_unit_test(test_notes_appear_in_output_file),
         cmocka_unit_test(test_no_secret_in_notes),
         cmocka_unit_test(test_rejects_invalid_import_arguments),
+        IN_NEW_DIRECTORY(test_each_node_gets_the_includes_of_its_copy),
+        IN_NEW_DIRECTORY(test_includes_of_the_wrong_node_are_reported),
+        IN_NEW_DIRECTORY(test_own_file_includes_any_path),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
