@@ -3,24 +3,14 @@
 
 #include <string.h>
 
+#include "base/text/htpasswd_fault.h"
 #include "registry-launcher/params.h"
 
-#define LINE_BYTES_MAX   (64 * 1024) /* The limit of Go's bufio.Scanner. */
 #define DIRECTORY_VOLUME REGISTRY_BUNDLE_PLACEHOLDER ":" REGISTRY_BUNDLE_PLACEHOLDER
 
 bool registry_bundle_users_is_well_formed(const struct bundle_item *users)
 {
-    if (strlen(users->data) != users->data_bytes)
-        return false;
-    for (const char *line = users->data; *line != '\0';) {
-        const size_t length = strcspn(line, "\n"), indent = strspn(line, " \t\r\v\f");
-
-        if (length >= LINE_BYTES_MAX ||
-            (indent < length && line[indent] != '#' && !memchr(line, ':', length)))
-            return false;
-        line += length + (line[length] == '\n');
-    }
-    return true;
+    return !htpasswd_fault_find(users->data, users->data_bytes).is_fatal;
 }
 
 /* The option "O" makes an overlay, in which changes of the directory need not be visible. */

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 regha_pure(supervisord/base bundle net/checksum duration edit_distance event_id
   journald_field heap histogram registry_environment net/s3_response net/tcp_segment store_kind strbuf net/url ipc/wire
-  nfs os/mountinfo text/htpasswd cli/groups cli/line cli/state cli/suggest cli/table)
+  nfs os/mountinfo text/htpasswd text/htpasswd_fault cli/groups cli/line cli/state cli/suggest cli/table)
 add_library(base STATIC net/address.c arena.c ipc/bundle_builder.c ipc/channel.c os/privileges.c digest.c err.c file.c
   log.c loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c net/tcp_probe.c net/tcp_statistics.c
   registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c

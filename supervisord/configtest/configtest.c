@@ -10,6 +10,7 @@
 #include "supervisord/configtest/shutdown_order.h"
 #include "supervisord/configtest/storage.h"
 #include "supervisord/configtest/tls.h"
+#include "supervisord/configtest/users.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/keepalived/other_daemon.h"
 #include "supervisord/settings/host.h"
@@ -187,6 +188,7 @@ static int validate_config(const char *path, const struct settings_host_ops *hos
         settings_free(settings);
         return CONFIGTEST_EXIT_INVALID;
     }
+    configtest_users_warn(settings, host, err);
     warn_about_other_vrrp_daemon(settings, err);
     warn_about_host_problems(settings, host, err);
     for (size_t i = 0; i < settings->registry_count; i++)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/htpasswd_fault.h"
 #include "supervisord/issuer/forwarded.h"
 #include "supervisord/issuer/grant.h"
 
@@ -92,6 +93,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     issuer_scope_parse((const char *)bytes, length, &scopes);
     for (size_t i = 0; i < scopes.count; i++)
         check_scope(&scopes.items[i], users);
+    const struct htpasswd_fault fault = htpasswd_fault_find(users, strlen(users));
+    assert(fault.reason ? fault.line > 0 : !fault.is_fatal);
     free(users);
     return 0;
 }

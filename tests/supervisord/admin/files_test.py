@@ -169,7 +169,7 @@ def test_setup_pushes_the_image_that_a_cluster_never_had(stage):
         expect("has no image" in stage.sh("reghactl check").stdout, "setup has hidden the loss of the image")
 
 
-def test_ignores_byte_order_marks(stage):
+def test_ignores_or_reports_byte_order_marks(stage):
     reset(stage)
     stage.sh("mkdir -m 700 /etc/regha/credentials; install -m 600 /dev/null /etc/regha/credentials/registry-probe")
     stage.path("/etc/regha/credentials/registry-probe").write_text("\ufeffwatcher:watching\r\n\r\n")
@@ -178,7 +178,10 @@ def test_ignores_byte_order_marks(stage):
     users = stage.path(f"{DIRECTORY}/htpasswd")
     users.write_text("\ufeff" + users.read_text())
     expect([user["name"] for user in stage.ctl("user list")["users"]] == ["alice", "watcher"], "the names")
-    stage.ctl("user add bob")
+    warning = "htpasswd:1: the line begins with a byte order mark"
+    for command in ("reghad -t", "reghactl user list", "reghactl apply --dry-run"):
+        expect(warning in stage.sh(f"{command} 2>&1", None).stdout, f"{command} hides the mark")
+    expect(warning not in stage.sh("reghactl user add bob 2>&1").stdout, "the command keeps the mark")
     stage.sh(f"reghactl key check {KEY}")
     with running(stage):
         expect(stage.status("-u 'alice:a chosen password'", "http") == "200", "the password")

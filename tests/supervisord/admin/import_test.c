@@ -115,6 +115,7 @@ static void test_unsupported_users_have_a_reason(void **state)
         {"a:pull:x:" BCRYPT, "plain text"},
         {"regha-probe:" BCRYPT, "reserved"},
         {":" BCRYPT, "name"},
+        {"\xef\xbb\xbfkim:" BCRYPT, "byte order mark"},
         {"a\033b:" BCRYPT, "control character"},
     };
 

@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
+#include "base/os/file_save.h"
 #include "supervisord/configtest/configtest.h"
 
 #define VALID_ROUTERS "virtual_routers = ( { vrid = 51; addresses = ( \"198.51.100.100\" ); } );\n"
@@ -122,12 +124,68 @@ static void test_dump_is_a_valid_config(void **state)
     free_outcome(&outcome);
 }
 
+#define BOM         "\xef\xbb\xbf"
+#define USER        ":$2y$05$Vd4kCkqbYQhGXnGPLKXOgOZ2vYcYyQ0DCXzR1tEJwXNo5XqDKZqAm"
+#define BYTES(text) text, sizeof(text) - 1
+
+static const struct {
+    const char *bytes;
+    size_t length;
+    const char *warning; /* NULL if the registry admits every user. */
+} htpasswd_rows[] = {
+    {BYTES("ann" USER "\nbob" USER "\n"), NULL},
+    {BYTES("# users: 2\r\n\r\n  ann" USER " \r\n\rbob" USER "\r"), NULL},
+    {BYTES(""), NULL},
+    {BYTES(BOM "ann" USER "\nbob" USER "\n"),
+     ":1: the line begins with a byte order mark, so its user"},
+    {BYTES("ann" USER "\n" BOM "bob" USER "\n"),
+     ":2: the line begins with a byte order mark, so its user"},
+    {BYTES(BOM "# users\nann" USER "\n"), ":1: the line begins with a byte order mark, for which"},
+    {BYTES("ann" USER "\rbob" USER "\r"), ":1: a line ends with CR alone"},
+    {BYTES("# users\rann" USER "\r"), ":1: a line ends with CR alone"},
+    {BYTES(BOM "ann" USER "\n\nbob\n"), ":3: the line has no colon"},
+    {BYTES("\xff\xfe"
+           "a\0:\0"),
+     ":1: the file has NUL bytes, as in UTF-16"},
+};
+
+static void test_warns_about_users_that_the_registry_misreads(void **state)
+{
+    char dir[] = "/tmp/regha-configtest-XXXXXX", users[64], yaml[64], text[512];
+    struct err err;
+
+    (void)state;
+    snprintf(users, sizeof(users), "%s/htpasswd", mkdtemp(dir));
+    snprintf(yaml, sizeof(yaml), "%s/config.yml", dir);
+    snprintf(text, sizeof(text),
+             "version: 0.1\nhttp: {addr: ':5000'}\nstorage: {filesystem: {rootdirectory: /srv/a}}\n"
+             "auth: {htpasswd: {realm: a, path: %s}}\n",
+             users);
+    assert_int_equal(file_save_text(yaml, text, 0644, 0, &err), 0);
+    snprintf(text, sizeof(text), VALID_CONFIG "registries = ( { config = \"%s\"; } );\n", yaml);
+    for (size_t i = 0; i < ARRAY_SIZE(htpasswd_rows); i++) {
+        const struct file_replace_params params = {.path = users, .mode = 0644};
+        const char *warning = htpasswd_rows[i].warning;
+
+        assert_int_equal(
+            file_save_bytes(&params, htpasswd_rows[i].bytes, htpasswd_rows[i].length, &err), 0);
+        struct outcome outcome = run_configtest(text, false);
+        if (outcome.status != CONFIGTEST_EXIT_VALID ||
+            (warning ? !strstr(outcome.err, warning) : strstr(outcome.err, "/htpasswd:") != NULL))
+            fail_msg("row %zu: %s", i, outcome.err);
+        free_outcome(&outcome);
+    }
+    assert_int_equal(unlink(users) + unlink(yaml) + rmdir(dir), 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_accepts_valid_config),
-                                       cmocka_unit_test(test_reports_cluster_keys_in_use),
-                                       cmocka_unit_test(test_rejects_invalid_config),
-                                       cmocka_unit_test(test_dump_is_a_valid_config)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_accepts_valid_config),
+        cmocka_unit_test(test_reports_cluster_keys_in_use),
+        cmocka_unit_test(test_rejects_invalid_config),
+        cmocka_unit_test(test_warns_about_users_that_the_registry_misreads),
+        cmocka_unit_test(test_dump_is_a_valid_config)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,6 +25,7 @@
 #include "supervisord/tools/admin/shared/edits.h"
 #include "supervisord/tools/admin/tls/certificate_check.h"
 #include "supervisord/tools/admin/users/apr1_check.h"
+#include "supervisord/tools/admin/users/form_check.h"
 #include "supervisord/tools/admin/users/grant_check.h"
 
 static int load_base(struct admin_change *change, struct err *err)
@@ -491,6 +492,8 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = check_proxy_rules(change, settings, err);
     if (r < 0)
         return r;
+    for (size_t i = 0; i < settings->registry_count; i++)
+        admin_form_check_warn(&change->files, &settings->registries[i], call->out);
     if (has_unused_proxy_rules(settings))
         fputs("Warning: the cluster's nginx rules do not apply while the node proxy is off\n",
               call->out);

@@ -9,6 +9,7 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
+#include "base/text/htpasswd_fault.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/admin/users/login.h"
 
@@ -72,6 +73,8 @@ static const char *find_reason(const struct fields *fields, const char *name,
 
     if (strcmp(name, HTPASSWD_PROBE_USER) == 0)
         return "the name is reserved for regha's probes";
+    if (string_bom_bytes(name) > 0)
+        return "the name follows a byte order mark, for which the old server has rejected it too";
     if (strlen(name) != fields->name_length || memcmp(name, fields->name, strlen(name)) != 0 ||
         admin_htpasswd_validate_name(name, &ignored_err) < 0)
         return "the name is empty or too long, or has a space or a control character";
@@ -118,17 +121,6 @@ static int add_user(struct admin_import_users *users, const struct admin_import_
     return 0;
 }
 
-/* Only one that another user follows counts. */
-static bool has_bare_carriage_return(const char *text)
-{
-    for (const char *p = text; (p = strchr(p, '\r'));) {
-        p += strcspn(p, ":\n");
-        if (*p == ':')
-            return true;
-    }
-    return false;
-}
-
 int admin_import_parse_users(const char *bytes, size_t length, enum admin_import_server server,
                              struct admin_import_users *ret_users, struct err *err)
 {
@@ -145,7 +137,7 @@ int admin_import_parse_users(const char *bytes, size_t length, enum admin_import
     if (!text)
         return err_set(err, ENOMEM, "out of memory");
     /* Importing the later lines would admit users whom the old server has refused. */
-    if (has_bare_carriage_return(text))
+    if (htpasswd_fault_has_bare_carriage_return(text, length))
         return err_set(err, EINVAL,
                        "a line ends with a bare carriage return, which hides the next users from "
                        "nginx and the registry; convert the line ends to LF");

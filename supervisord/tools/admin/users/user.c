@@ -13,6 +13,7 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/admin/keys/signing_key.h"
+#include "supervisord/tools/admin/users/form_check.h"
 #include "supervisord/tools/admin/users/login.h"
 #include "supervisord/tools/admin/users/rights.h"
 #include "supervisord/tools/admin/users/roles.h"
@@ -306,6 +307,7 @@ static int run_list(struct admin_target *target, const void *unused, struct err 
         fputs("The registry requires no login. `reghactl user add NAME` turns it on.\n", stderr);
         return 0;
     }
+    admin_form_check_warn(&target->change->files, target->registry, stderr);
     for (const char *cursor = login.htpasswd; htpasswd_next(&cursor, &entry);) {
         if (has_line_of_user(cursor, &entry))
             fprintf(stderr,
