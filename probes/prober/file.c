@@ -26,7 +26,6 @@
 #include "base/macro.h"
 #include "base/os/mount.h"
 #include "base/os/process.h"
-#include "base/os/system.h"
 #include "base/strbuf.h"
 #include "probes/prober/prober.h"
 #include "probes/target_url.h"
@@ -145,6 +144,9 @@ static int helper_main(void *unused)
     struct reply reply;
 
     (void)unused;
+    /* A reader of this program's output must not wait for a helper that is stuck. */
+    close(STDOUT_FILENO);
+    close(STDERR_FILENO);
     (void)prctl(PR_SET_NAME, "reghad-file", 0, 0, 0);
     loop_reset_signals();
     while (recv(STDIN_FILENO, &request, sizeof(request), 0) == (ssize_t)sizeof(request)) {
@@ -157,16 +159,12 @@ static int helper_main(void *unused)
     return 0;
 }
 
-/*
- * Runs in the intermediate child: closes all inherited descriptors except the socket, and forks the
- * helper.
- */
+/* Runs in the intermediate child. */
 static int fork_detached_helper(void *socket)
 {
-    if (dup2(*(const int *)socket, STDIN_FILENO) < 0 ||
-        close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0)
+    if (dup2(*(const int *)socket, STDIN_FILENO) < 0)
         return 1;
-    return process_start_child(helper_main, NULL, NULL) < 0;
+    return process_start_child(helper_main, NULL, KEPT_FDS_NONE, NULL) < 0;
 }
 
 /*
@@ -179,7 +177,7 @@ static int start_helper(void)
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
         return -errno;
-    child = process_start_child(fork_detached_helper, &fds[1], NULL);
+    child = process_start_child(fork_detached_helper, &fds[1], KEPT_FDS(fds[1]), NULL);
     close(fds[1]);
     /* The intermediate child forks and exits at once, so this wait is short. */
     r = child < 0 ? child : process_reap_child(child);

@@ -200,7 +200,7 @@ int registry_exec_backend_start(struct registry_exec_backend *exec,
 
     exec->exec_result_io.fd = sockets[0];
     registry_cgroup_create(cgroups, start_params->params->name, exec->cgroup_suffix, exec->cgroup);
-    int r = registry_process_start(child_main, &child, &exec->process, err);
+    int r = registry_process_start(child_main, &child, KEPT_FDS(child_socket), &exec->process, err);
     if (r == 0)
         r = unpause_child(exec, err);
     if (r < 0) {

@@ -179,6 +179,7 @@ static char *const *cast_away_const(const char *const *strings)
 
 int registry_child_execute(const char *const *argv, const char *const *environment)
 {
+    /* The lookup of the user runs NSS modules, which may have opened descriptors as root. */
     (void)close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     execve(argv[0], cast_away_const(argv), cast_away_const(environment));
     return -errno;

@@ -9,16 +9,12 @@
 
 #include "base/cleanup.h"
 #include "base/os/process.h"
-#include "base/os/system.h"
 #include "registry-launcher/spawn/child.h"
 
 /* Message types, sent as the first byte of the helper's message. */
 #define MESSAGE_KIND_REPLY 'A'
 /* The helper process failed; the rest of its message is the error text. */
 #define MESSAGE_KIND_FAILURE 'F'
-
-/* Descriptor number of the child's socket; all higher descriptors are closed. */
-#define CHILD_SOCKET_FD 3
 
 #define DEADLINE_EXTENSIONS_MAX 60
 
@@ -69,17 +65,14 @@ static int child_main(void *argument)
     const struct child_args *child_args = argument;
     struct err err;
 
-    if (dup2(child_args->socket, CHILD_SOCKET_FD) < 0)
-        return 1;
-    (void)close_range(CHILD_SOCKET_FD + 1, ~0U, 0);
     const int r = registry_child_reset_inherited_state(&err);
     if (r == 0 && child_args->job->before_user_switch != NULL)
         child_args->job->before_user_switch(child_args->job->argument);
     if (r < 0 || registry_child_switch_user(child_args->job->user, &err) < 0) {
-        send_message(CHILD_SOCKET_FD, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
+        send_message(child_args->socket, MESSAGE_KIND_FAILURE, err.text, strlen(err.text), -1);
         return 1;
     }
-    child_args->job->run(child_args->job->argument, CHILD_SOCKET_FD);
+    child_args->job->run(child_args->job->argument, child_args->socket);
     return 0;
 }
 
@@ -221,7 +214,8 @@ int registry_helper_process_start(struct registry_helper_process *helper,
     int child_socket = sockets[1];
     struct child_args child_args = {job, child_socket};
 
-    int r = registry_process_start(child_main, &child_args, &helper->process, err);
+    int r = registry_process_start(child_main, &child_args, KEPT_FDS(child_socket),
+                                   &helper->process, err);
     if (r < 0)
         return r;
     helper->is_result_delivered = false;

@@ -38,10 +38,10 @@ static uint64_t read_start_time_ticks(pid_t pid)
     return ticks < 0 ? 0 : (uint64_t)ticks;
 }
 
-int registry_process_start(int (*child_main)(void *argument), void *argument,
+int registry_process_start(int (*child_main)(void *argument), void *argument, struct kept_fds kept,
                            struct registry_process *ret_process, struct err *err)
 {
-    const pid_t pid = fork();
+    const pid_t pid = process_fork(kept);
 
     if (pid < 0)
         return err_set_from_errno(err, "cannot start a process");

@@ -13,6 +13,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/os/kept_fds.h"
 
 struct registry_process {
     pid_t pid; /* 0 if there is no process. */
@@ -41,7 +42,7 @@ struct registry_process_exit_status {
  * Forks a child that runs `child_main` and exits with its return value. Returns 0, or a negative
  * errno if the child could not be started.
  */
-int registry_process_start(int (*child_main)(void *argument), void *argument,
+int registry_process_start(int (*child_main)(void *argument), void *argument, struct kept_fds kept,
                            struct registry_process *ret_process, struct err *err);
 
 /* Opens an existing process. Returns -ESRCH if it is gone or its PID has been reused. */

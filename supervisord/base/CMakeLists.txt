@@ -5,6 +5,7 @@ regha_pure(supervisord/base bundle net/checksum duration edit_distance event_id
 add_library(base STATIC net/address.c arena.c ipc/bundle_builder.c ipc/channel.c os/privileges.c digest.c err.c file.c
   log.c loop.c monotime.c os/options.c os/process.c net/proxy.c net/raw_sockets.c net/tcp_probe.c net/tcp_statistics.c
   registry_environment_file.c ipc/sealed_memfd.c os/systemd_notify.c wall_clock.c os/child_job.c
+  os/directory_lock.c os/kept_fds.c
   os/file_save.c os/memory.c os/mount.c os/secrets.c os/trace.c os/version.c net/listener.c
   net/ca_store.c net/port_owner.c net/tcp_sockets.c net/allowed_networks.c cli/help.c)
 target_include_directories(base SYSTEM PRIVATE ${EV_INCLUDE})

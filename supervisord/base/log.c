@@ -93,7 +93,7 @@ static void choose_sink(void)
     struct stat stat;
     int fd;
 
-    set_sink(SINK_STDERR_INHERITED, STDERR_FILENO);
+    log_use_stderr();
     if (fstat(STDERR_FILENO, &stat) < 0)
         return;
     if (log_is_stderr_journal() && (fd = open_journal_socket()) >= 0)
@@ -128,6 +128,11 @@ bool log_use_journal(void)
     if (fd >= 0)
         set_sink(SINK_JOURNAL, fd);
     return fd >= 0;
+}
+
+void log_use_stderr(void)
+{
+    set_sink(SINK_STDERR_INHERITED, STDERR_FILENO);
 }
 
 void log_set_level(enum log_level max_level)

@@ -34,6 +34,9 @@ bool log_is_stderr_journal(void);
 /* Logs to the journal even if stderr is a terminal. Returns false if the host has no journal. */
 bool log_use_journal(void);
 
+/* For a child that has closed the log's descriptor, whose number another file may get. */
+void log_use_stderr(void);
+
 /*
  * log_set_node() adds the field REGHA_NODE to each journal entry. The name is truncated to
  * LOG_NODE_BYTES, and an empty name omits the field.

@@ -11,6 +11,7 @@
 #include <sodium.h>
 
 #include "base/macro.h"
+#include "base/os/directory_lock.h"
 #include "base/strbuf.h"
 
 #define PROPOSAL_TIMEOUT_NS (10 * NS_PER_S)
@@ -145,7 +146,8 @@ static void handle_save_result(void *owner, int result, struct monotime now)
         return;
     }
     strbuf_format_message(agreement->save_error_message, sizeof(previous_message),
-                          "cannot write to %s: %s", agreement->store.job.dir, strerror(-result));
+                          "cannot write to %s: %s", agreement->store.job.dir,
+                          result == -EBUSY ? "an earlier write still hangs" : strerror(-result));
     /* Log only once, because the save is retried. */
     if (strcmp(previous_message, agreement->save_error_message) != 0)
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", agreement->save_error_message);
@@ -240,8 +242,9 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
     agreement->store.on_done = handle_save_result;
     snprintf(agreement->store.job.dir, sizeof(agreement->store.job.dir), "%s/%s",
              replication->store_dir, agreement->registry->settings.params.name);
-    bundle_store_sync(agreement->store.job.dir);
+    const bool must_save_again = directory_lock_is_held(agreement->store.job.dir);
     const int r = bundle_store_read_state(agreement->store.job.dir, saved_state, &err);
+    bundle_store_sync(agreement->store.job.dir);
     if (r < 0 && r != -ENOENT)
         bundle_agreement_log(agreement, LOG_LEVEL_ERR, now, "%s", err.text);
     if (r < 0) {
@@ -263,6 +266,13 @@ void bundle_agreement_load_from_disk(struct agreement *agreement,
         saved_report->current_version = (struct bundle_consensus_version){.generation = 0};
     apply_saved_state(agreement, saved_state);
     agreement->state.own_report = *saved_report;
+    /*
+     * The hung writer can still install a vote that was never sent. It cannot remove a bundle of this
+     * state, because it was killed. As after a failed save, the node casts no vote until a retry has
+     * replaced the file.
+     */
+    if (must_save_again)
+        handle_save_result(agreement, -EBUSY, now);
 }
 
 /* Functions that change the voting state. */

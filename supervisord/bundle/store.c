@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/ipc/wire.h"
+#include "base/os/directory_lock.h"
 #include "supervisord/bundle/message.h"
 
 #define STATE_FILE           "state"
@@ -235,6 +236,9 @@ int bundle_store_write(const struct bundle_store_write_job *job)
     int dir = create_and_open_dir(job->dir);
     if (dir < 0)
         return dir;
+    CLEANUP(cleanup_close) const int lock_fd = directory_lock_try(job->dir);
+    if (lock_fd < 0)
+        return lock_fd;
     for (size_t i = 0; i < 2 && r == 0; i++) {
         const struct bundle_buffer *bundle_data = job->bundles[i];
 

@@ -28,8 +28,8 @@ struct bundle_store_state {
 };
 
 /*
- * Makes the state file durable. Call it before relying on the file, because a killed process may
- * have replaced it without syncing the directory.
+ * Makes the state file durable. Call it after reading the file and before relying on it, because a
+ * killed process may have replaced it without syncing the directory.
  */
 void bundle_store_sync(const char *dir);
 
@@ -53,7 +53,8 @@ struct bundle_store_write_job {
 
 /*
  * Writes the job's bundles and state to disk synchronously, and removes bundle files that the state
- * does not reference. Returns 0 or a negative errno.
+ * does not reference. Returns 0, -EBUSY if another writer has locked the directory, or another
+ * negative errno. It does not wait for the lock, because a reload can wait for the write.
  */
 int bundle_store_write(const struct bundle_store_write_job *job);
 

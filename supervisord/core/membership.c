@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/directory_lock.h"
 #include "supervisord/policy/bundle_consensus.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/world/sync_group.h"
@@ -289,16 +290,19 @@ void membership_init(struct core *core)
 {
     struct removal_mark *mark = &core->removal_mark;
 
+    mark->is_unsaved = directory_lock_is_held(PROCESS_STATE_DIR);
     (void)file_read_start(PROCESS_REMOVAL_PATH, mark->text, sizeof(mark->text));
     child_job_init(&mark->job, core->loop, "removal mark");
     mark->job.run = write_removal_mark;
     mark->job.on_done = handle_write_result;
     mark->job.argument = mark;
+    mark->job.locked_dir = PROCESS_STATE_DIR;
     core->world.is_draft = access(PROCESS_DRAFT_PATH, F_OK) == 0;
     child_job_init(&core->draft_job, core->loop, "draft mark");
     core->draft_job.run = remove_draft_mark;
     core->draft_job.on_done = handle_draft_result;
     core->draft_job.argument = core;
+    core->draft_job.locked_dir = PROCESS_STATE_DIR;
     request_transport_set_retired(core->requests, &core->world.retired, reply_to_former_member);
 }
 

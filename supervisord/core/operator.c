@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/os/directory_lock.h"
 #include "base/wall_clock.h"
 #include "supervisord/world/journal.h"
 
@@ -42,6 +43,7 @@ void core_operator_load_overrides(struct core *core, const char *path)
     override_file_init(&core->override_file, core->loop, path);
     core->override_file.on_done = handle_save_result;
     core->override_file.owner = core;
+    const bool must_save_again = directory_lock_is_held(core->override_file.dir);
     world->are_saved_overrides_lost = override_file_read(path, &world->overrides, &err) < 0;
     if (world->are_saved_overrides_lost)
         journal_add(world, monotime_now(), &entry,
@@ -51,6 +53,11 @@ void core_operator_load_overrides(struct core *core, const char *path)
     if (world->overrides.mode_is_transient)
         world->overrides.mode = OPERATOR_MODE_READY;
     world->overrides.mode_is_transient = false;
+    /* Only an operator's command may replace an unreadable file, which health reports until then. */
+    if (must_save_again && !world->are_saved_overrides_lost) {
+        world->has_unsaved_overrides = true;
+        override_file_schedule_rewrite(&core->override_file, &world->overrides, monotime_now());
+    }
 }
 
 void core_operator_handle_clock_jump(struct core *core, int64_t wall_ns, struct monotime now)

@@ -8,7 +8,6 @@
 #include <sodium.h>
 
 #include "base/net/node_proxy.h"
-#include "base/os/system.h"
 #include "base/strbuf.h"
 #include "supervisord/issuer/apr1.h"
 
@@ -258,8 +257,6 @@ static int run_worker(void *argument)
 {
     const struct issuer_login_worker *worker = argument;
 
-    /* The connections must end with the issuer, not with this child. */
-    (void)close_range(STDERR_FILENO + 1, ~0U, 0);
     if (has_recent_failures(&worker->login, monotime_now()))
         (void)!nice(NICENESS_AFTER_FAILURES);
     return (int)verify_password(&worker->login);

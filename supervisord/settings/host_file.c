@@ -60,7 +60,7 @@ int host_file_check_as_user(const char *user, const char *path, int64_t *ret_cer
     CLEANUP(cleanup_close)
     int reply_fd = fds[1];
     request.reply_fd = reply_fd;
-    const int child = process_start_child(file_read_check, &request, NULL);
+    const int child = process_start_child(file_read_check, &request, KEPT_FDS(reply_fd), NULL);
     if (child < 0 || process_reap_child(child) != 0 ||
         read(read_fd, &reply, sizeof(reply)) != sizeof(reply))
         return -ENOSYS;

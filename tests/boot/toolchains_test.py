@@ -23,7 +23,6 @@ JOBS = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL", str(os.cpu_count()))
 NOT_UNDER_QEMU = (
     "registry-launcher/port",  # qemu-user rejects seccomp filters.
     "supervisord/admin/monitor_disk",  # It executes itself, which would need binfmt_misc on the host.
-    "supervisord/init/launcher_policy",  # Without a real vfork(), posix_spawn() cannot report a missing program.
 )
 ENTER = f"""
 source=$1; shift

@@ -199,6 +199,8 @@ def check_calls(path, lines):
             say(path, number, f"{call[1]}() is banned")
         if re.search(r"\b_?exit\s*\(", line) and path.name not in ("main.c", "process.c"):
             say(path, number, "only main.c ends the program")
+        if re.search(r"\b(v?fork|posix_spawnp?)\s*\(", line) and path.as_posix() != "supervisord/base/os/process.c":
+            say(path, number, "only process_fork() starts a process, because it closes the descriptors")
 
 def main(root):
     pure, includes = pure_files(root), {}

@@ -30,6 +30,7 @@ ROWS = [  # file, its text, the only finding (None: it is fine)
     ("vrrp/protocol/packet.h", "/* packet - bytes. */", PURE),
     ("vrrp/socket.h", "/* socket - kernel. Pure. */", PURE),
     ("vrrp/socket.c", "static void copy(char *to, char *from) { strncpy(to, from, 9); }", "strncpy() is banned"),
+    ("vrrp/socket.c", "static int start(void) { return fork(); }", "only process_fork() starts a process"),
     ("vrrp/socket.c", "void send(void) { }", "exported send() must start with vrrp_socket_"),
     ("vrrp/share/ring.c", "void vrrp_ring_open(void) { }\nvoid vrrp_share_ring_close(void) { }", None),
     ("vrrp/share/ring.c", "void ring_open(void) { }", "exported ring_open() must start with vrrp_ring_ or vrrp_share_ring_"),

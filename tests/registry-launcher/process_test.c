@@ -39,12 +39,13 @@ static int start_process_group(void *argument)
     return 0;
 }
 
-static struct registry_process start_process(int (*work)(void *argument), void *argument)
+static struct registry_process start_process(int (*work)(void *argument), void *argument,
+                                             struct kept_fds kept)
 {
     struct registry_process process;
     struct err err;
 
-    assert_int_equal(registry_process_start(work, argument, &process, &err), 0);
+    assert_int_equal(registry_process_start(work, argument, kept, &process, &err), 0);
     return process;
 }
 
@@ -62,7 +63,7 @@ static struct registry_process_exit_status wait_for_exit(struct registry_process
 static void reports_exit_status(void **state)
 {
     int status = 42;
-    struct registry_process process = start_process(exit_with, &status);
+    struct registry_process process = start_process(exit_with, &status, KEPT_FDS_NONE);
     const struct registry_process_exit_status exit_info = wait_for_exit(&process);
 
     (void)state;
@@ -74,7 +75,7 @@ static void reports_exit_status(void **state)
 
 static void reports_fatal_signal(void **state)
 {
-    struct registry_process process = start_process(wait_for_signal, NULL);
+    struct registry_process process = start_process(wait_for_signal, NULL, KEPT_FDS_NONE);
     struct registry_process_exit_status exit_info;
 
     (void)state;
@@ -92,7 +93,7 @@ static void reports_fatal_signal(void **state)
  */
 static void finds_process_by_pid_and_start_time(void **state)
 {
-    struct registry_process process = start_process(wait_for_signal, NULL), found;
+    struct registry_process process = start_process(wait_for_signal, NULL, KEPT_FDS_NONE), found;
     const pid_t pid = process.pid;
     const uint64_t ticks = process.start_time_ticks;
 
@@ -119,7 +120,7 @@ static void finds_process_by_pid_and_start_time(void **state)
  */
 static void reports_exit_of_adopted_process(void **state)
 {
-    struct registry_process process = start_process(wait_for_signal, NULL), found;
+    struct registry_process process = start_process(wait_for_signal, NULL, KEPT_FDS_NONE), found;
     struct registry_process_exit_status exit_info = {.is_status_known = false};
 
     (void)state;
@@ -149,7 +150,8 @@ static void kills_group_after_leader_exit(void **state)
     (void)state;
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
     assert_int_equal(pipe(pipe_fds), 0);
-    struct registry_process process = start_process(start_process_group, &pipe_fds[1]);
+    struct registry_process process =
+        start_process(start_process_group, &pipe_fds[1], KEPT_FDS(pipe_fds[1]));
     assert_int_equal(read(pipe_fds[0], &byte, 1), 1);
     assert_int_equal(registry_process_signal(&process, SIGKILL), 0);
     struct pollfd pfd = {.fd = process.pidfd, .events = POLLIN};

@@ -3,9 +3,31 @@
 
 #include <assert.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+#include "base/os/directory_lock.h"
 #include "base/os/process.h"
+
+struct launch {
+    const struct child_job *job;
+    pid_t parent_pid;
+};
+
+static int run_in_child(void *argument)
+{
+    const struct launch *launch = argument;
+    const struct child_job *job = launch->job;
+
+    /* The parent may have died before the prctl(). */
+    if (prctl(PR_SET_PDEATHSIG, SIGKILL, 0, 0, 0) < 0 || getppid() != launch->parent_pid)
+        (void)raise(SIGKILL);
+    if (!job->locked_dir)
+        return job->run(job->argument);
+    CLEANUP(cleanup_close) const int lock_fd = directory_lock_wait(job->locked_dir);
+    return lock_fd < 0 ? -lock_fd : job->run(job->argument);
+}
 
 static int reap_child(struct child_job *child_job)
 {
@@ -66,10 +88,16 @@ bool child_job_is_busy(const struct child_job *child_job)
 int child_job_start(struct child_job *child_job, struct monotime now)
 {
     assert(!child_job_is_busy(child_job));
-    const int fd = process_start_child(child_job->run, child_job->argument, &child_job->pid);
+    struct launch launch = {child_job, getpid()};
+    const int fd = process_start_child(run_in_child, &launch, child_job->kept_fds, &child_job->pid);
 
     if (fd < 0)
         return fd;
+    /*
+     * A child that is stopped right after the fork still has all descriptors. The kernel continues it
+     * when the parent's death orphans its process group; see _exit(2).
+     */
+    (void)setpgid(child_job->pid, child_job->pid);
     child_job->child_exit_io.fd = fd;
     int r = loop_io_start(child_job->loop, &child_job->child_exit_io, LOOP_READ);
     if (r == 0 && child_job->timeout_ns != CHILD_JOB_NO_TIMEOUT)

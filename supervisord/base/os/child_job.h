@@ -5,6 +5,9 @@
  *
  * One job runs at a time. A job that may be abandoned has a time limit, after which the child is
  * killed. A job that must complete has none, and the program waits for it before exiting.
+ *
+ * If the program dies, the child is killed, so a job must tolerate that as it would a crash. Only
+ * the system call that it has begun can still take effect; see os/directory_lock.
  */
 #ifndef SUPERVISORD_BASE_OS_CHILD_JOB_H
 #define SUPERVISORD_BASE_OS_CHILD_JOB_H
@@ -12,6 +15,7 @@
 #include <sys/types.h>
 
 #include "base/loop.h"
+#include "base/os/kept_fds.h"
 
 #define CHILD_JOB_NO_TIMEOUT 0
 
@@ -23,6 +27,12 @@ struct child_job {
     int64_t timeout_ns;
     int (*run)(void *argument); /* Runs in the child; the result (0 to 255) is its exit status. */
     void *argument;
+    struct kept_fds kept_fds;
+    /*
+     * The directory whose files the job changes, or NULL. The child waits for its lock. If locking
+     * fails, the exit status is the errno.
+     */
+    const char *locked_dir;
     /*
      * Receives the exit status, or a negative errno (-EINTR if the child was killed). It may start
      * the next job.

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "base/os/process.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +18,7 @@
 
 #include "base/cleanup.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "base/macro.h"
 #include "base/os/system.h"
 #include "base/os/trace.h"
@@ -280,17 +281,15 @@ static bool has_exited(pid_t pid, int64_t start_time_ticks)
     return read_proc_stat(pid, &state) != start_time_ticks || state == 'Z' || state == 'X';
 }
 
-/*
- * Moves `fd` to stdin and closes all other inherited descriptors. Open sockets would make a dead
- * parent appear alive to other processes.
- */
-static void close_other_fds(int fd)
+pid_t process_fork(struct kept_fds kept)
 {
-    if (dup2(fd, STDIN_FILENO) < 0)
-        _exit(1);
-    if (close_range(STDIN_FILENO + 1, UINT_MAX, 0) < 0) /* Fallback for Linux before 5.9. */
-        for (int other_fd = STDIN_FILENO + 1; other_fd < OPEN_FILES_MAX; other_fd++)
-            (void)close(other_fd);
+    const pid_t pid = fork();
+
+    if (pid == 0) {
+        kept_fds_close_others(kept);
+        log_use_stderr();
+    }
+    return pid;
 }
 
 /*
@@ -307,7 +306,10 @@ static void run_exit_watcher(int fd, pid_t pid, int64_t start_time_ticks)
     /* Ignore the signals that systemd sends to all processes of a unit. */
     for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
         (void)sigaction(ignored_signals[i], &ignore_action, NULL);
-    close_other_fds(fd);
+    if (dup2(fd, STDIN_FILENO) < 0)
+        _exit(1);
+    close(STDOUT_FILENO);
+    close(STDERR_FILENO);
     while (!has_exited(pid, start_time_ticks))
         if (poll(&pipe_poll_fd, 1, EXIT_POLL_INTERVAL_MS) > 0)
             _exit(0);
@@ -317,11 +319,11 @@ static void run_exit_watcher(int fd, pid_t pid, int64_t start_time_ticks)
 /* Double-forks so that init reaps the watcher. Returns whether it was started. */
 static bool start_exit_watcher(int fd, pid_t pid, int64_t start_time_ticks)
 {
-    const pid_t child = fork();
+    const pid_t child = process_fork(KEPT_FDS(fd));
     int status = 1;
 
     if (child == 0) {
-        const pid_t watcher = fork();
+        const pid_t watcher = process_fork(KEPT_FDS(fd));
 
         if (watcher == 0)
             run_exit_watcher(fd, pid, start_time_ticks);
@@ -369,9 +371,10 @@ int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal)
     return kill(pid, signal) < 0 ? -errno : 0;
 }
 
-int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_pid)
+int process_start_child(int (*run)(void *argument), void *argument, struct kept_fds kept,
+                        pid_t *ret_pid)
 {
-    const pid_t pid = fork();
+    const pid_t pid = process_fork(kept);
 
     if (pid == 0)
         _exit(run(argument));
@@ -404,29 +407,79 @@ int process_reap_child(int fd)
     return info.si_code == CLD_EXITED ? info.si_status : -EINTR;
 }
 
-int process_run(const char *const *arguments, int stdout_fd, int stderr_fd)
+/* Returns the exit status, or a negative errno. */
+static int wait_for_child(pid_t pid)
 {
-    posix_spawn_file_actions_t actions;
-    char *const *argv;
-    pid_t pid;
-    int status, r = posix_spawn_file_actions_init(&actions);
+    int status;
 
-    if (r != 0)
-        return -r;
-    trace_program(arguments);
-    memcpy(&argv, &arguments, sizeof(argv)); /* Casts away const; the strings are only read. */
-    r = posix_spawn_file_actions_adddup2(&actions, stdout_fd, STDOUT_FILENO);
-    if (r == 0)
-        r = posix_spawn_file_actions_adddup2(&actions, stderr_fd, STDERR_FILENO);
-    if (r == 0)
-        r = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    if (r != 0)
-        return -r;
     while (waitpid(pid, &status, 0) < 0)
         if (errno != EINTR)
             return -errno;
-    r = WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
+}
+
+/* Not posix_spawn(), which can close the other descriptors only since glibc 2.34. */
+int process_spawn(int (*execute)(void *argument), void *argument, struct kept_fds kept,
+                  pid_t *ret_pid)
+{
+    int pipe_fds[2], r = 0;
+
+    assert(kept.count < KEPT_FDS_MAX);
+    if (pipe2(pipe_fds, O_CLOEXEC) < 0)
+        return -errno;
+    CLEANUP(cleanup_close) const int read_fd = pipe_fds[0];
+    CLEANUP(cleanup_close) int write_fd = pipe_fds[1];
+    kept.fds[kept.count++] = write_fd;
+    const pid_t pid = process_fork(kept);
+    if (pid < 0)
+        return -errno;
+    if (pid == 0) {
+        r = execute(argument);
+        (void)!write(write_fd, &r, sizeof(r));
+        _exit(EXIT_FAILURE);
+    }
+    /* A successful execution closes the pipe without a result. */
+    cleanup_close_and_reset(&write_fd);
+    (void)TEMP_FAILURE_RETRY(read(read_fd, &r, sizeof(r)));
+    if (r < 0)
+        (void)wait_for_child(pid);
+    else
+        *ret_pid = pid;
+    return r;
+}
+
+struct command {
+    char *const *argv;
+    int stdout_fd, stderr_fd;
+};
+
+static int execute_command(void *argument)
+{
+    const struct command *command = argument;
+
+    if (dup2(command->stdout_fd, STDOUT_FILENO) >= 0 &&
+        dup2(command->stderr_fd, STDERR_FILENO) >= 0)
+        execvp(command->argv[0], command->argv);
+    return -errno;
+}
+
+int process_run_with_fd(const char *const *arguments, int passed_fd, int stdout_fd, int stderr_fd)
+{
+    struct command command = {.stdout_fd = stdout_fd, .stderr_fd = stderr_fd};
+    pid_t pid = 0;
+
+    trace_program(arguments);
+    memcpy(&command.argv, &arguments, sizeof(arguments)); /* Casts away const for execvp(). */
+    int r =
+        process_spawn(execute_command, &command, KEPT_FDS(passed_fd, stdout_fd, stderr_fd), &pid);
+    if (r < 0)
+        return r;
+    r = wait_for_child(pid);
     trace_write("%s: status %d", arguments[0], r);
     return r;
+}
+
+int process_run(const char *const *arguments, int stdout_fd, int stderr_fd)
+{
+    return process_run_with_fd(arguments, -1, stdout_fd, stderr_fd);
 }

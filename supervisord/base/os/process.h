@@ -11,6 +11,7 @@
 
 #include "base/ipc/wire.h"
 #include "base/loop.h"
+#include "base/os/kept_fds.h"
 
 #define PROCESS_RUNTIME_DIR "/run/regha"
 /* Directory from which the registries read their replicated configuration files. */
@@ -132,11 +133,18 @@ bool process_is_pidfd_supported(void);
 int process_send_signal(int fd, pid_t pid, int64_t start_time_ticks, int signal);
 
 /*
+ * Like fork(), but the child has only stdin, stdout, stderr and `kept`, and logs to stderr. Every
+ * child process starts here.
+ */
+pid_t process_fork(struct kept_fds kept);
+
+/*
  * Runs `run` in a child process, for work that may block, such as disk I/O. The return value of
  * `run` is the child's exit status. Returns a descriptor for process_reap_child() that becomes
  * readable when the child exits, or a negative errno. `ret_pid` may be NULL.
  */
-int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_pid);
+int process_start_child(int (*run)(void *argument), void *argument, struct kept_fds kept,
+                        pid_t *ret_pid);
 
 /*
  * Reaps the child, blocking if necessary, and closes `fd`. Returns its exit status, or a negative
@@ -145,10 +153,20 @@ int process_start_child(int (*run)(void *argument), void *argument, pid_t *ret_p
 int process_reap_child(int fd);
 
 /*
+ * Starts a child in which `execute` executes a program, or returns a negative errno. Returns 0 once
+ * the program runs, or that errno. `kept` needs room for one more descriptor.
+ */
+int process_spawn(int (*execute)(void *argument), void *argument, struct kept_fds kept,
+                  pid_t *ret_pid);
+
+/*
  * Runs the program `arguments[0]` from PATH and waits for it. `arguments` ends with NULL. Returns the
  * exit status, or a negative errno.
  */
 int process_run(const char *const *arguments, int stdout_fd, int stderr_fd);
+
+/* The same, but the program also inherits `passed_fd`, which must not have FD_CLOEXEC. */
+int process_run_with_fd(const char *const *arguments, int passed_fd, int stdout_fd, int stderr_fd);
 
 /*
  * Finds the executable `name` in `dir` ("" means the running program's directory), or in the

@@ -4,10 +4,9 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "base/file.h"
-#include "base/os/system.h"
+#include "base/os/directory_lock.h"
 #include "base/strbuf.h"
 
 #define HISTORY_PATH     PROCESS_STATE_DIR "/client-check"
@@ -21,8 +20,6 @@ static int write_file(void *owner)
                                                .flags = FILE_REPLACE_FSYNC_FILE |
                                                         FILE_REPLACE_FSYNC_DIRECTORY};
 
-    /* A slow disk must not keep reghad's sockets open. */
-    (void)close_range(STDERR_FILENO + 1, ~0U, 0);
     return -file_replace(AT_FDCWD, &params, history->text, strlen(history->text));
 }
 
@@ -69,10 +66,15 @@ void check_history_init(struct check_history *history, struct loop *loop, const 
     history->writer.on_done = handle_write_done;
     history->writer.argument = history;
     history->writer.timeout_ns = WRITE_TIMEOUT_NS;
+    history->writer.locked_dir = PROCESS_STATE_DIR;
+    const bool must_save_again = directory_lock_is_held(PROCESS_STATE_DIR);
     if (file_read_start(HISTORY_PATH, history->text, sizeof(history->text)) > 0)
         for (char *rest = history->text; rest;)
             parse_line(strsep(&rest, "\n"), world);
-    format_file(world, history->text);
+    if (must_save_again)
+        history->text[0] = '\0';
+    else
+        format_file(world, history->text);
 }
 
 void check_history_fini(struct check_history *history)

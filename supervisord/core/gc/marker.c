@@ -34,7 +34,7 @@ static int write_or_remove_marker_file(void *argument)
 
 bool gc_marker_is_written(const struct gc_marker *marker)
 {
-    return !child_job_is_busy(&marker->writer_process) &&
+    return !child_job_is_busy(&marker->writer_process) && !marker->must_write_again &&
            marker->request_on_disk.id == marker->request_to_persist.id;
 }
 
@@ -54,6 +54,7 @@ static void handle_write_result(void *argument, int status, struct monotime now)
     if (status != 0)
         return;
     marker->request_on_disk = marker->request_being_written;
+    marker->must_write_again = false;
     write_marker_file_if_outdated(marker, now);
 }
 
@@ -76,6 +77,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
     marker->writer_process.run = write_or_remove_marker_file;
     marker->writer_process.on_done = handle_write_result;
     marker->writer_process.argument = marker;
+    marker->writer_process.locked_dir = dir;
     int r = strbuf_format_exact(path, sizeof(path), "%s/%s", dir, name);
     if (r == 0)
         r = file_read(path, WIRE_MESSAGE_BYTES_MAX, &file, &ignored_error);
@@ -89,6 +91,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
                         "the note of a close for gc cannot be read, and is ignored"),
                     "path=%s", path);
     marker->request_to_persist = marker->request_on_disk;
+    marker->must_write_again = marker->request_on_disk.id != 0;
 }
 
 void gc_marker_fini(struct gc_marker *marker)

@@ -17,6 +17,11 @@ struct gc_marker {
      * file.
      */
     struct gc_request request_to_persist, request_being_written, request_on_disk;
+    /*
+     * `request_on_disk` was only read. The previous reghad's writer may have been killed before it
+     * synced the file, or may still be removing it.
+     */
+    bool must_write_again;
     int error; /* errno of the last attempt to write or remove the file; 0 on success. */
 };
 

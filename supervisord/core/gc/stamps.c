@@ -78,6 +78,7 @@ void gc_stamps_init(struct gc_stamps *stamps, struct loop *loop, const char *dir
     stamps->writer_process.run = write_stamp;
     stamps->writer_process.on_done = handle_write_result;
     stamps->writer_process.argument = stamps;
+    stamps->writer_process.locked_dir = dir;
 }
 
 void gc_stamps_fini(struct gc_stamps *stamps)

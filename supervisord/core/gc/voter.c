@@ -40,8 +40,7 @@ static int record_removal(struct gc_voter *voter, const struct gc_request *reque
     const int error = marker->error;
     if (gc_marker_is_written(marker) || error == ENOSPC || error == EDQUOT)
         return 0;
-    if (error != 0)
-        set_marker(voter, &marker->request_to_persist, now);
+    set_marker(voter, &marker->request_to_persist, now);
     return err_set(err, EAGAIN, "cannot record the start of the deletions in %s: %s", marker->dir,
                    error != 0 ? strerror(error) : "the disk is slow");
 }

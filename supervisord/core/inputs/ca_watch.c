@@ -9,7 +9,6 @@
 #include "base/fnv.h"
 #include "base/net/certificate.h"
 #include "base/os/child_job.h"
-#include "base/os/system.h"
 #include "supervisord/bundle/client_check.h"
 
 #define INTERVAL_NS  NS_PER_HOUR
@@ -41,14 +40,10 @@ static int read_expiry(void *argument)
     char ca[CA_BYTES_MAX];
     int64_t expiry_s = 0;
 
-    if (dup2(watch->pipe_fds[1], STDOUT_FILENO) < 0)
-        return 1;
-    /* A slow disk must not keep reghad's sockets open. */
-    (void)close_range(STDERR_FILENO + 1, ~0U, 0);
     if (file_read_start(CERTIFICATE_OWN_CA_PATH, ca, sizeof(ca)) > 0)
         for (size_t i = 0; i < watch->world->registry_count && expiry_s == 0; i++)
             expiry_s = find_expiry(watch->world->registries[i], ca);
-    return write(STDOUT_FILENO, &expiry_s, sizeof(expiry_s)) != sizeof(expiry_s);
+    return write(watch->pipe_fds[1], &expiry_s, sizeof(expiry_s)) != sizeof(expiry_s);
 }
 
 static void handle_result(void *argument, int status, struct monotime now)
@@ -75,6 +70,7 @@ static struct ca_watch *new_watch(struct core *core)
     watch->reader.run = read_expiry;
     watch->reader.on_done = handle_result;
     watch->reader.argument = watch;
+    watch->reader.kept_fds = KEPT_FDS(watch->pipe_fds[1]);
     watch->reader.timeout_ns = TIMEOUT_NS;
     return watch;
 }

@@ -2,9 +2,6 @@
 #include "supervisord/core/inputs/name_watch.h"
 
 #include <string.h>
-#include <unistd.h>
-
-#include "base/os/system.h"
 
 #define LOOKUP_INTERVAL_NS (30 * NS_PER_S)
 #define LOOKUP_TIMEOUT_NS  (20 * NS_PER_S) /* The resolver waits 5 s for each of three servers. */
@@ -13,8 +10,6 @@ static int look_up(void *owner)
 {
     const struct core *core = owner;
 
-    /* After a crash of reghad, its sockets must not stay open until the resolver gives up. */
-    (void)close_range(STDERR_FILENO + 1, ~0U, 0);
     return (int)name_lookup_run(core->world.settings, core->looked_up_name);
 }
 

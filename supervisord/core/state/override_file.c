@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/state/override_file.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -258,11 +259,16 @@ static void handle_write_result(void *argument, int status, struct monotime now)
 
 void override_file_init(struct override_file *writer, struct loop *loop, const char *path)
 {
+    const char *name = strrchr(path, '/');
+
+    assert(name);
     *writer = (struct override_file){.loop = loop, .path = path};
+    snprintf(writer->dir, sizeof(writer->dir), "%.*s/", (int)(name - path), path);
     child_job_init(&writer->child_process, loop, "operator's file");
     writer->child_process.run = write_overrides_in_child;
     writer->child_process.on_done = handle_write_result;
     writer->child_process.argument = writer;
+    writer->child_process.locked_dir = writer->dir;
     loop_timer_init(&writer->retry_timer, "operator's file again", handle_retry_timer, writer);
 }
 
@@ -286,4 +292,11 @@ void override_file_schedule_write(struct override_file *writer,
         r = start_write(writer, now);
     if (r < 0)
         report_write_result(writer, r, now);
+}
+
+void override_file_schedule_rewrite(struct override_file *writer,
+                                    const struct operator_overrides *overrides, struct monotime now)
+{
+    writer->overrides = *overrides;
+    (void)loop_timer_set(writer->loop, &writer->retry_timer, now);
 }

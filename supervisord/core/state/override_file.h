@@ -9,12 +9,15 @@
 #ifndef SUPERVISORD_CORE_STATE_OVERRIDE_FILE_H
 #define SUPERVISORD_CORE_STATE_OVERRIDE_FILE_H
 
+#include <limits.h>
+
 #include "base/os/child_job.h"
 #include "supervisord/policy/operator.h"
 
 struct override_file {
     struct loop *loop;
     const char *path; /* Not copied. */
+    char dir[PATH_MAX];
     struct child_job child_process;
     /* `overrides` has changed since the writing child process started. */
     bool has_unwritten_changes;
@@ -48,5 +51,10 @@ void override_file_fini(struct override_file *writer); /* Waits for a running wr
  */
 void override_file_schedule_write(struct override_file *writer,
                                   const struct operator_overrides *overrides, struct monotime now);
+
+/* The same, but the write begins only in the event loop, which a second reghad never reaches. */
+void override_file_schedule_rewrite(struct override_file *writer,
+                                    const struct operator_overrides *overrides,
+                                    struct monotime now);
 
 #endif

@@ -12,7 +12,6 @@
 #include "base/cleanup.h"
 #include "base/os/privileges.h"
 #include "base/os/process.h"
-#include "base/os/system.h"
 #include "base/os/trace.h"
 
 #define PARSER_USER "nobody"
@@ -112,7 +111,6 @@ static int execute(void *argument)
     if (setsid() < 0 || dup2(launch->socket_fd, STDIN_FILENO) < 0 ||
         dup2(launch->socket_fd, STDOUT_FILENO) < 0)
         return EXIT_FAILURE;
-    (void)close_range(STDERR_FILENO + 1, ~0U, 0); /* libcurl's sockets would stay open. */
     execle(launch->program, launch->program, BACKUP_PARSER_COMMAND, (char *)NULL, environment);
     return EXIT_FAILURE;
 }
@@ -129,7 +127,8 @@ int backup_parser_start(struct backup_parser **ret_parser, struct err *err)
     launch.socket_fd = fds[1];
     struct backup_parser *parser = malloc(sizeof(*parser));
     trace_program((const char *[]){launch.program, BACKUP_PARSER_COMMAND, NULL});
-    const int exit_fd = parser ? process_start_child(execute, &launch, NULL) : -ENOMEM;
+    const int exit_fd =
+        parser ? process_start_child(execute, &launch, KEPT_FDS(fds[1]), NULL) : -ENOMEM;
     close(fds[1]);
     if (exit_fd < 0) {
         close(fds[0]);

@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/loop.h"
 #include "base/macro.h"
+#include "base/os/process.h"
 #include "base/strbuf.h"
 
 static bool is_service_manager_variable(const char *variable)
@@ -42,55 +42,34 @@ static char **build_child_environment(char *extra_env)
     return list;
 }
 
-static int set_file_actions(posix_spawn_file_actions_t *actions,
-                            const struct init_spawn_params *params)
+struct launch {
+    const struct init_spawn_params *params;
+    char **environment;
+};
+
+static int execute(void *argument)
 {
-    int r = 0;
+    const struct launch *launch = argument;
+    const struct init_spawn_params *params = launch->params;
 
-    if (params->stdout_fd >= 0)
-        r = posix_spawn_file_actions_adddup2(actions, params->stdout_fd, STDOUT_FILENO);
-    if (r == 0 && params->discard_stderr)
-        r = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    return r;
-}
-
-static void set_spawn_attributes(posix_spawnattr_t *attributes)
-{
-    sigset_t all_signals;
-    sigset_t no_signals;
-
-    sigfillset(&all_signals);
-    sigemptyset(&no_signals);
-    posix_spawnattr_setsigdefault(attributes, &all_signals);
-    posix_spawnattr_setsigmask(attributes, &no_signals);
-    posix_spawnattr_setpgroup(attributes, 0);
-    posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK |
-                                             POSIX_SPAWN_SETPGROUP);
+    if (setpgid(0, 0) < 0)
+        return -errno;
+    loop_reset_signals();
+    if (params->stdout_fd >= 0 && dup2(params->stdout_fd, STDOUT_FILENO) < 0)
+        return -errno;
+    if (params->discard_stderr && dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO) < 0)
+        return -errno;
+    execve(params->path, params->argv, launch->environment);
+    return -errno;
 }
 
 int init_spawn_child(const struct init_spawn_params *params, pid_t *ret_pid)
 {
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    char **environment = build_child_environment(params->extra_env);
+    struct launch launch = {params, build_child_environment(params->extra_env)};
 
-    if (environment == NULL)
+    if (launch.environment == NULL)
         return -ENOMEM;
-    int r = posix_spawn_file_actions_init(&actions);
-    if (r != 0) {
-        free(environment);
-        return -r;
-    }
-    r = posix_spawnattr_init(&attributes);
-    if (r == 0) {
-        set_spawn_attributes(&attributes);
-        r = set_file_actions(&actions, params);
-        if (r == 0)
-            r = posix_spawn(ret_pid, params->path, &actions, &attributes, params->argv,
-                            environment);
-        posix_spawnattr_destroy(&attributes);
-    }
-    posix_spawn_file_actions_destroy(&actions);
-    free(environment);
-    return -r;
+    const int r = process_spawn(execute, &launch, KEPT_FDS(params->stdout_fd), ret_pid);
+    free(launch.environment);
+    return r;
 }

@@ -1,15 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """kill -9 of the registry and of each process of regha: what clients see, what stays, what comes back."""
+import contextlib
+import fcntl
 import os
+import pathlib
 import signal
 import time
 
 import pytest
 
 import kernel
+from boot.disk import Disk
 from cluster import Cluster
 from lab import VIP
-from machine import send_signal
+from machine import is_fork, send_signal
 from meter import Asker
 from node import DAEMONS
 from scenario import require, spread
@@ -120,6 +124,80 @@ def test_launcher_under_load(cluster):
     wait_for("the death to be counted", lambda: primary.metric("regha_registry_exits_total") == deaths + 1)
     next_window()
     return "same registry pid, no request failed, log lines went on, a later death of the registry was reported and mended"
+
+
+STATE = "/var/lib/regha"
+
+
+@contextlib.contextmanager
+def state_on_own_disk(node, directory):
+    disk = Disk(directory, 128)
+    try:
+        node.run("sh", "-ec", f"mount {disk.device} /mnt; cp -a {STATE}/. /mnt; umount /mnt")
+        node.run("mount", disk.device, STATE)
+        try:
+            yield disk
+        finally:
+            node.run("umount", "--lazy", STATE)
+    finally:
+        disk.unmount()
+
+
+def hung_jobs(node):
+    """The children of any reghad that sleep in a frozen file system."""
+    def is_hung(pid):
+        with contextlib.suppress(OSError):
+            return "percpu_rwsem_wait" in pathlib.Path(f"/proc/{pid}/wchan").read_text()
+    return [pid for pid in node.pids("reghad") if is_fork(pid) and is_hung(pid)]
+
+
+def saved_overrides(node):
+    return (node.disk / "state/regha/operator").read_text()
+
+
+def restart_reghad(node):
+    node.wait_pid("reghad", other_than=node.kill("reghad")[1])
+    node.ctl("show", "info")
+
+
+def test_reghad_beside_a_child_that_hangs_on_the_disk(cluster, tmp_path):
+    cluster.wait_serving()
+    old = cluster.wait_primary()
+    with state_on_own_disk(old, tmp_path) as disk:
+        with disk.frozen():
+            command = old.spawn("/usr/local/sbin/reghactl", "pause")
+            hung = wait_for("a writer to hang", lambda: hung_jobs(old))
+            restart_reghad(old)
+            command.wait(30)
+            assert "overrides-unsaved" in old.health_codes(own=True)
+            registry = old.kill(cluster.registry.process, signal.SIGSTOP)[1]
+            try:
+                wait_for("a failover", lambda: cluster.holders() not in ([], [old]), 90)
+            finally:
+                send_signal([registry], signal.SIGKILL)
+            cluster.wait_serving()
+            assert set(hung) <= set(hung_jobs(old))
+        wait_for("the new reghad to save its state", lambda: "overrides-unsaved" not in old.health_codes(own=True))
+        assert "paused 0 " in (disk.path / "operator").read_text()
+    next_window()
+
+
+def test_late_write_after_a_restart_of_reghad(cluster):
+    """The test stands for the former reghad's writer, whose rename completes after the new reghad has read the file."""
+    primary = cluster.wait_primary()
+    node = next(each for each in cluster.nodes if each is not primary)
+    node.ctl("drain")
+    late = saved_overrides(node)
+    node.ctl("ready")
+    lock = os.open(node.disk / "state/regha", os.O_RDONLY)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        restart_reghad(node)
+        (node.disk / "state/regha/operator").write_text(late)
+        assert "mode drained" in saved_overrides(node)
+    finally:
+        os.close(lock)
+    wait_for("the new reghad to save its own state", lambda: "mode ready" in saved_overrides(node))
 
 
 # Shorter where the same is run again, under sanitizers.

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests a process's self-reported state against the kernel's values, and the process helpers. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -7,6 +11,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -18,6 +23,7 @@
 
 #include "base/macro.h"
 #include "base/os/process.h"
+#include "base/os/system.h"
 
 static void reports_own_process_statistics(void **state)
 {
@@ -132,13 +138,111 @@ static int return_seven(void *argument)
 
 static void reports_child_exit_status(void **state)
 {
-    struct pollfd exit_poll = {.fd = process_start_child(return_seven, NULL, NULL),
+    struct pollfd exit_poll = {.fd = process_start_child(return_seven, NULL, KEPT_FDS_NONE, NULL),
                                .events = POLLIN};
 
     (void)state;
     assert_true(exit_poll.fd >= 0);
     assert_int_equal(poll(&exit_poll, 1, 30000), 1);
     assert_int_equal(process_reap_child(exit_poll.fd), 7);
+}
+
+#define TEST_FD_COUNT 5
+
+static void open_test_fds(int fds[TEST_FD_COUNT])
+{
+    for (size_t i = 0; i < TEST_FD_COUNT; i++)
+        assert_true((fds[i] = open("/dev/null", O_RDONLY)) >= 0);
+}
+
+static void close_test_fds(const int fds[TEST_FD_COUNT])
+{
+    for (size_t i = 0; i < TEST_FD_COUNT; i++)
+        close(fds[i]);
+}
+
+/* Returns one bit for each of the descriptors that is open. */
+static int find_open_fds(void *argument)
+{
+    const int *fds = argument;
+    int mask = 0;
+
+    for (int i = 0; i < TEST_FD_COUNT; i++)
+        mask |= (fcntl(fds[i], F_GETFD) >= 0) << i;
+    return mask;
+}
+
+static int find_fds_of_child(int *fds, struct kept_fds kept)
+{
+    return process_reap_child(process_start_child(find_open_fds, fds, kept, NULL));
+}
+
+static void child_has_only_the_kept_descriptors(void **state)
+{
+    int fds[TEST_FD_COUNT];
+
+    (void)state;
+    open_test_fds(fds);
+    assert_int_equal(find_fds_of_child(fds, KEPT_FDS_NONE), 0);
+    assert_int_equal(find_fds_of_child(fds, KEPT_FDS(fds[3], -1, fds[1], fds[3])), 0b01010);
+    assert_int_equal(find_fds_of_child(fds, KEPT_FDS(fds[0], fds[1], STDIN_FILENO)), 0b00011);
+    close_test_fds(fds);
+}
+
+#define NO_SECCOMP 255
+
+static int find_fds_without_close_range(void *argument)
+{
+    struct sock_filter rules[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_close_range, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    const struct sock_fprog program = {ARRAY_SIZE(rules), rules};
+    int fds[TEST_FD_COUNT];
+
+    (void)argument;
+    if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
+        prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0)
+        return NO_SECCOMP;
+    open_test_fds(fds);
+    return find_fds_of_child(fds, KEPT_FDS(fds[2]));
+}
+
+static void descriptors_are_closed_on_an_old_kernel(void **state)
+{
+    const int status = process_reap_child(
+        process_start_child(find_fds_without_close_range, NULL, KEPT_FDS_NONE, NULL));
+
+    (void)state;
+    if (status == NO_SECCOMP)
+        skip();
+    assert_int_equal(status, 0b00100);
+}
+
+static void program_inherits_only_the_passed_descriptor(void **state)
+{
+    int fds[TEST_FD_COUNT];
+    char path[32];
+    const char *const exists[] = {"test", "-e", path, NULL};
+
+    (void)state;
+    open_test_fds(fds);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fds[4]);
+    assert_int_equal(process_run(exists, STDOUT_FILENO, STDERR_FILENO), 1);
+    assert_int_equal(process_run_with_fd(exists, fds[3], STDOUT_FILENO, STDERR_FILENO), 1);
+    assert_int_equal(process_run_with_fd(exists, fds[4], STDOUT_FILENO, STDERR_FILENO), 0);
+    close_test_fds(fds);
+}
+
+static void missing_program_is_reported_and_reaped(void **state)
+{
+    const char *const arguments[] = {"/no/such/program", NULL};
+
+    (void)state;
+    assert_int_equal(process_run(arguments, STDOUT_FILENO, STDERR_FILENO), -ENOENT);
+    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1);
 }
 
 /* The child shares one CPU with this process, which polls without a pause. */
@@ -181,6 +285,10 @@ int main(void)
         cmocka_unit_test(raising_priority_never_lowers_it),
         cmocka_unit_test(stop_signal_exits_with_success),
         cmocka_unit_test(reports_child_exit_status),
+        cmocka_unit_test(child_has_only_the_kept_descriptors),
+        cmocka_unit_test(descriptors_are_closed_on_an_old_kernel),
+        cmocka_unit_test(program_inherits_only_the_passed_descriptor),
+        cmocka_unit_test(missing_program_is_reported_and_reaped),
         cmocka_unit_test(measures_the_wait_for_a_cpu),
     };
 

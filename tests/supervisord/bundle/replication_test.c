@@ -18,6 +18,7 @@
 
 #include "base/bundle.h"
 #include "base/ipc/sealed_memfd.h"
+#include "base/os/directory_lock.h"
 #include "supervisord/bundle/agreement.h"
 #include "supervisord/bundle/message.h"
 #include "supervisord/bundle/publish.h"
@@ -786,6 +787,88 @@ static void corrupt_stored_bundle_is_refetched(void **state)
     assert_int_equal(bundle_status(fixture, 2)->history_count, 1);
 }
 
+/* Restarts n3 beside a hung writer, whose lock the returned descriptor holds. */
+static int restart_beside_hung_writer(struct fixture *fixture, char dir[BUNDLE_STORE_PATH_BYTES])
+{
+    publish_first_generation(fixture);
+    memcpy(dir, agreement_of(fixture, 2)->store.job.dir, BUNDLE_STORE_PATH_BYTES);
+    stop_node(fixture, 2);
+    const int lock_fd = directory_lock_try(dir);
+    assert_true(lock_fd >= 0);
+    start_node(fixture, 2);
+    return lock_fd;
+}
+
+static uint64_t read_stored_vote(const char *dir)
+{
+    struct bundle_store_state stored;
+    struct err err;
+
+    assert_int_equal(bundle_store_read_state(dir, &stored, &err), 0);
+    struct bundle_buffer *bundle =
+        bundle_store_read_bundle(dir, stored.own_report.last_voted_version.digest, &err);
+    assert_non_null(bundle);
+    bundle_buffer_unref(bundle);
+    return stored.own_report.last_voted_version.generation;
+}
+
+static bool third_node_has_failed_to_save_generation(struct fixture *fixture)
+{
+    struct agreement *agreement = agreement_of(fixture, 2);
+    const bool has_tried =
+        agreement->store.job.state.own_report.current_version.generation == fixture->generation;
+
+    if (has_tried && !agreement->state.is_saving_to_disk)
+        return true;
+    agreement->state.next_retry_at = (struct monotime){0};
+    return false;
+}
+
+static bool third_node_has_saved(struct fixture *fixture)
+{
+    struct bundle_step_state *state = &agreement_of(fixture, 2)->state;
+
+    state->next_retry_at = (struct monotime){0};
+    return !state->has_save_failed;
+}
+
+static void node_follows_without_voting_while_a_former_writer_hangs(void **state)
+{
+    struct fixture *fixture = *state;
+    char dir[BUNDLE_STORE_PATH_BYTES];
+    struct err err;
+    const int lock_fd = restart_beside_hung_writer(fixture, dir);
+
+    await_generation(fixture, 1);
+    capture(fixture, 0, "version: 1");
+    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    fixture->generation = 2;
+    await(fixture, "n3 to try saving", third_node_has_failed_to_save_generation);
+    assert_non_null(strstr(agreement_of(fixture, 2)->save_error_message, "still hangs"));
+    assert_int_equal(stored_report(fixture, 2)->last_voted_version.generation, 1);
+    assert_int_equal(read_stored_vote(dir), 1);
+
+    close(lock_fd);
+    await(fixture, "n3 to save", third_node_has_saved);
+    await_generation(fixture, 2);
+    assert_int_equal(read_stored_vote(dir), 2);
+}
+
+static void late_write_of_a_former_writer_is_replaced(void **state)
+{
+    struct fixture *fixture = *state;
+    char dir[BUNDLE_STORE_PATH_BYTES];
+    const int lock_fd = restart_beside_hung_writer(fixture, dir);
+    struct bundle_store_write_job late = agreement_of(fixture, 2)->store.job;
+
+    close(lock_fd);
+    late.state.own_report.last_voted_version.generation = 2;
+    assert_int_equal(bundle_store_write(&late), 0);
+    assert_int_equal(read_stored_vote(dir), 2);
+    await(fixture, "n3 to save", third_node_has_saved);
+    assert_int_equal(read_stored_vote(dir), 1);
+}
+
 #define ROW(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -805,6 +888,8 @@ int main(void)
         ROW(wiped_node_votes_only_after_reaching_all_nodes),
         ROW(bundle_forget_lets_wiped_node_vote),
         ROW(corrupt_stored_bundle_is_refetched),
+        ROW(node_follows_without_voting_while_a_former_writer_hangs),
+        ROW(late_write_of_a_former_writer_is_replaced),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

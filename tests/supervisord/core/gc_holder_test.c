@@ -284,6 +284,11 @@ static void removal_stays_interrupted_until_a_job_ends_it(void **state)
     assert_true(is_interrupted());
     gc_voter_fini(&voter);
     gc_voter_init(&voter, core, dir);
+    assert_true(is_interrupted());
+    assert_int_equal(unlink(marker_path), 0); /* The previous reghad's writer continues. */
+    assert_int_equal(vote_for(2, GC_REQUEST_BEGIN_REMOVAL), GC_LEASE_VOTE_ABSTAINED);
+    wait_for_marker();
+    assert_int_equal(access(marker_path, F_OK), 0);
     assert_int_equal(vote_for(2, GC_REQUEST_BEGIN_REMOVAL), YES);
     vote_for(1, GC_REQUEST_END_REMOVAL); /* The first collector was only stalled. */
     assert_true(is_interrupted());

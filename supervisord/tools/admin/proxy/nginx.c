@@ -35,8 +35,9 @@ int admin_nginx_test_rules(const char *rules, bool tests_api, struct err *err)
     if (r < 0)
         return r;
     snprintf(rules_path, sizeof(rules_path), "/proc/self/fd/%d", rules_fd);
-    r = process_run((const char *[]){program, tests_api ? "test-new" : "test", rules_path, NULL},
-                    output_fd, output_fd);
+    r = process_run_with_fd(
+        (const char *[]){program, tests_api ? "test-new" : "test", rules_path, NULL}, rules_fd,
+        output_fd, output_fd);
     if (r < 0)
         return err_set(err, -r, "cannot run %s: %s", program, strerror(-r));
     if (r == 0)

@@ -132,7 +132,6 @@ static int run_guard(void *argument)
     struct err err;
     char byte;
 
-    close(guard->pipe_fds[1]);
     (void)setsid();
     guard->verifier->is_login_settled = true; /* This process has no terminal. */
     for (size_t i = 0; i < ARRAY_SIZE(ignored_signals); i++)
@@ -145,13 +144,14 @@ static int run_guard(void *argument)
                                                                              : EXIT_SUCCESS;
 }
 
-static int start_guard(struct guard *guard, struct err *err)
+static int start_guard(struct guard *guard, int lock_fd, struct err *err)
 {
     if (pipe2(guard->pipe_fds, O_CLOEXEC) < 0)
         return err_set_from_errno(err, "cannot create a pipe");
     fflush(NULL);
     guard->signal_mask = setup_interrupt_block();
-    guard->exit_fd = process_start_child(run_guard, guard, NULL);
+    guard->exit_fd =
+        process_start_child(run_guard, guard, KEPT_FDS(guard->pipe_fds[0], lock_fd), NULL);
     setup_interrupt_restore(&guard->signal_mask);
     if (guard->exit_fd < 0)
         return err_set(err, -guard->exit_fd, "cannot start a process: %s",
@@ -341,13 +341,13 @@ static int accept_pushes(const struct setup_adopt_images *images, struct err *er
 
 static int replace_old_registry(const struct setup_adopt_images *images,
                                 const struct registry_config_info *info,
-                                struct setup_adopt_verifier *verifier, struct err *err)
+                                struct setup_adopt_verifier *verifier, int lock_fd, struct err *err)
 {
     struct setup_adopt_record *record = images->record;
     CLEANUP(release_guard) struct guard guard = {verifier, .pipe_fds = {-1, -1}, .exit_fd = -1};
     /* Once the cluster has taken the port, the old registry could not start. */
     const bool has_taken_port = record->phase == SETUP_ADOPT_PHASE_SERVING && has_client_port(info);
-    int r = start_guard(&guard, err);
+    int r = start_guard(&guard, lock_fd, err);
 
     if (r == 0 && !has_taken_port)
         r = setup_adopt_record_enter(record, SETUP_ADOPT_PHASE_STOPPING, err);
@@ -375,12 +375,12 @@ static int replace_old_registry(const struct setup_adopt_images *images,
 
 int setup_adopt_cutover_run(const struct setup_adopt_images *images,
                             const struct registry_config_info *info,
-                            struct setup_adopt_verifier *verifier, struct err *err)
+                            struct setup_adopt_verifier *verifier, int lock_fd, struct err *err)
 {
     int r = 0;
 
     if (images->record->phase < SETUP_ADOPT_PHASE_OPENING)
-        r = replace_old_registry(images, info, verifier, err);
+        r = replace_old_registry(images, info, verifier, lock_fd, err);
     else if (check_stopped(images->record, err) < 0)
         r = err_set(err, EBUSY, "%s; stop it, and add its new images with `reghactl import` later",
                     err->text);

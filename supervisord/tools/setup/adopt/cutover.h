@@ -21,10 +21,13 @@ int setup_adopt_cutover_admit_networks(const struct setup_adopt_images *images, 
 /* Fails if a limit for the time before the cutover would outlast it. */
 int setup_adopt_cutover_check_networks(const struct setup_adopt_images *images, struct err *err);
 
-/* Continues from the record's phase. `info` is the cluster's config.yml. */
+/*
+ * Continues from the record's phase. `info` is the cluster's config.yml. `lock_fd` is from
+ * setup_adopt_record_lock(), and stays locked after a crash until the old registry runs again.
+ */
 int setup_adopt_cutover_run(const struct setup_adopt_images *images,
                             const struct registry_config_info *info,
-                            struct setup_adopt_verifier *verifier, struct err *err);
+                            struct setup_adopt_verifier *verifier, int lock_fd, struct err *err);
 
 /* Whether this node adopts a registry, and the cluster has not yet accepted a push. */
 bool setup_adopt_cutover_can_undo(void);

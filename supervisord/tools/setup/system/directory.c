@@ -80,7 +80,7 @@ static int run_as_user(child_function *function, struct setup_directory *directo
     call->result =
         err_set(&call->err, EIO, "the check of %s did not finish; does its file server respond?",
                 directory->path);
-    const int fd = process_start_child(run_child, call, NULL);
+    const int fd = process_start_child(run_child, call, KEPT_FDS_NONE, NULL);
     if (fd >= 0)
         (void)process_reap_child(fd);
     const int r = call->result;

@@ -192,7 +192,8 @@ static void save_snapshot(const struct settings_registry *registry)
         fprintf(stderr, "Warning: the snapshot has failed; run `reghactl backup`: %s\n", err.text);
 }
 
-static int finish(struct setup_task *task, struct setup_adopt_record *record, struct err *err)
+static int finish(struct setup_task *task, struct setup_adopt_record *record, int lock_fd,
+                  struct err *err)
 {
     const struct setup_adopt_images images = {task->options, task->call, record};
     const bool cuts_over = record->phase != SETUP_ADOPT_PHASE_FINISHED;
@@ -206,7 +207,7 @@ static int finish(struct setup_task *task, struct setup_adopt_record *record, st
     else if (record->phase < SETUP_ADOPT_PHASE_OPENING)
         r = setup_adopt_verify_prepare(&verifier, err);
     if (r == 0 && cuts_over)
-        r = setup_adopt_cutover_run(&images, &task->machine.registry, &verifier, err);
+        r = setup_adopt_cutover_run(&images, &task->machine.registry, &verifier, lock_fd, err);
     if (r != 0)
         return r;
     printf("\nThe cluster has replaced %s.\n", record->description);
@@ -310,7 +311,7 @@ int setup_adopt_begin(struct setup_task *task, struct err *err)
     if (r == 0 && !task->options->dry_run)
         r = join_nodes(task, err);
     if (r == 0 && !task->options->dry_run)
-        r = finish(task, &adoption.record, err);
+        r = finish(task, &adoption.record, lock_fd, err);
     task->choices.adoption = NULL;
     return report_result(task, &adoption.record, r);
 }
@@ -367,7 +368,8 @@ static int correct_phase(const struct setup_task *task, struct setup_adopt_recor
     return setup_adopt_cutover_undo(err);
 }
 
-static int resume(struct setup_task *task, struct setup_adopt_record *record, struct err *err)
+static int resume(struct setup_task *task, struct setup_adopt_record *record, int lock_fd,
+                  struct err *err)
 {
     int r = 0;
 
@@ -378,7 +380,7 @@ static int resume(struct setup_task *task, struct setup_adopt_record *record, st
         if (r == 0)
             r = join_nodes(task, err);
     }
-    return r != 0 ? r : finish(task, record, err);
+    return r != 0 ? r : finish(task, record, lock_fd, err);
 }
 
 int setup_adopt_continue(struct setup_task *task, struct err *err)
@@ -403,6 +405,6 @@ int setup_adopt_continue(struct setup_task *task, struct err *err)
     if (task->options->dry_run && record.phase != SETUP_ADOPT_PHASE_FINISHED)
         printf("Adopt would continue the adoption of %s.\n", record.description);
     else
-        r = resume(task, &record, err);
+        r = resume(task, &record, lock_fd, err);
     return report_result(task, &record, r);
 }

@@ -71,7 +71,8 @@ static int inspect(void *argument)
 enum setup_placement setup_placement_inspect(const char *path)
 {
     pid_t pid;
-    struct pollfd child = {.fd = process_start_child(inspect, &path, &pid), .events = POLLIN};
+    struct pollfd child = {.fd = process_start_child(inspect, &path, KEPT_FDS_NONE, &pid),
+                           .events = POLLIN};
 
     if (child.fd < 0)
         return SETUP_PLACEMENT_UNKNOWN;

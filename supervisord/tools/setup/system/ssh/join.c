@@ -74,7 +74,7 @@ static int run_child(void *argument)
 static bool run_script(struct script *script)
 {
     fflush(NULL);
-    const int fd = process_start_child(run_child, script, NULL);
+    const int fd = process_start_child(run_child, script, KEPT_FDS_NONE, NULL);
     if (script->ends_command) /* After Ctrl-C, the script cleans up and prints how to continue. */
         sigaction(SIGINT, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
     return fd >= 0 && process_reap_child(fd) == 0;
