@@ -15,6 +15,7 @@ LANES, HEAVY_LANES = 3, 2
 DEFAULT_S = 25
 HEAVY_S = {
     "boot/package": 320,
+    "boot/keepalived": 240,
     "boot/system": 230,
     "boot/rolling_upgrade": 200,
     "boot/switch": 180,
@@ -26,7 +27,6 @@ HEAVY_S = {
     "lab/transfers/operations": 90,
     "lab/config/membership": 90,
     "lab/failover/switchover": 90,
-    "boot/keepalived": 90,
     "boot/launcher": 80,
     "lab/breaker/breaker": 80,
     "lab/failover/failover": 70,

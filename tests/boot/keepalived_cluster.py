@@ -137,18 +137,18 @@ class Load:
 
 
 class KeepalivedCluster(MinioCluster):
-    """The primary gets regha from `cmake --install`, and the other nodes from `package`, which may be a build too."""
+    """The primary gets regha from `build`, and the other nodes from `package`. Each may be a package or a build."""
 
-    def __init__(self, design, package=BUILD):
-        super().__init__(package)
-        self.design = design
+    def __init__(self, design, package=BUILD, build=BUILD, nspawn_options=()):
+        super().__init__(package, nspawn_options=nspawn_options)
+        self.design, self.build = design, build
         self.node_class = DockerNode if design.has_containers else MinioNode
 
     def find_root(self):
         return root_with(say, *(("containerd", "docker.io") if self.design.has_containers else ()), *PACKAGES)
 
     def prepare_node(self, node, program):
-        node.prepare(program, BUILD if node.node_name == "n1" else self.regha, needs_registry=False)
+        node.prepare(program, self.build if node.node_name == "n1" else self.regha, needs_registry=False)
 
     def create(self):
         self.open()
@@ -194,7 +194,7 @@ class KeepalivedCluster(MinioCluster):
         docker.push_new("first")
         docker.shell("docker tag $REGISTRY/docker/app:first $REGISTRY/team/app:v1; docker push $REGISTRY/team/app:v1")
 
-    def migrate(self, load):
+    def migrate(self, load=None):
         """Runs the page's commands. Returns when the announced interruption began and ended."""
         convert, configure, on_backup, on_primary, share, check = guide.blocks(
             "A REGISTRY ON MINIO", network="10.0.0.", page=PAGE
@@ -208,7 +208,8 @@ class KeepalivedCluster(MinioCluster):
         for node in reversed(self.backups):
             node.shell(on_backup)
         wait_for("eligible nodes", lambda: all(node.show_json("routers")[0]["eligible"] for node in self.backups))
-        load.wait_for_new_push()
+        if load:
+            load.wait_for_new_push()
         assert self.active() is self.primary
         started = time.monotonic()
         self.primary.shell(on_primary)
@@ -218,3 +219,7 @@ class KeepalivedCluster(MinioCluster):
         for node in self.members:
             assert "Pulls work" in node.shell(check).splitlines()[-1]
         return started, ended
+
+    def wait_redundant(self):
+        self.wait_healthy()
+        self.primary.shell("reghactl wait 10m redundant")

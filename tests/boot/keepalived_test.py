@@ -9,6 +9,8 @@ import pytest
 from boot.first_pull import readme
 from boot.keepalived_cluster import Design, KeepalivedCluster, Load
 from boot.operate import CONFIG_YML, REGHA_CONF
+from boot.system import backups, short_run, stores
+from boot.system.runner import SERVICE_TIMEOUT_S, Runner
 from waiting import LabError, wait_for
 
 pytestmark = pytest.mark.steps
@@ -28,7 +30,8 @@ DESIGNS = {
     params=[pytest.param(name, marks=() if name == SHORT_DESIGN else pytest.mark.long) for name in DESIGNS],
 )
 def cluster(request, open_cluster, package):
-    with open_cluster(KeepalivedCluster, design=DESIGNS[request.param], package=package) as cluster:
+    options = {"design": DESIGNS[request.param], "package": package}
+    with backups.shared_mount() as mount, open_cluster(KeepalivedCluster, nspawn_options=mount, **options) as cluster:
         yield cluster.create()
 
 
@@ -52,16 +55,11 @@ def wait_until_served(cluster):
     return time_until_success("docker's pull and push", cluster.docker.check)
 
 
-def wait_redundant(cluster):
-    cluster.wait_healthy()
-    cluster.primary.shell("reghactl wait 10m redundant")
-
-
 def test_migration_interrupts_clients_only_as_announced(cluster):
     load = Load(cluster.docker)
     with load.running():
         started, ended = cluster.migrate(load)
-        wait_redundant(cluster)
+        cluster.wait_redundant()
         load.wait_for_new_push()
     assert not [error for first, last, error in load.failures if last < started or first > ended]
     load.check_pushes()
@@ -87,7 +85,7 @@ def test_hung_minio_moves_the_vip(cluster):
 
 @pytest.mark.long
 def test_edit_on_a_backup_reaches_all_nodes(cluster):
-    wait_redundant(cluster)
+    cluster.wait_redundant()
     cluster.backups[-1].shell(f"echo '  headers: {{X-Edited: [again]}}' >>{CONFIG_YML}; reghactl apply")
     assert all("X-Edited" in node.read(CONFIG_YML) for node in cluster.members)
     cluster.docker.shell("curl -si $REGISTRY/v2/ | grep X-Edited")
@@ -95,14 +93,14 @@ def test_edit_on_a_backup_reaches_all_nodes(cluster):
 
 @pytest.mark.long
 def test_hung_registry_is_replaced(cluster):
-    wait_redundant(cluster)
+    cluster.wait_redundant()
     cluster.active().shell("pkill -STOP -x docker-registry")
     return wait_until_served(cluster)
 
 
 @pytest.mark.long
 def test_loss_of_the_primary(cluster):
-    wait_redundant(cluster)
+    cluster.wait_redundant()
     if cluster.active() is not cluster.primary:
         cluster.primary.shell("reghactl switchover to n1")
     cluster.primary.cut_power()
@@ -110,7 +108,7 @@ def test_loss_of_the_primary(cluster):
     assert "vip-not-served" not in cluster.active().try_shell("reghactl show health")[1]
     pushed = cluster.docker.push_new("without-n1")
     cluster.primary.power_on()
-    wait_redundant(cluster)
+    cluster.wait_redundant()
     assert cluster.docker.pull("without-n1") == pushed
     return figure
 
@@ -118,7 +116,7 @@ def test_loss_of_the_primary(cluster):
 @pytest.mark.long
 def test_reboot_of_each_node(cluster):
     for node in cluster.members:
-        wait_redundant(cluster)
+        cluster.wait_redundant()
         if cluster.design.has_containers:
             node.shell("reghactl maint")
         node.shut_down()
@@ -131,7 +129,7 @@ def test_reboot_of_each_node(cluster):
 
 @pytest.mark.long
 def test_two_lost_nodes_leave_pulls(cluster):
-    wait_redundant(cluster)
+    cluster.wait_redundant()
     active = cluster.active()
     second, survivor, _ = (node for node in cluster.members if node is not active)
     cluster.on_all(lambda node: node.cut_power(), (active, second))
@@ -144,3 +142,15 @@ def test_two_lost_nodes_leave_pulls(cluster):
     figure += f", and healthy after {time.monotonic() - started:.0f} s"
     cluster.docker.check()
     return figure
+
+
+@pytest.mark.parametrize("cluster", [SHORT_DESIGN], indirect=True)
+def test_whole_system_without_one_minio(cluster):
+    """The short form of `whole_system.py --minio`. It comes last, because it changes the configuration."""
+    cluster.wait_redundant()
+    runner = Runner(stores.Minio(cluster, is_versioned=True), seed=1)
+    runner.run(short_run.MINIO_ROUNDS)
+    short_run.require_success(runner.history, short_run.find_violations(runner.history, SERVICE_TIMEOUT_S))
+    saved = [read for read in runner.history.select("read", "snapshot") if read.value]
+    assert len(saved) > sum(stores.LARGE_REPOSITORIES.values())
+    return f"{len(saved)} tags in {len(runner.history.select('restore'))} snapshots"

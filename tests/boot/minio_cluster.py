@@ -8,12 +8,14 @@ import json
 import os
 import ssl
 import subprocess
+import tarfile
+import time
 import zipfile
 
 from boot import distribution
 from boot.first_pull import minio
 from boot.nspawn_machine import Lan, in_root, make_root
-from boot.recommended import ADDRESSES, CLIENT_ADDRESS, VIP, BootedCluster, BootedNode
+from boot.recommended import ADDRESSES, CLIENT_ADDRESS, COMMAND_TIMEOUT_S, VIP, BootedCluster, BootedNode
 from boot.run import expect, say
 from boot.traffic import LAYER_BYTES
 from oci import image_of, make_config
@@ -23,6 +25,7 @@ from registry_client import CONNECTION_ERRORS, RegistryClient, authorization
 from waiting import wait_for
 
 ACCESS_KEY, SECRET_KEY = "registry", "a-long-secret-key"
+PORT, SPARE_ADDRESS = 9000, "10.0.0.15"
 MINIO_UNIT = """[Unit]
 After=network.target
 [Service]
@@ -83,10 +86,10 @@ class MinioCluster(BootedCluster):
 
     node_class = MinioNode
 
-    def __init__(self, regha=BUILD, minimal_root=None):
+    def __init__(self, regha=BUILD, minimal_root=None, nspawn_options=()):
         """With `minimal_root`, `regha` is the self-contained package."""
         super().__init__()
-        self.regha, self.minimal_root = regha, minimal_root
+        self.regha, self.minimal_root, self.nspawn_options = regha, minimal_root, nspawn_options
 
     def find_root(self):
         return self.minimal_root or make_root(lambda text: say("   " + text))
@@ -94,33 +97,64 @@ class MinioCluster(BootedCluster):
     def prepare_node(self, node, program):
         node.prepare(program, self.regha, not self.minimal_root)
 
+    def _add(self, node):
+        self.nodes[node.node_name] = node
+        node.options += self.nspawn_options
+        self.callback(node.close)
+
     def open(self):
         root, program = self.find_root(), minio()
         self.lan = Lan(self, CLIENT_ADDRESS)
         for name in ADDRESSES:
-            self.nodes[name] = self.node_class(name, root, self.lan)
-            self.callback(self.nodes[name].close)
+            self._add(self.node_class(name, root, self.lan))
         self.on_all(lambda node: self.prepare_node(node, program), self.nodes.values())
         self.wait_for_all_drives()
         self.client = RegistryClient(self.lan.name, f"{VIP}:5000", reuses_connection=False, answers_challenge=False)
 
+    def boot_spare(self):
+        """A fifth machine, with regha's programs and without MinIO."""
+        node = BootedNode("spare", self.find_root(), self.lan, SPARE_ADDRESS)
+        self._add(node)
+        node.open()
+        node.boot()
+        node.install_regha(self.regha)
+        return node
+
     def wait_for_all_drives(self, seconds=600):
         """A server allows its own maintenance only if the other three drives are online, and none is healing."""
         for address in ADDRESSES.values():
-            url = f"http://{address}:9000/minio/health/cluster?maintenance=true"
+            url = f"http://{address}:{PORT}/minio/health/cluster?maintenance=true"
             wait_for(f"all drives at {address}", lambda: self._curl(url).returncode == 0, seconds, 0.2)
 
     def _curl(self, *words, data=None):
+        """A later -m in `words` replaces the timeout."""
         argv = ["ip", "netns", "exec", self.lan.name, "curl", "-sS", "--fail-with-body", "-m", "30", *words]
         return subprocess.run(argv, input=data, capture_output=True, check=False)
 
-    def _put(self, path, data=b""):
-        return self._curl("-X", "PUT", "--data-binary", "@-", "--aws-sigv4", "aws:amz:us-east-1:s3",
+    def _put(self, path, data=b"", *options):
+        return self._curl(*options, "-X", "PUT", "--data-binary", "@-", "--aws-sigv4", "aws:amz:us-east-1:s3",
                           "-u", f"{ACCESS_KEY}:{SECRET_KEY}", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD",
-                          f"http://{ADDRESSES['n1']}:9000/{path}", data=data)
+                          f"http://{ADDRESSES['n1']}:{PORT}/{path}", data=data)
 
     def create_bucket(self, name):
         wait_for(f"the bucket {name}", lambda: self._put(name).returncode == 0, 60, 0.5)
+
+    def enable_versioning(self, bucket):
+        text = b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"
+        done = self._put(f"{bucket}?versioning=", text)
+        expect(done.returncode == 0, f"MinIO does not enable versioning: {done.stdout + done.stderr}")
+
+    def put_objects(self, bucket, contents):
+        """`contents` has the bytes for each key. MinIO extracts them from one archive."""
+        archive = io.BytesIO()
+        with tarfile.open(fileobj=archive, mode="w") as files:
+            for key, data in contents.items():
+                member = tarfile.TarInfo(key)
+                member.size, member.mtime = len(data), int(time.time())
+                files.addfile(member, io.BytesIO(data))
+        options = ("-m", str(COMMAND_TIMEOUT_S), "-H", "x-amz-meta-snowball-auto-extract: true")
+        done = self._put(f"{bucket}/objects.tar", archive.getvalue(), *options)
+        expect(done.returncode == 0, f"MinIO does not extract the archive: {done.stdout + done.stderr}")
 
     def add_s3_user(self, access_key, secret_key):
         """Uses MinIO's import of accounts, the only way to add one that needs no encrypted request."""

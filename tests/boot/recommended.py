@@ -66,8 +66,8 @@ def find_password(output):
 class BootedNode(Machine):
     """A machine on which a test runs commands as an operator does, with any store."""
 
-    def __init__(self, node_name, root, lan):
-        super().__init__(say, root, lan, ADDRESSES[node_name])
+    def __init__(self, node_name, root, lan, address=None):
+        super().__init__(say, root, lan, address or ADDRESSES[node_name])
         self.node_name = node_name
         self.switch_port = f"to-{self.name[-10:]}"
 
@@ -98,11 +98,36 @@ class BootedNode(Machine):
     def read(self, path):
         return self.path(path).read_text()
 
+    def edit(self, path, pattern, replacement):
+        """Replaces the first match of a regular expression."""
+        text, count = re.subn(pattern, replacement, self.read(path), count=1)
+        expect(count == 1, f"no {pattern} in: {text}")
+        self.path(path).write_text(text)
+
     def show_json(self, *words):
         return json.loads(self.run("reghactl", "-j", "show", *words))
 
     def has_vip(self):
         return f" {VIP}/" in run("ip", "-n", self.name, "-4", "address", "show", "dev", "eth0")
+
+    def http_get(self, path, timeout_s=5):
+        """The status and body from reghad's HTTP port, as a monitor gets them. The status is None without a reply."""
+        with contextlib.closing(http.client.HTTPConnection(self.address, 9651, timeout=timeout_s)) as connection:
+            try:
+                in_namespace(self.lan.name, connection.request, "GET", path)
+                response = connection.getresponse()
+                return response.status, response.read().decode()
+            except REQUEST_ERRORS:
+                return None, ""
+
+    def metric_values(self, name, label=""):
+        """The values of the metric's series whose labels contain that text."""
+        pattern = rf"^{name}\{{.*{re.escape(label)}.*\}} (\S+)$"
+        return [float(value) for value in re.findall(pattern, self.http_get("/metrics")[1], re.M)]
+
+    def read_client_errors(self):
+        """The lines of its health that name errors of real clients."""
+        return CLIENT_ERROR.findall(self.http_get("/health")[1])
 
     def _configure_network(self, *commands):
         run("ip", "netns", "exec", self.name, "sh", "-ec", "; ".join(commands))
@@ -148,25 +173,6 @@ class Node(BootedNode):
         self.install_package(garage_package())
         distribution.install(self)
         self.install_regha(regha)
-
-    def http_get(self, path, timeout_s=5):
-        """The status and body from reghad's HTTP port, as a monitor gets them. The status is None without a reply."""
-        with contextlib.closing(http.client.HTTPConnection(self.address, 9651, timeout=timeout_s)) as connection:
-            try:
-                in_namespace(self.lan.name, connection.request, "GET", path)
-                response = connection.getresponse()
-                return response.status, response.read().decode()
-            except REQUEST_ERRORS:
-                return None, ""
-
-    def metric_values(self, name, label=""):
-        """The values of the metric's series whose labels contain that text."""
-        pattern = rf"^{name}\{{.*{re.escape(label)}.*\}} (\S+)$"
-        return [float(value) for value in re.findall(pattern, self.http_get("/metrics")[1], re.M)]
-
-    def read_client_errors(self):
-        """The lines of its health that name errors of real clients."""
-        return CLIENT_ERROR.findall(self.http_get("/health")[1])
 
     def cut_power(self):
         """No connection is closed, and the storage disk loses its unflushed writes."""
@@ -318,8 +324,5 @@ class RecommendedCluster(BootedCluster):
     def configure_gc(self, settings):
         """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
         node = self.members[0]
-        group = r"\bgc = \{([^{}]|\{[^{}]*\})*\}"
-        text, count = re.subn(group, f"gc = {{ {settings} }}", node.read("/etc/regha/regha.conf"), count=1)
-        expect(count == 1, f"no group gc in: {text}")
-        node.path("/etc/regha/regha.conf").write_text(text)
+        node.edit("/etc/regha/regha.conf", r"\bgc = \{([^{}]|\{[^{}]*\})*\}", f"gc = {{ {settings} }}")
         node.shell("reghactl apply")

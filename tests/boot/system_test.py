@@ -7,14 +7,15 @@ import pytest
 
 import garage
 import planting
-from boot.run import say
-from boot.system import backups, checker, counts, report
+from boot.keepalived_cluster import Design, KeepalivedCluster
+from boot.package import released_package
+from boot.system import backups, checker, counts, report, short_run, stores
 from boot.system.model import RETAINED_PREFIX
 from boot.system.rounds import Round
 from boot.system.runner import SERVICE_TIMEOUT_S, Runner
 from paths import BUILD
 
-IMAGE_RULES = ("lost", "returned", "wrong-value", "damaged", "not-restored")
+FAULTY_RELEASE = "71442b24"  # 0.7.0
 
 # Name: the installed program, its source file, the right text, the wrong text, the rule that must be violated
 BUGS = {
@@ -52,10 +53,7 @@ def play(runner, rounds):
     runner.run(rounds)
     # Without the upper bound, an outage in a round without a fault would excuse itself.
     limit_s = min(checker.outage_limit_under_load(runner.history), SERVICE_TIMEOUT_S)
-    violations = checker.find_violations(runner.history, limit_s)
-    say(f"the limit for an outage is {limit_s:.1f} s")
-    say(report.summarize(runner.history, violations))
-    return violations
+    return short_run.find_violations(runner.history, limit_s)
 
 
 def pushed_count(history):
@@ -64,7 +62,7 @@ def pushed_count(history):
 
 
 def test_power_off_of_the_active_node(cluster):
-    runner = Runner(cluster, seed=1)
+    runner = Runner(stores.Garage(cluster), seed=1)
 
     def rounds():
         yield Round("power_off", "Active", "user", seconds=5, command_lead_s=1)
@@ -75,13 +73,7 @@ def test_power_off_of_the_active_node(cluster):
                 break
 
     violations = play(runner, rounds())
-    image_faults = [violation for violation in violations if violation.rule in IMAGE_RULES]
-    assert not image_faults, "lost or wrong images"
-    # A stall of the test machine is a fault too, so a command may need a second attempt.
-    assert not [violation for violation in violations if violation.rule != "command"]
-    succeeded = {command.name for command in runner.history.select("command") if not command.error}
-    assert succeeded >= {"user-add", "user-remove", "gc", "backup"}
-    assert any(read.value for read in runner.history.select("read", "snapshot"))
+    short_run.require_success(runner.history, violations, ("user-add", "user-remove", "gc", "backup"))
     assert runner.history.select("hang-up") or not garage.survives_cancellation(), "no client has cancelled a request"
     assert any(row.least > 0 for row in counts.compare(runner.history)), "no count was compared"
     expired = report.expired_tags(runner.history)
@@ -101,6 +93,23 @@ def test_finds_a_planted_bug(cluster, bug, tmp_path):
         cluster.wait_healthy()
     # Children are deleted only by a second run, once they have been without a tag for gc.untagged.
     rounds = [Round("none", "Backup", command, seconds=35) for command in ("user", "gc") * 3]
-    found = [violation for violation in play(Runner(cluster, seed=1), rounds) if violation.rule == rule]
+    violations = play(Runner(stores.Garage(cluster), seed=1), rounds)
+    found = [violation for violation in violations if violation.rule == rule]
     assert found, f"no violation of the rule {rule}"
     return f"{rule}: {found[0].text[:120]}"
+
+
+@pytest.mark.long
+def test_finds_the_faults_of_a_release_on_minio(open_cluster):
+    """That release trusts MinIO's recursive listing, and leaves the VIP on a server that has lost its peers."""
+    release = released_package(FAULTY_RELEASE)
+    options = {"design": Design("active-standby"), "package": release, "build": release}
+    with backups.shared_mount() as mount, open_cluster(KeepalivedCluster, nspawn_options=mount, **options) as cluster:
+        cluster.create().migrate()
+        cluster.wait_redundant()
+        runner = Runner(stores.Minio(cluster, is_versioned=True), seed=1)
+        runner.run(short_run.MINIO_ROUNDS)
+    violations = short_run.find_violations(runner.history, SERVICE_TIMEOUT_S)
+    found = [(violation.rule, violation.event.name) for violation in violations]
+    assert {("lost", "snapshot"), ("outage", "cut_off_minio")} <= set(found)
+    return f"{found.count(('lost', 'snapshot'))} tags are missing from snapshots"

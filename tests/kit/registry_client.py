@@ -64,6 +64,7 @@ class RegistryClient:
     receive_buffer_bytes: int = 0  # A small buffer makes the server notice a slow reader.
     reuses_connection: bool = True  # Otherwise each request has its own.
     answers_challenge: bool = True  # Otherwise each request has the Basic login, and status 401 is final.
+    follows_redirects: bool = False  # To the store, which gets no login.
     hang_up: tuple = ()  # A pattern for "METHOD PATH", and the seconds for which such a request waits for its answer.
     observe: object = contextlib.nullcontext  # Encloses each request, and gets an object with its method and path.
 
@@ -178,7 +179,8 @@ class Command(contextlib.AbstractContextManager):
     def _get_response(self, method, path):
         """select() would take the session tickets of a new TLS connection for the response."""
         pattern, delay_s = self._client.hang_up or (None, None)
-        if not (pattern and "Authorization" in self.headers and re.match(pattern, f"{method} {path}")):
+        is_admitted = "Authorization" in self.headers or not self._client.login
+        if not (pattern and is_admitted and re.match(pattern, f"{method} {path}")):
             return self.connection.getresponse()
         sock = self.connection.sock
         sock.settimeout(delay_s)
@@ -213,6 +215,9 @@ class Command(contextlib.AbstractContextManager):
         if response.status == 401 and self._client.answers_challenge:
             self._log_in(response.headers["WWW-Authenticate"])
             response = self._exchange(method, path, body, headers)
+        if response.status == 307 and self._client.follows_redirects:
+            target = urllib.parse.urlsplit(response.headers["Location"])
+            response = self._client.using(host=target.netloc).send(method, f"{target.path}?{target.query}")
         if statuses and response.status not in statuses:
             raise StatusError(response.status, f"{method} {path[:70]}", response.body)
         return response

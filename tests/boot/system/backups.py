@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The backup of the whole-system test. A snapshot is a read of every tag, at some moment of its command."""
 
+import collections
 import contextlib
+import json
 import pathlib
 import shutil
 import tempfile
@@ -13,7 +15,7 @@ from processes import run
 from waiting import LabError, wait_for
 
 LOCATION = "/srv/backup"
-READER, STORAGE = "n4", "/var/lib/docker-registry"
+STORAGE = "/var/lib/docker-registry"
 READER_CONFIG = f"""version: 0.1
 storage: {{filesystem: {{rootdirectory: {STORAGE}}}}}
 http: {{addr: ":5000", secret: secret-of-the-reader}}
@@ -33,14 +35,12 @@ def set_up(cluster):
         node.shell(f"reghactl backup init {LOCATION}")
 
 
-def start_reader(cluster):
-    """A machine outside the cluster, with a stock registry on a directory."""
-    cluster.boot(READER)
-    node = cluster.nodes[READER]
+def start_reader(node):
+    """Gives a machine outside the cluster a stock registry on a directory."""
     node.write("/etc/docker/registry/config.yml", READER_CONFIG)
     node.write(
         "/etc/regha/regha.conf",
-        f'nodes = ( {{ name = "{READER}"; address = "{node.address}"; }} );\n'
+        f'nodes = ( {{ name = "{node.node_name}"; address = "{node.address}"; }} );\n'
         'virtual_routers = ( { vrid = 52; addresses = ( "10.0.0.101" ); } );\n'
         'registries = ( { config = "/etc/docker/registry/config.yml"; } );\n',
     )
@@ -50,16 +50,12 @@ def start_reader(cluster):
     return node
 
 
-def restore_and_pull(node, snapshot):
-    """Restores a snapshot into an empty storage. Returns the digest of each tag that skopeo has pulled from there."""
-    shutil.rmtree(node.path(f"{STORAGE}/docker"), ignore_errors=True)
-    node.shell(f"reghactl restore --from {LOCATION} --snapshot {snapshot}")
-    stored = node.path(f"{STORAGE}/docker/registry/v2/repositories")
-    repositories = {str(tag.parents[2].relative_to(stored)) for tag in stored.glob("**/_manifests/tags/*")}
+def pull(node, tags_by_repository):
+    """Returns the digest of each tag that skopeo has pulled."""
     host = f"{node.address}:5000"
     with tempfile.TemporaryDirectory(prefix="regha-pulled-") as directory:
         sources, pulled = pathlib.Path(directory, "sources.yml"), pathlib.Path(directory, host)
-        images = "".join(f"    {repository}: []\n" for repository in repositories)
+        images = "".join(f"    {name}: {json.dumps(tags)}\n" for name, tags in tags_by_repository.items())
         sources.write_text(f"{host}:\n  tls-verify: false\n  images:\n{images}")
         skopeo = ("ip", "netns", "exec", node.lan.name, "env", "-i", "/usr/bin/skopeo", "sync", "--all", "--scoped")
         run(*skopeo, "--src", "yaml", "--dest", "dir", sources, directory, seconds=COMMAND_TIMEOUT_S)
@@ -67,10 +63,29 @@ def restore_and_pull(node, snapshot):
         return {str(path.parent.relative_to(pulled)): digest(path.read_bytes()) for path in manifests}
 
 
-def read_snapshots(cluster, history, keys):
+def restore_and_pull(node, snapshot):
+    """Restores a snapshot into an empty storage, and pulls one tag of each image. Returns the digest of every tag."""
+    shutil.rmtree(node.path(f"{STORAGE}/docker"), ignore_errors=True)
+    node.shell(f"reghactl restore --from {LOCATION} --snapshot {snapshot}")
+    stored = node.path(f"{STORAGE}/docker/registry/v2/repositories")
+    tags_by_image, selected = collections.defaultdict(list), collections.defaultdict(list)
+    for tag in stored.glob("**/_manifests/tags/*"):
+        tags_by_image[str(tag.parents[2].relative_to(stored)), (tag / "current/link").read_text()].append(tag.name)
+    for (repository, _), tags in tags_by_image.items():
+        selected[repository].append(tags[0])
+    pulled = pull(node, selected)
+    return {
+        f"{repository}:{tag}": pulled.get(f"{repository}:{tags[0]}")
+        for (repository, _), tags in tags_by_image.items()
+        for tag in tags
+    }
+
+
+def read_snapshots(boot_spare, history):
     """Adds the content of each snapshot whose command has succeeded to the history."""
     backups = [event for event in history.select("command", "backup") if not event.error]
-    reader = start_reader(cluster) if backups else None
+    reader = start_reader(boot_spare()) if backups else None
+    keys = sorted({write.key for write in history.select("write") if ":" in write.key})
     for backup in backups:
         with history.record("restore", "restore", backup.value) as restore:
             try:

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Finds the violations in a history. Pure.
 
-lost           An acknowledged image or user is absent, although nothing removed it.
+lost           An acknowledged image or user is absent, although nothing removed it. A snapshot counts as a read.
 returned       A deleted image or a removed user is back.
 wrong-value    A tag has an older image, or a blob has the wrong content.
 denied         The administrator's valid login was refused.
 damaged        `verify --deep` fails, or finds damage to a tag that must exist.
 not-restored   A snapshot that reported success cannot be restored and pulled.
 command        An operator's command failed without a fault, or again after the recovery.
+blocked        No push or no backup succeeded while one node had a fault.
 not-recovered  Health stayed bad, or pushes kept failing, after the end of a fault.
 disk-unnamed   Health took too long to name a failed disk.
 leak           A daemon's descriptors or memory grew.
@@ -83,6 +84,13 @@ def is_saved_leftover(model, periods, read, allowed):
     return allowed == {None} and was_deleted and may_be_leftover(model, periods, read.key, read)
 
 
+def may_be_missing(model, read):
+    """A backup that lacks a layer fails. It omits a tag silently only if gc was removing that very manifest."""
+    if read.name in ("final", "login") or (read.name == "snapshot" and not model.repeats_content(read.key)):
+        return False
+    return model.races_with_removal(read.key, read)
+
+
 def check_reads(history, model, periods):
     for read in history.select("read"):
         if read.error:
@@ -98,12 +106,16 @@ def check_reads(history, model, periods):
             continue
         if read.value is not None:
             yield Violation("returned" if allowed == {None} else "wrong-value", read, f"{read.key}: {read.value}")
-        elif read.name in ("final", "login") or not model.races_with_removal(read.key, read):
+        elif not may_be_missing(model, read):
             yield Violation("lost", read, f"{read.key}: {read.detail}")
 
 
 def check_lists(history, model, periods):
-    """A Garage server that has missed a deletion may list the tag until its node counts as healthy."""
+    """A Garage server that has missed a deletion may list the tag until its node counts as healthy.
+
+    In a versioned bucket, MinIO lists the directory of a deleted tag for as long as it has old versions.
+    """
+    is_versioned = bool(history.select("bucket", "versioned"))
     for listing in history.select("list"):
         for tag in () if listing.error else model.tags[listing.key]:
             key = f"{listing.key}:{tag}"
@@ -111,7 +123,7 @@ def check_lists(history, model, periods):
             if tag not in listing.value:
                 if None not in allowed and not model.races_with_removal(key, listing):
                     yield Violation("lost", listing, f"{key} is not listed")
-            elif allowed == {None}:
+            elif allowed == {None} and not is_versioned:
                 is_excused = is_disturbed(periods, listing) or may_be_leftover(model, periods, key, listing)
                 if not is_excused:
                     yield Violation("returned", listing, f"{key} is listed")
@@ -134,6 +146,8 @@ def check_errors(history, periods):
             yield Violation("not-recovered", event, event.error)
         elif event.error and event.kind == "restore":
             yield Violation("not-restored", event, f"{event.key}: {event.error}")
+        elif event.error and event.kind == "duty" and event.name != "gc":  # A command that deletes may refuse.
+            yield Violation("blocked", event, f"no {event.name} has succeeded during the fault")
         elif event.error and event.kind == "command" and not is_disturbed(periods, event):
             yield Violation("command", event, f"{event.name}: {event.error}")
 

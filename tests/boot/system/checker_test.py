@@ -81,6 +81,7 @@ class CheckerTest(unittest.TestCase):
         writes, listing = (write(0, "a:1", "x"), write(5, "a:1", None)), Event("list", "list", "a", ["1"], 9, 10)
         assert rules(*writes, read(7, "a:1", "x"), listing) == ["returned", "returned"]
         assert rules(*writes, listing, *fault(4, 20)) == []
+        assert rules(*writes, read(7, "a:1", "x"), listing, Event("bucket", "versioned")) == ["returned"]
 
     def test_a_snapshot_keeps_a_deleted_tag_only_if_it_can_be_listed(self):
         events = write(0, "a:1", "x"), write(5, "a:1", None)
@@ -122,6 +123,17 @@ class CheckerTest(unittest.TestCase):
         events = write(11, "a:1", "x"), Event("removal", start=10, end=20), Event("removal", start=30, end=40)
         assert rules(*events, read(15, "a:1", None)) == []
         assert rules(*events, read(25, "a:1", None), read(35, "a:1", None)) == ["lost", "lost"]
+
+    def test_a_snapshot_may_lack_only_a_tag_whose_manifest_gc_was_removing(self):
+        events = Event("removal", start=10, end=20), read(15, "a:1", None, "snapshot")
+        assert rules(write(11, "a:1", "x"), *events) == ["lost"]
+        assert rules(Event("write", "recycle", "a:1", "x", 11, 12), *events) == []
+        assert rules(write(16, "a:1", "x"), *events) == []
+
+    def test_only_gc_may_refuse_to_work_during_a_fault(self):
+        for name, expected in ("push", ["blocked"]), ("backup", ["blocked"]), ("gc", []):
+            assert rules(*fault(0, 9), Event("duty", name, start=1, end=8, error="failed")) == expected
+            assert rules(*fault(0, 9), Event("duty", name, start=1, end=8)) == []
 
     def test_a_removed_user_is_refused_unless_a_node_was_away(self):
         events = write(0, "user a", USER_EXISTS), write(5, "user a", None), read(20, "user a", USER_EXISTS, "login")

@@ -6,7 +6,7 @@ import concurrent.futures
 import contextlib
 import itertools
 
-from boot.system.history import CORRUPT, USER_EXISTS
+from boot.system.history import CORRUPT, USER_EXISTS, Event
 from boot.system.model import RETAINED_PREFIX
 from oci import digest, make_image, make_index
 from registry_client import REQUEST_ERRORS, ContentError, HungUp, StatusError
@@ -25,6 +25,7 @@ class Clients:
         self.client, self.history = client.using(observe=self._record_manifest_request), history
         self.images = {}  # the latest one of each tag
         self.users = []
+        self.large_repositories = []
 
     @contextlib.contextmanager
     def _record_manifest_request(self, exchange):
@@ -54,6 +55,20 @@ class Clients:
         with self._request("write", name, key, image.digest):
             self.client.push(*key.split(":"), image, mount_from)
         return self.pull(key)
+
+    @contextlib.contextmanager
+    def writing_tags(self, repository, tags, image):
+        """The block writes these tags past the registry. They are too many to pull, so the clients only list them."""
+        start = self.history.now()
+        yield
+        end = self.history.now()
+        self.history.events += [Event("write", "fill", f"{repository}:{tag}", image.digest, start, end) for tag in tags]
+        self.large_repositories.append(repository)
+
+    def list_tags(self, repository):
+        with self._request("list", "list", repository) as event:
+            event.value = self.client.tags(repository)
+        return event
 
     def delete(self, key):
         with self._request("write", "delete", key) as event:
@@ -159,10 +174,13 @@ class Clients:
             yield self.pull(generator.choice(list(self.images)))
             key = generator.choice(list(self.images)[-20:])
             yield self.pull(key)
-            with self._request("list", "list", key.partition(":")[0]) as event:
-                event.value = self.client.tags(event.key)
+            self.list_tags(key.partition(":")[0])
             if self.users:
                 yield self.log_in(generator.choice(self.users[-3:]))
+
+    def lister(self):
+        for repository in itertools.cycle(self.large_repositories):
+            yield self.list_tags(repository)
 
     def prober(self):
         while True:
@@ -178,5 +196,7 @@ class Clients:
                 if not read.error:
                     break
             read.name = "final"
+        for repository in self.large_repositories:
+            self.list_tags(repository)
         for user in self.users[-3:]:
             self.log_in(user)

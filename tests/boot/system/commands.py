@@ -9,9 +9,11 @@ import re
 from boot.system.clients import PASSWORD
 from boot.system.history import USER_EXISTS
 from boot.system.model import RETAINED_PREFIX
+from oci import make_image
 from waiting import LabError, wait_for
 
 CANNOT_START = 6
+SERVICE_TIMEOUT_S = 90
 SCRIPTS = {
     "apply": "echo '# edited' >>/etc/docker/registry/config.yml; trap 'reghactl apply --discard' ERR; reghactl apply",
     "certificate-renew": "reghactl certificate renew",
@@ -121,6 +123,17 @@ def back_up(clients, node):
     return False
 
 
+def push_new_image(clients):
+    key = f"base/recovery:{len(clients.images)}"
+    return clients.push("push", key, make_image(key)).value
+
+
+def push_until_accepted(clients, _):
+    with contextlib.suppress(LabError):
+        return wait_for("a push", lambda: push_new_image(clients), SERVICE_TIMEOUT_S, 1)
+    return False
+
+
 def verify(clients, node):
     with clients.history.record("verify") as event:
         if not execute(event, node, "reghactl -j verify --deep") and event.detail.startswith("{"):
@@ -135,3 +148,4 @@ COMMANDS = {"user": replace_user, "undelete": undelete, "gc": collect, "backup":
 COMMANDS["images"] = functools.partial(run_collector, name="images")
 COMMANDS |= {name: functools.partial(run_script, name=name, script=script) for name, script in SCRIPTS.items()}
 COMMANDS["certificate-renew"] = renew_certificate
+DUTIES = {"push": push_until_accepted, "backup": back_up, "gc": collect}

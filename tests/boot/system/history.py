@@ -13,6 +13,7 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     cache     pull, final                tag          CORRUPT if the content differs from the upstream's
     idle      connection                              a small request, after which the connection stays open
     command   gc, apply...               node         for a backup, the snapshot
+    duty      push, backup, gc           node         all attempts at it while a fault lasted
     restore   restore                    snapshot
     fault     the fault                  node         "Active" or "Backup"
     recovery  the fault                               the wait until all nodes are healthy again
@@ -25,6 +26,7 @@ A tag ("repository:tag") and a user ("user name") are registers, whose value is 
     counts    sample, settled                         for each node, reghad's start and its counts of those requests
     alarm                                node         the line of its health that has a code for real clients
     usage     descriptors, KiB           process      the amount
+    bucket    versioned
     verify                                            the damaged tags
 """
 

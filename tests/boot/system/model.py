@@ -5,6 +5,7 @@ import collections
 import math
 
 RETAINED_PREFIX, KEEP_LAST, GRACE_S = "ci/", 3, 15
+REPEATED_CONTENT = ("repeat", "recycle", "mount", "undelete")  # The other writes bring a new manifest.
 LATE_WRITE_S = 90  # A node that resumes after a fault can still execute a request that the client has given up.
 
 
@@ -77,6 +78,9 @@ class Model:
                 return any(write.overlaps(previous_end, read.end) for write in self.writes[key])
             previous_end = removal.end
         return False
+
+    def repeats_content(self, key):
+        return any(write.name in REPEATED_CONTENT for write in self.writes[key])
 
     def may_stay_listed(self, key):
         """Distribution 2.8 on S3 leaves a deleted tag in the list if another tag's name begins with its name."""

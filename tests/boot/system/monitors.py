@@ -14,6 +14,7 @@ from boot.recommended import CLIENT_ERROR
 from waiting import wait_for
 
 DAEMONS = ("reghad", "regha-issuer", "regha-launcher", "regha-net", "regha-vrrp")
+BLOBS = "docker/registry/v2/blobs/sha256"
 COUNT_SERIES = (
     r'^regha_client_requests_total{registry="registry",operation="(\w+-manifest)",source="\w+",result="(.*)"} (\d+)$'
 )
@@ -38,8 +39,8 @@ def watch_removals(cluster, history):
             yield
 
 
-def make_deletion_check(cluster):
-    """Returns a function that finds out from Garage whether a blob's data is gone. The registry shows only links."""
+def make_deletion_check(cluster, port):
+    """Returns a function that asks the store whether a blob's data is gone. The registry shows only links."""
     settings = dict(re.findall(r"^ +(\w+): '?([^'\n]*)'?$", cluster.members[0].read(CONFIG_YML), re.M))
     curl = ("curl", "--silent", "--head", "--max-time", "3", "--config", "-")
     options = f"""
@@ -52,12 +53,12 @@ def make_deletion_check(cluster):
     def is_deleted(digest):
         name = digest.removeprefix("sha256:")
         node = random.choice(cluster.members)
-        url = f"http://{node.address}:3900/{settings['bucket']}/docker/registry/v2/blobs/sha256/{name[:2]}/{name}/data"
+        url = f"http://{node.address}:{port}/{settings['bucket']}/{BLOBS}/{name[:2]}/{name}/data"
         command = ["ip", "netns", "exec", node.name, *curl, url]  # A firewall closes Garage's port to the clients.
         answer = subprocess.run(command, input=options, capture_output=True, text=True, check=False).stdout
         return answer.startswith("HTTP/1.1 404")
 
-    wait_for("Garage to accept the check for deleted blobs", lambda: is_deleted("0" * 64), every=0.5)
+    wait_for("the store to accept the check for deleted blobs", lambda: is_deleted("0" * 64), every=0.5)
     return is_deleted
 
 

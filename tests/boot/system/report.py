@@ -30,7 +30,7 @@ def expired_tags(history):
 
 
 def operation_counts(history):
-    for kind in ("write", "hang-up", "read", "list", "cache", "idle", "command", "restore"):
+    for kind in ("write", "hang-up", "read", "list", "cache", "idle", "command", "duty", "restore"):
         events = history.select(kind)
         totals = collections.Counter(event.name for event in events)
         answered = collections.Counter(event.name for event in events if not event.error)

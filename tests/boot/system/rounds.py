@@ -11,21 +11,30 @@ import typing
 from boot import faults
 from boot.recommended import find_join_line
 from boot.system.checker import ALL_NODES_OFF, NO_FAULT
-from boot.system.commands import COMMANDS
 from boot.system.monitors import DAEMONS, find_processes, is_removing
 from waiting import wait_for
 
 ROLES = ("Active", "Backup")
-DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors", "full_disk")
+DISK_FAILURES = ("hung_disk", "read_only_disk", "disk_errors", "full_disk", "lost_drive")
 
 
 class Round(typing.NamedTuple):
     fault: str
-    role: str
+    role: str  # or a node's name
     command: str
-    seconds: float = 0  # The fault also lasts until clients are served again.
+    seconds: float = 0  # The fault also lasts until clients are served again, and the duties have ended.
     command_lead_s: float = 0  # The command starts this long before the fault; if negative, after it.
     backup_index: int = 0
+    duties: tuple = ()  # The names of commands.DUTIES that run while the fault lasts.
+
+
+class Plan(typing.NamedTuple):
+    """What the rounds on one cluster are made of."""
+
+    faults: tuple
+    commands: tuple
+    backup_count: int
+    duties: tuple = ((),)  # The rounds take these in turn.
 
 
 @contextlib.contextmanager
@@ -63,7 +72,7 @@ def on_node(fault, *arguments):
     return lambda _, node: fault(node, *arguments)
 
 
-def list_faults():
+def list_garage_faults():
     yield NO_FAULT, on_node(contextlib.nullcontext)
     yield ALL_NODES_OFF, power_off_all
     yield "replacement", replacement
@@ -82,16 +91,30 @@ def list_faults():
         yield f"stop:{service}", on_node(faults.stop, service)
 
 
-FAULTS = dict(list_faults())
+def list_minio_faults():
+    for fault in faults.killed_minio, faults.hung_minio, faults.cut_off_minio, faults.rejected_minio, faults.lost_drive:
+        yield fault.__name__, on_node(fault)
+    yield "crash:minio", on_node(faults.crash, "minio")
 
 
-def mix(seed, fault_names=tuple(FAULTS), roles=ROLES):
+FAULTS = dict([*list_garage_faults(), *list_minio_faults()])
+GARAGE_FAULTS = tuple(dict(list_garage_faults()))
+MINIO_FAULTS = (
+    *dict(list_minio_faults()),
+    *(NO_FAULT, ALL_NODES_OFF, "killed_collector", "power_off", "reboot", "stall", "isolation", "partition"),
+    *("crash:reghad", "crash:registry", "hang:registry"),
+)
+
+
+def mix(seed, plan, roles=ROLES):
     """Yields rounds without end. Each fault occurs on each role before one is repeated."""
     generator = random.Random(seed)
-    cases = list(itertools.product(fault_names, roles))
-    commands = itertools.cycle(generator.sample([*COMMANDS, "user"], len(COMMANDS) + 1))
+    cases = list(itertools.product(plan.faults, roles))
+    commands = itertools.cycle(generator.sample(plan.commands, len(plan.commands)))
+    duties = itertools.cycle(plan.duties)
     while True:
         for fault, role in generator.sample(cases, len(cases)):
-            is_momentary = fault.startswith(("crash", "killed", ALL_NODES_OFF))
+            is_momentary = fault.startswith(("crash", "killed_collector", ALL_NODES_OFF))
             seconds = 3 if is_momentary else generator.uniform(16, 24)
-            yield Round(fault, role, next(commands), seconds, generator.uniform(-4, 3), generator.randrange(2))
+            lead_s, backup_index = generator.uniform(-4, 3), generator.randrange(plan.backup_count)
+            yield Round(fault, role, next(commands), seconds, lead_s, backup_index, next(duties))

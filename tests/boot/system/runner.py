@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs clients, monitors and rounds of faults on a recommended cluster, and records the history."""
+"""Runs clients, monitors and rounds of faults on a cluster of stores.py, and records the history."""
 
 import concurrent.futures
 import contextlib
@@ -8,15 +8,14 @@ import re
 import threading
 import time
 
-import garage
 from boot.run import say
 from boot.system import backups, commands, counts, monitors
-from boot.system.clients import LOGIN_ADDRESS, PROBE_KEY, Clients
+from boot.system.clients import PROBE_KEY, Clients
+from boot.system.commands import SERVICE_TIMEOUT_S
 from boot.system.history import History
 from boot.system.model import GRACE_S, KEEP_LAST, RETAINED_PREFIX
 from boot.system.rounds import DISK_FAILURES, FAULTS
 from oci import make_image
-from processes import run
 from waiting import LabError, wait_for
 
 SCHEDULE = 'every = "60s";'
@@ -24,15 +23,15 @@ GC_SETTINGS = f"""{SCHEDULE} grace = "{GRACE_S}s"; settle = "10s"; untagged = "4
     retention = ( {{ repositories = "{RETAINED_PREFIX}*"; keep_last = {KEEP_LAST}; }} );"""
 # A fault outlasts two intervals of that schedule. The end of the run demands a complete collection.
 GC_CODES = {"gc-overdue", "gc-unconfirmed"}
-SERVICE_TIMEOUT_S, RECOVERY_TIMEOUT_S = 90, 240
+RECOVERY_TIMEOUT_S = 240
 WRITER_PAUSE_S = 2
 
 
 class Runner:
-    def __init__(self, cluster, seed, pause_s=WRITER_PAUSE_S, cache=None):
-        self.pause_s, self.cache = pause_s, cache
-        self.cluster, self.seed, self.history = cluster, seed, History()
-        self.clients = Clients(cluster.client.using(timeout_s=20), self.history)
+    def __init__(self, store, seed, pause_s=WRITER_PAUSE_S, cache=None):
+        self.store, self.pause_s, self.cache = store, pause_s, cache
+        self.cluster, self.seed, self.history = store.cluster, seed, History()
+        self.clients = Clients(store.client.using(timeout_s=20), self.history)
 
     @contextlib.contextmanager
     def _in_background(self, *workers):
@@ -56,13 +55,15 @@ class Runner:
     def _load(self):
         cache_readers = [(self.cache.reader(self.history, random.Random(self.seed)), 3)] if self.cache else []
         canceller = (self.clients.canceller(random.Random(f"{self.seed} cancel")), 2 * self.pause_s)
+        listers = [(self.clients.lister(), 2 * self.pause_s)] if self.clients.large_repositories else []
         return self._in_background(
+            *listers,
             *cache_readers,
             (self.clients.writer(random.Random(f"{self.seed} web"), "web"), self.pause_s),
             (self.clients.writer(random.Random(f"{self.seed} api"), "api"), self.pause_s),
             (self.clients.reader(random.Random(self.seed)), self.pause_s / 2),
-            (self.clients.recycler(monitors.make_deletion_check(self.cluster)), self.pause_s),
-            *([canceller] if garage.survives_cancellation() else []),
+            (self.clients.recycler(monitors.make_deletion_check(self.cluster, self.store.port)), self.pause_s),
+            *([canceller] if self.store.survives_cancellation else []),
             (self.clients.idler(), 1),
             (self.clients.prober(), 0.7),
             (self.clients.prober(), 1),
@@ -71,20 +72,23 @@ class Runner:
         )
 
     def _wait_for_service(self):
-        """The checker reports a timeout as an outage."""
+        """The checker reports a timeout as an outage. Returns whether a client was served."""
         since = self.history.now()
 
         def is_served():
             return any(probe.value and probe.start > since for probe in self.history.select("read", "probe"))
 
         with contextlib.suppress(LabError):
-            wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
+            return wait_for("a served client", is_served, SERVICE_TIMEOUT_S, 0.5)
+        return False
 
     def _wait_for_disk_notice(self, fault, victim, console):
         pattern = f"{victim.node_name}.*storage disk"
         if fault == "full_disk" and hasattr(victim, "metadata_disk"):
             # Garage can still record deletions, so the disk has not failed.
             pattern = f"storage is full on {victim.node_name}"
+        elif fault == "lost_drive":
+            pattern, console = "on this node.*storage-drive-offline", victim
 
         def is_named():
             return re.search(pattern, console.output("reghactl", "show", "health")[1])
@@ -92,15 +96,12 @@ class Runner:
         with self.history.record("notice", fault, victim.node_name), contextlib.suppress(LabError):
             wait_for("health to name the disk", is_named, SERVICE_TIMEOUT_S, 1)
 
-    def _push_new_image(self):
-        key = f"base/recovery:{len(self.clients.images)}"
-        return self.clients.push("push", key, make_image(key)).value
-
     def _recover(self, fault):
         with self.history.record("recovery", fault) as event:
             try:
+                self.store.wait_until_redundant()
                 self.cluster.wait_healthy(RECOVERY_TIMEOUT_S, GC_CODES)
-                wait_for("a push to the healthy cluster", self._push_new_image, SERVICE_TIMEOUT_S, 1)
+                wait_for("a push after the fault", lambda: commands.push_new_image(self.clients), SERVICE_TIMEOUT_S, 1)
             except LabError as error:
                 event.error = str(error)
         return not event.error
@@ -109,12 +110,25 @@ class Runner:
         time.sleep(max(0, -step.command_lead_s))
         return commands.COMMANDS[step.command](self.clients, node)
 
-    def _play(self, step):
-        """Returns whether the cluster has recovered."""
+    def _do_duties(self, step, node):
+        def do(name):
+            with self.history.record("duty", name, node.node_name) as event:
+                event.error = "" if commands.DUTIES[name](self.clients, node) else "failed"
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(do, step.duties))
+
+    def _select_nodes(self, step):
+        """Returns the node that gets the fault, and another Backup for the operator."""
         active = self.cluster.active()
         backups = [node for node in self.cluster.members if node is not active]
-        victim = active if step.role == "Active" else backups[step.backup_index]
-        console = backups[1 - step.backup_index]
+        victim = (self.cluster.nodes | {"Active": active, "Backup": backups[step.backup_index]})[step.role]
+        others = [node for node in backups if node is not victim]
+        return victim, others[(step.backup_index + 1) % len(others)]
+
+    def _play(self, step):
+        """Returns whether the cluster has recovered."""
+        victim, console = self._select_nodes(step)
         say(f"{time.strftime('%T')} {step.fault} on {victim.node_name}, {step.command} on {console.node_name}")
         with self.history.record("round", step.fault), concurrent.futures.ThreadPoolExecutor(1) as pool:
             command = pool.submit(self._operate, step, console)
@@ -126,7 +140,8 @@ class Runner:
                 if step.fault in DISK_FAILURES:
                     self._wait_for_disk_notice(step.fault, victim, console)
                 time.sleep(max(0, ends_at - time.monotonic()))
-                self._wait_for_service()
+                if self._wait_for_service():
+                    self._do_duties(step, console)
             has_recovered = self._recover(step.fault)
             if not command.result() and has_recovered:
                 commands.COMMANDS[step.command](self.clients, console)
@@ -137,6 +152,8 @@ class Runner:
 
     def _sample_settled_counts(self):
         """No client is active, so the counts must soon include every request. The checker reports a timeout."""
+        if not any(any(sample.value.values()) for sample in self.history.select("counts")):
+            return  # Debian's registry writes no access records.
 
         def have_settled():
             sample = monitors.sample_counts(self.cluster, trial := History(self.history.events), "settled")
@@ -158,13 +175,12 @@ class Runner:
         if self.cache:
             self.cache.read_everything(self.history)
         commands.verify(self.clients, node)
-        backups.read_snapshots(self.cluster, self.history, self.clients.images)
+        backups.read_snapshots(self.store.boot_spare, self.history)
 
     def run(self, rounds):
-        run("ip", "-n", self.cluster.lan.name, "address", "add", f"{LOGIN_ADDRESS}/24", "dev", "lan")
-        self.cluster.configure_gc(GC_SETTINGS)
+        self.store.set_up(GC_SETTINGS, self.history)
         wait_for("the first image", lambda: self.clients.push("push", PROBE_KEY, make_image("probe")).value, 120, 1)
-        backups.set_up(self.cluster)
+        self.store.fill(self.clients)
         if self.cache:
             self.cache.add()
         with self._in_background((monitors.watch_removals(self.cluster, self.history), 0.2)):
