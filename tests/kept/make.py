@@ -42,6 +42,7 @@ from kept import (
     speaker,
     stage,
     states_stage,
+    upkeep_record,
     verification_record,
 )
 from lab import VIP
@@ -418,7 +419,7 @@ PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wir
          "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
          "lines": lines_stage.record, "states": states_stage.record, "production": production_record.record,
          "private-cache": production_record.record_private_cache, "draft": production_record.record_draft,
-         "verification": verification_record.record}
+         "verification": verification_record.record, "upkeep": upkeep_record.record}
 
 
 def main(tree, parts):

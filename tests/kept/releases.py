@@ -8,12 +8,13 @@ from kept.stage import KEPT, REGISTRY
 # The full check has no time for these, which repeat parts of other releases.
 LONG_PARTS = {
     "1039469": ("n1", "node", "wire"),
-    "40a66469": ("n1", "node"),
+    "40a66469": ("n1", "node", "wire"),
     "5e29ecbc": ("setup.txt",),
-    "6e95bff9": ("members", "node", "removal"),
+    "6e95bff9": ("members", "node", "removal", "wire"),
     "98571cfe": ("members", "n1", "node", "recovery", "wire"),
     "66119ef2": ("members", "n1", "node", "recovery", "setup.txt", "wire"),
-    "00b6d25a": ("members", "n1", "production", "recovery"),
+    "00b6d25a": ("keys.txt", "members", "n1", "node", "production", "recovery", "verification", "wire"),
+    "71442b24": ("members", "n1", "production", "recovery"),
 }
 # A stage changes the mount namespace of its process, and leaves threads behind.
 STAGE_MARKS = (pytest.mark.isolated(), pytest.mark.needs(REGISTRY))
