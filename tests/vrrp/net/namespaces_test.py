@@ -149,6 +149,7 @@ def test_stale_clients():
     client.want(*(goal(name, addresses) for name, addresses in wanted.items()))
     check("held", all(client.settled(name) for name in wanted))
     waiting = {name: connect(addresses[0], client="client") for name, addresses in wanted.items()}
+    local = {name: connect(addresses[0]) for name, addresses in wanted.items()}
     client.want(*(goal(name, wanted[name], hold=False) for name in ("four", "six")), partial=True)
     check("released", client.settled("four", hold=False) and client.settled("six", hold=False))
     take_over("next", VIP)
@@ -157,6 +158,11 @@ def test_stale_clients():
     check("IPv6: its client is told", is_reset(waiting["six"][0]))
     waiting["stays"][1].send(b"x")
     check("one to another address goes on", waiting["stays"][0].recv(1) == b"x")
+    for name in ("four", "six"):
+        with pytest.raises((ConnectionAbortedError, ConnectionResetError)):
+            local[name][0].recv(1)
+    local["stays"][1].send(b"x")
+    check("a local one to another address goes on", local["stays"][0].recv(1) == b"x")
     own, _ = connect(VIP, server="next")
     client.want(goal("stays", [OTHER]), goal("four", [VIP]))
     wait_for("no goal names it any more", lambda: not find(SIX_OTHER))

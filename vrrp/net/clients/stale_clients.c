@@ -116,18 +116,32 @@ static bool has_address_moved(const struct net_stale_clients *clients,
     return move != NULL && move->was_added == was_added;
 }
 
+static bool is_load_balanced(const struct net_stale_clients *clients, const struct address *address,
+                             uint16_t port)
+{
+    for (size_t i = 0; i < clients->lb_ports->count; i++)
+        if (net_lb_desired_state_has_endpoint(clients->lb_ports->items[i], address, port))
+            return true;
+    return false;
+}
+
 static void collect_stale_connection(void *owner, const struct net_socket *socket)
 {
     struct net_stale_clients *clients = owner;
     struct connection_list *connections =
         &clients->connections[socket->local_address.family == AF_INET6];
 
+    if (is_load_balanced(clients, &socket->local_address, socket->local_port))
+        return;
+    if (has_address_moved(clients, &socket->local_address, false) &&
+        has_address_moved(clients, &socket->remote_address, false) &&
+        !is_load_balanced(clients, &socket->remote_address, socket->remote_port)) {
+        /* If the kernel cannot do this, the socket waits for its own timeouts. */
+        (void)net_sockets_destroy(socket);
+        return;
+    }
     if (connections->count == STALE_CONNECTIONS_MAX)
         return;
-    for (size_t i = 0; i < clients->lb_ports->count; i++)
-        if (net_lb_desired_state_has_endpoint(clients->lb_ports->items[i], &socket->local_address,
-                                              socket->local_port))
-            return;
     if (has_address_moved(clients, &socket->local_address, false))
         connections->items[connections->count++] = (struct net_challenge_ack_connection){
             socket->remote_address, socket->local_address, socket->remote_port, socket->local_port};

@@ -10,6 +10,9 @@
  *
  * Clients are found through the remaining sockets: on the host that lost the address, and on the
  * host that gained it, where local programs may have been its clients.
+ *
+ * A local program's connection to a local address has that address at both ends, so no packet
+ * reaches it after the move. Its sockets are destroyed.
  */
 #ifndef VRRP_NET_CLIENTS_STALE_CLIENTS_H
 #define VRRP_NET_CLIENTS_STALE_CLIENTS_H
