@@ -184,9 +184,11 @@ static void add_probe_result_to_status(const struct probe_state *state, struct p
     };
 }
 
-static void add_probe_results_to_status(const struct probe_set *probes, struct peer_status *status,
+static void add_probe_results_to_status(const struct world *world, struct peer_status *status,
                                         struct monotime now)
 {
+    const struct probe_set *probes = world->probes;
+
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
@@ -198,7 +200,8 @@ static void add_probe_results_to_status(const struct probe_set *probes, struct p
     for (size_t i = 0; probes && i < probe_set_count(probes); i++) {
         const struct probe_state *state = probe_set_get_state(probes, i);
 
-        if (world_own_server_is_quorum_probe(&state->params))
+        if (state->params.type == PROBE_TYPE_MINIO &&
+            world_own_server_is_reported_probe(world, &state->params))
             add_probe_result_to_status(state, status, now);
     }
 }
@@ -280,7 +283,7 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     status->wall_clock_s = (uint32_t)(core->world.wall_ns / NS_PER_S);
     status->is_paused = operator_is_paused(&core->world.overrides, core->world.wall_ns);
     add_registries_to_status(core, status, now);
-    add_probe_results_to_status(core->world.probes, status, now);
+    add_probe_results_to_status(&core->world, status, now);
     advert_sources_add_to_node_status(&core->world, status);
     add_routers_to_status(&core->world, status);
     add_lb_ports_to_status(core, status);

@@ -21,16 +21,35 @@ static bool is_liveness_probe_for(const struct probe_params *params,
            strcmp(params->url, quorum_probe->url) == 0;
 }
 
-static bool is_liveness_down(const struct world *world, const struct probe_params *quorum_probe)
+static const struct probe_state *find_liveness_probe(const struct world *world,
+                                                     const struct probe_params *quorum_probe)
 {
     for (size_t i = 0; i < probe_set_count(world->probes); i++) {
         const struct probe_state *probe = probe_set_get_state(world->probes, i);
 
-        if (probe->health == PROBE_HEALTH_DOWN &&
-            is_liveness_probe_for(&probe->params, quorum_probe))
+        if (is_liveness_probe_for(&probe->params, quorum_probe))
+            return probe;
+    }
+    return NULL;
+}
+
+static bool is_liveness_down(const struct world *world, const struct probe_params *quorum_probe)
+{
+    const struct probe_state *probe = find_liveness_probe(world, quorum_probe);
+
+    return probe && probe->health == PROBE_HEALTH_DOWN;
+}
+
+bool world_own_server_is_reported_probe(const struct world *world,
+                                        const struct probe_params *params)
+{
+    for (size_t i = 0; i < probe_set_count(world->probes); i++) {
+        const struct probe_params *other = &probe_set_get_state(world->probes, i)->params;
+
+        if (world_own_server_is_quorum_probe(other) && is_liveness_probe_for(params, other))
             return true;
     }
-    return false;
+    return world_own_server_is_quorum_probe(params);
 }
 
 /* Writes need more than half of the servers, and reads at least half. */
@@ -170,6 +189,33 @@ bool world_own_server_has_peer_quorum(const struct world_node *node,
 
     return result && world_node_has_recent_status(node, now) &&
            peer_status_is_probe_healthy(result);
+}
+
+static bool has_peer_lost_quorum(const struct world *world, const struct world_node *node,
+                                 const struct probe_params *quorum_probe)
+{
+    const struct probe_state *liveness_probe = find_liveness_probe(world, quorum_probe);
+    const struct peer_status_probe *quorum = peer_status_probe(&node->status, quorum_probe->name);
+    const struct peer_status_probe *liveness =
+        liveness_probe ? peer_status_probe(&node->status, liveness_probe->params.name) : NULL;
+
+    return quorum && liveness && peer_status_is_probe_healthy(liveness) &&
+           quorum->health != PROBE_HEALTH_NOT_APPLICABLE &&
+           quorum->last_success_age_ns >
+               quorum_probe->interval_ns + world->settings->breaker.response_timeout_ns;
+}
+
+bool world_own_server_is_peer_cut_off(const struct world *world, const struct world_node *node,
+                                      struct monotime now)
+{
+    for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
+        const struct probe_params *params = &probe_set_get_state(world->probes, i)->params;
+
+        if (world_own_server_is_quorum_probe(params) && world_node_has_recent_status(node, now) &&
+            has_peer_lost_quorum(world, node, params))
+            return true;
+    }
+    return false;
 }
 
 static bool have_all_peers_quorum(const struct world *world, const struct probe_state *probe,

@@ -13,6 +13,10 @@
 
 bool world_own_server_is_quorum_probe(const struct probe_params *params);
 
+/* Whether the heartbeats carry the probe's results: a quorum probe, or its liveness probe. */
+bool world_own_server_is_reported_probe(const struct world *world,
+                                        const struct probe_params *params);
+
 /* Updates the verdicts, and returns the time of the next update, or MONOTIME_NEVER. */
 struct monotime world_own_server_update(struct world *world, struct monotime now);
 
@@ -27,6 +31,10 @@ const struct probe_state *world_own_server_find_cut_off(const struct world *worl
 /* Whether `node` reports that its own server passes the quorum probe. */
 bool world_own_server_has_peer_quorum(const struct world_node *node,
                                       const struct probe_state *probe, struct monotime now);
+
+/* Whether `node` reports that its server runs, but has not shown the quorum for some time. */
+bool world_own_server_is_peer_cut_off(const struct world *world, const struct world_node *node,
+                                      struct monotime now);
 
 /*
  * Whether this node's server lacks the write quorum, while the servers of all other nodes have it.

@@ -15,6 +15,7 @@
 #include "supervisord/policy/warm_up.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/journal.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/world.h"
 
 /* Context for logging a change of one storage peer's circuit breaker. */
@@ -270,6 +271,22 @@ static unsigned get_host_id(const struct breakers *breakers, size_t i)
     return first + 1;
 }
 
+/*
+ * A server that has exited has closed its connections. A firewall that rejects packets to a running
+ * server leaves some of them half-open, so that server stalls the others like a silent one.
+ */
+static void detect_rejecting_firewall(struct breakers *breakers, size_t i, struct monotime now)
+{
+    const struct world *world = &breakers->core->world;
+    const struct world_node *node = world_find_node(world, world->breakers.peers[i].node_name);
+    struct breaker_probe *probe = &breakers->peers[i]->probe;
+
+    probe->ignores_refusals = node && world_own_server_is_peer_cut_off(world, node, now);
+    if (probe->ignores_refusals)
+        probe->results.refused_at = probe->results.refused_attempt_started_at =
+            (struct monotime){0};
+}
+
 static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inputs *inputs,
                                    struct monotime now)
 {
@@ -293,6 +310,7 @@ static void collect_breaker_inputs(struct breakers *breakers, struct breaker_inp
     inputs->is_disabled = breakers->core->world.breakers.is_disabled;
     inputs->peer_count = breakers->peer_count;
     for (size_t i = 0; i < breakers->peer_count; i++) {
+        detect_rejecting_firewall(breakers, i, now);
         record_response_time(breakers->peers[i], &breakers->policy_state.peers[i], now);
         inputs->peers[i] = collect_peer_inputs(breakers->peers[i]);
         inputs->peers[i].host_id = get_host_id(breakers, i);

@@ -88,7 +88,7 @@ static void handle_socket_error(struct breaker_probe_attempt *attempt, int error
         if (connect_attempt(attempt, other_ports[attempt->other_ports_tried++]) == 0)
             return;
     }
-    if (is_reset_by_peer(error))
+    if (is_reset_by_peer(error) && !attempt->probe->ignores_refusals)
         record_connection_refused(attempt, now);
     else
         close_attempt(attempt);

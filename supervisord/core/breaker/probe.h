@@ -52,6 +52,7 @@ struct breaker_probe {
     uint16_t port;
     uint16_t other_ports[STORE_KIND_PEER_PORTS_MAX]; /* Unused entries are 0. */
     enum store_kind store_kind;
+    bool ignores_refusals; /* The resets come from a firewall, so they are no response. */
     /* Called when the storage peer replies or refuses the connection. */
     void (*on_response)(void *owner, struct monotime now);
     void *owner;
