@@ -80,7 +80,8 @@ static int start_gc_process(struct registry_gc_runner *gc_runner,
                                                     .argv = argv,
                                                     .timeout_ns = GC_TIMEOUT_NS,
                                                     .custom_exec = exec_gc_process,
-                                                    .argument = &gc_exec_args};
+                                                    .argument = &gc_exec_args,
+                                                    .custom_exec_fd = gc_exec_args.socket};
 
     struct registry_program_runner *runner =
         &gc_runner->runners[registry_program_runner_is_busy(&gc_runner->runners[0])];

@@ -195,8 +195,8 @@ int registry_program_runner_start(struct registry_program_runner *runner,
     runner->output[0] = '\0';
     int r = fcntl(pipe_fds[0], F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
     if (r == 0)
-        r = registry_process_start(child_main, &child_args, KEPT_FDS(write_fd), &runner->process,
-                                   err);
+        r = registry_process_start(child_main, &child_args, KEPT_FDS(write_fd, job->custom_exec_fd),
+                                   &runner->process, err);
     if (r == 0)
         r = watch_process(runner, job->timeout_ns, now);
     if (r == 0)

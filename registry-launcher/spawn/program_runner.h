@@ -67,6 +67,7 @@ struct registry_program_runner_job {
      */
     void (*custom_exec)(const void *argument);
     const void *argument;
+    int custom_exec_fd; /* Optional. A descriptor of the launcher that custom_exec() needs. */
 };
 
 void registry_program_runner_init(struct registry_program_runner *runner, struct loop *loop,
