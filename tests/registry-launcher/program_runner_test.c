@@ -76,10 +76,49 @@ static void stops_watching_closed_output(void **state)
     loop_free(fixture.loop);
 }
 
+static void write_to_descriptor(const void *argument)
+{
+    const int *fd = argument;
+
+    dprintf(*fd, "kept");
+}
+
+static void passes_a_descriptor_to_custom_exec(void **state)
+{
+    static const char *const argv[] = {"test", NULL};
+    struct fixture fixture = {.exit_count = 0};
+    char text[8] = "";
+    struct err err;
+    int fds[2];
+
+    (void)state;
+    if (geteuid() != 0)
+        skip();
+    assert_int_equal(pipe(fds), 0);
+    const struct registry_program_runner_job job = {.user = "nobody",
+                                                    .argv = argv,
+                                                    .timeout_ns = TIMEOUT_NS,
+                                                    .custom_exec = write_to_descriptor,
+                                                    .argument = &fds[1],
+                                                    .custom_exec_fd = fds[1]};
+    assert_int_equal(loop_new(NS_PER_S, &fixture.loop, &err), 0);
+    registry_program_runner_init(&fixture.runner, fixture.loop, "test", &fixture);
+    fixture.runner.on_done = handle_done;
+    assert_int_equal(registry_program_runner_start(&fixture.runner, &job, monotime_now(), &err), 0);
+    close(fds[1]);
+    loop_run(fixture.loop);
+    assert_int_equal(read(fds[0], text, sizeof(text) - 1), 4);
+    assert_string_equal(text, "kept");
+    close(fds[0]);
+    registry_program_runner_fini(&fixture.runner);
+    loop_free(fixture.loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(stops_watching_closed_output),
+        cmocka_unit_test(passes_a_descriptor_to_custom_exec),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
