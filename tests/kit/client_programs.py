@@ -12,7 +12,7 @@ import golang
 from lab import say
 
 # module, version, programs, build tags, and the directory of the programs if it is not cmd
-CONTAINERD = ("github.com/containerd/containerd/v2", "v2.4.2", ("containerd", "containerd-shim-runc-v2", "ctr"),
+CONTAINERD = ("github.com/containerd/containerd/v2", "v2.4.4", ("containerd", "containerd-shim-runc-v2", "ctr"),
               "no_btrfs,no_devmapper,no_zfs,no_tracing")
 BUILDKIT = ("github.com/moby/buildkit", "v0.35.1", ("buildkitd", "buildctl"), "")
 TOKEN_SERVER = ("github.com/docker/distribution", "v2.8.3+incompatible", ("token-server",), "", "contrib")
