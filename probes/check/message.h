@@ -64,6 +64,9 @@ struct probe_check_result {
     char realm[PROBE_URL_BYTES]; /* The start of the token server's URL, or "". Untrusted. */
     struct probe_check_step_result steps[PROBE_CHECK_STEP_COUNT];
     int64_t certificate_expiry_s, certificate_lifetime_s; /* 0 if unknown. */
+    bool has_plain_redirect;    /* Downloads go from HTTPS to plain HTTP. */
+    bool has_suspended_pushes;  /* The registry is read-only, although its configuration is not. */
+    bool has_upload_with_login; /* See `uploads_with_login`. */
 };
 
 struct probe_check_options {
@@ -76,7 +79,9 @@ struct probe_check_options {
     bool allows_plain_login;   /* Send credentials although the URL is plain HTTP. */
     bool accepts_any_name;     /* The name that clients expect in the certificate is unknown. */
     bool may_redirect;         /* Blobs may come from another server, so a manifest proves less. */
+    bool has_plain_redirect;   /* config.yml requests redirects from HTTPS to plain HTTP. */
     bool is_read_only;
+    bool uploads_with_login; /* Without `upload_token`, upload with the pull's password or none. */
     /* Upload more than the 1 MiB that nginx accepts by default, and try a push's other methods. */
     bool tests_proxy_rules;
     /* Keep the previous run's challenge, because Distribution logs a warning with each. */
@@ -139,7 +144,7 @@ bool probe_check_result_has_other_host(const struct probe_check_result *result);
 struct probe_check_summary {
     enum probe_check_state pulls, pushes;
     /* Such as "Pulls work at URL; pushes fail (upload: CAUSE)". */
-    char text[PROBE_URL_BYTES + 2 * PROBE_CHECK_TEXT_BYTES + 100];
+    char text[PROBE_URL_BYTES + 2 * PROBE_CHECK_TEXT_BYTES + 160];
 };
 
 struct probe_check_summary probe_check_result_summarize(const struct probe_check_result *result);

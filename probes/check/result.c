@@ -67,7 +67,8 @@ struct probe_check_summary probe_check_result_summarize(const struct probe_check
     struct probe_check_summary summary = {.pulls = result->steps[pull].state,
                                           .pushes = result->steps[push].state};
     struct strbuf text = strbuf_from_buffer(summary.text, sizeof(summary.text));
-    const bool are_equal = summary.pulls == summary.pushes;
+    /* Without roles the line begins with "Pulls work", which regha-migrate(7) prescribes. */
+    const bool are_equal = summary.pulls == summary.pushes && !result->has_upload_with_login;
 
     strbuf_format(&text, "Pulls %s%s", are_equal ? "and pushes " : "", verbs[summary.pulls]);
     if (result->url[0] != '\0')
@@ -77,5 +78,7 @@ struct probe_check_summary probe_check_result_summarize(const struct probe_check
         strbuf_format(&text, "; pushes %s", verbs[summary.pushes]);
         append_cause(&text, result, push);
     }
+    if (result->has_plain_redirect)
+        strbuf_add(&text, "; containerd refuses the redirect of downloads to plain HTTP");
     return summary;
 }

@@ -287,6 +287,8 @@ static bool follow_location(struct probe_transaction *t, const char *location)
                                             : "too many redirects");
         return false;
     }
+    if (t->phase == PROBE_PHASE_BLOB && uses_tls(t) && string_has_prefix(url, "http:"))
+        t->result.has_plain_redirect = true;
     if (kind != PROBE_REDIRECT_SAME_ORIGIN)
         t->request = (struct probe_transaction_request){.is_third_party = true};
     memcpy(t->request.url, url, sizeof(url));
@@ -297,27 +299,47 @@ static bool follow_location(struct probe_transaction *t, const char *location)
 
 /* The upload. */
 
+static void request_upload(struct probe_transaction *t, enum probe_transaction_secret secret)
+{
+    t->upload_secret = secret;
+    t->result.has_upload_with_login = secret != PROBE_SECRET_UPLOAD_TOKEN;
+    request_path(t, PROBE_PHASE_BEGIN_UPLOAD, secret,
+                 "/v2/" PROBE_CHECK_REPOSITORY "/blobs/uploads/");
+    t->request.method = "POST";
+}
+
+/* Without a token server, every client that may pull may also push. */
+static void begin_upload_with_login(struct probe_transaction *t)
+{
+    if (!t->options.uploads_with_login)
+        skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_OMITTED, "not part of this check");
+    else if (t->result.steps[PROBE_CHECK_LOGIN].state != PROBE_CHECK_WORKS)
+        skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_NO_LOGIN, "the upload needs a login");
+    else if (t->pull_secret == PROBE_SECRET_PULL_TOKEN)
+        skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_OMITTED, "the check has no token for it");
+    else
+        request_upload(t, t->pull_secret);
+}
+
 static void begin_upload(struct probe_transaction *t)
 {
     t->phase = PROBE_PHASE_DONE;
     if (t->options.is_read_only) {
         skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_READ_ONLY, "the registry is read-only");
     } else if (!t->has_upload_token) {
-        skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_OMITTED, "the check has no token for it");
+        begin_upload_with_login(t);
     } else if (!may_send_secrets(t)) {
         skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_NO_LOGIN,
              "the token is not sent to an unverified server");
     } else {
-        request_path(t, PROBE_PHASE_BEGIN_UPLOAD, PROBE_SECRET_UPLOAD_TOKEN,
-                     "/v2/" PROBE_CHECK_REPOSITORY "/blobs/uploads/");
-        t->request.method = "POST";
+        request_upload(t, PROBE_SECRET_UPLOAD_TOKEN);
     }
 }
 
 static void cancel_upload(struct probe_transaction *t)
 {
     request_path(t, t->upload_url[0] != '\0' ? PROBE_PHASE_CANCEL_UPLOAD : PROBE_PHASE_DONE,
-                 PROBE_SECRET_UPLOAD_TOKEN, "");
+                 t->upload_secret, "");
     t->request.method = "DELETE";
     memcpy(t->request.url, t->upload_url, sizeof(t->request.url));
 }
@@ -331,6 +353,7 @@ static bool accept_upload_response(struct probe_transaction *t,
 
     if (get_status(response) == 405 && response->reply->has_registry_api_header) {
         skip(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_READ_ONLY, "the registry is read-only");
+        t->result.has_suspended_pushes = true;
         return false;
     }
     if (get_status(response) != 202) {
@@ -365,7 +388,7 @@ static void handle_upload_server(struct probe_transaction *t,
 {
     if (get_status(response) == 401) {
         fail(t, PROBE_CHECK_UPLOAD, PROBE_CHECK_CAUSE_OTHER_SERVER,
-             "a registry responds there, but the token is not sent to another origin");
+             "a registry responds there, but the check continues no upload at another origin");
         t->result.steps[PROBE_CHECK_UPLOAD].state = PROBE_CHECK_NOT_VERIFIED;
     } else {
         fail_with_response(t, PROBE_CHECK_UPLOAD, response);
@@ -383,7 +406,7 @@ static void handle_cancellation(struct probe_transaction *t,
     if (get_status(response) == 204)
         pass(t, PROBE_CHECK_UPLOAD, "begun, continued and cancelled");
     if (t->options.tests_proxy_rules) {
-        request_path(t, PROBE_PHASE_MISSING_BLOB, PROBE_SECRET_UPLOAD_TOKEN,
+        request_path(t, PROBE_PHASE_MISSING_BLOB, t->upload_secret,
                      "/v2/" PROBE_CHECK_REPOSITORY "/blobs/" MISSING_DIGEST);
         t->request.method = "HEAD";
     }
@@ -397,7 +420,7 @@ static void handle_missing_blob(struct probe_transaction *t,
         t->phase = PROBE_PHASE_DONE;
         return;
     }
-    request_path(t, PROBE_PHASE_EMPTY_MANIFEST, PROBE_SECRET_UPLOAD_TOKEN,
+    request_path(t, PROBE_PHASE_EMPTY_MANIFEST, t->upload_secret,
                  "/v2/" PROBE_CHECK_REPOSITORY "/manifests/" MISSING_DIGEST);
     t->request.method = "PUT";
 }
@@ -451,7 +474,11 @@ static bool evaluate_content(struct probe_transaction *t,
     } else if (t->digest[0] != '\0' && strcmp(t->digest, response->body_digest) != 0) {
         fail(t, step, PROBE_CHECK_CAUSE_BAD_RESPONSE, "the content does not match its digest");
     } else if (step == PROBE_CHECK_BLOB) {
-        pass(t, step, "the content matches its digest");
+        pass(
+            t, step,
+            t->result.has_plain_redirect
+                ? "the content matches its digest, but containerd refuses its redirect to plain HTTP"
+                : "the content matches its digest");
     } else if (response->next_object == PROBE_JSON_PULL_NOTHING &&
                !response->reply->has_content_digest) {
         fail_with_response(t, step, response);
@@ -906,6 +933,7 @@ const char *probe_transaction_begin(struct probe_transaction *transaction,
                                               .limits_token_server = params->token_server != NULL,
                                               .stays_anonymous = stays_anonymous};
     transaction->options.reuses_challenge = reuses;
+    transaction->result.has_plain_redirect = params->options.has_plain_redirect;
     memcpy(transaction->result.url, params->url, sizeof(params->url));
     for (enum probe_check_step step = 0; step < PROBE_CHECK_STEP_COUNT; step++)
         if (params->skip_reason)

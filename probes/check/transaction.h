@@ -83,7 +83,7 @@ struct probe_transaction {
     char token_server[4 * PROBE_URL_BYTES];
     enum probe_transaction_trust trust;
     struct probe_auth_challenge challenge;
-    enum probe_transaction_secret pull_secret;
+    enum probe_transaction_secret pull_secret, upload_secret;
     unsigned redirect_count;
     char digest[PROBE_JSON_DIGEST_BYTES];      /* Of the requested object; "" for a tag. */
     char upload_url[PROBE_REDIRECT_URL_BYTES]; /* Always at the registry's origin. */

@@ -36,6 +36,7 @@
 #define WITH_ROLES PROXIED, .own_key_id = "a1"
 #define OWN_BEARER BEARER ",service=\"own\"|key\n"
 #define AFTER_401  "\n200|token\n200|image\n200\n" AT("") AT("") "204"
+#define NO_ROLES   .options.uploads_with_login = true
 #define UPLOADED   PULL AT("") AT("") "204\n"
 
 static const struct row {
@@ -103,6 +104,8 @@ static const struct row {
     {{USER}, LOGIN "200|image\n307|Location: https://s3/b?secret\n403", "++++++!?", "sent to https://s3: HTTP 403"},
     {{USER}, LOGIN "200|image\n307|Location: http://r/b\n307|Location: https://r/c\n200", "+++++++?",
      "GET http://r/b - -\nGET https://r/c - -"},
+    {{USER}, LOGIN "200|image\n307|Location: http://s3/b\n200", "+++++++?", "; containerd refuses the redirect"},
+    {{PUSHER, .options.has_plain_redirect = true}, LOGIN MISSING "\n405" API, "+++++???", "; containerd refuses"},
     {{USER}, LOGIN "200|image\n307|Location: http://127.0.0.1/b", "++++++!?", "loopback"},
     {{USER}, LOGIN HOP HOP HOP HOP HOP HOP HOP HOP HOP HOP HOP, "+++++!??", "too many"},
     {{USER, .options.avoids_notifications = true}, LOGIN "304" API, "++++++??", "Pulls work"},
@@ -124,6 +127,19 @@ static const struct row {
     {{PUSHER}, PULL AT("") AT("") "403", "++++++++", "pushes work"},
     {{PUSHER}, PULL AT("https://old") "dns\n204", "+++++++!", "GET https://old" UPLOAD " - -\nDELETE https://r/"},
     {{PUSHER}, PULL AT("https://alias") "401\n204", "+++++++?", "another origin"},
+    {{ANONYMOUS}, "200|key\n200|image\n200", "+++++++?", "(upload: not part of this check)"},
+    {{ANONYMOUS, NO_ROLES}, "200|key\n200|image\n200\n" AT("") AT("") "204", "++++++++",
+     "uploads/ key -\nPATCH https://r" UPLOAD "?_state=secret key -\nDELETE https://r" UPLOAD "?_state=secret key -\n"
+     "Pulls work at https://r; pushes work"},
+    {{ANONYMOUS, NO_ROLES}, "200|key\n200|image\n200\n500" API, "+++++++!", "pushes fail (upload: HTTP 500 for POST)"},
+    {{ANONYMOUS, NO_ROLES, .options.is_read_only = true}, "200|key\n200|image\n200", "+++++++?", "read-only"},
+    {{USER, NO_ROLES}, BASIC "|key\n200\n200|image\n200\n" AT("") AT("") "204", "++++++++",
+     "uploads/ key password\nPATCH https://r" UPLOAD "?_state=secret key password\nDELETE"},
+    {{USER, NO_ROLES}, BASIC "|key\n200\n200|image\n200\n" AT("https://other") "401\n204", "+++++++?",
+     "GET https://other" UPLOAD " - -\nDELETE https://r/"},
+    {{USER, NO_ROLES}, BASIC "\ntls\n" BASIC, "++?+????", "/v2/ - -\nPulls"},
+    {{ANONYMOUS, NO_ROLES}, BASIC "|key", "++++????", "/v2/ - -\nPulls"},
+    {{USER, NO_ROLES}, PULL, "+++++++?", "the check has no token for it"},
     {{THOROUGH}, UPLOADED "404\n400", "++++++++", "PUT https://r/v2/regha/any/manifests/sha256:000"},
     {{THOROUGH}, UPLOADED "200", "+++++++!", "unusable response with HTTP 200 for HEAD"},
     {{THOROUGH}, UPLOADED "404\n403", "+++++++!", "HTTP 403 for PUT"},
@@ -211,6 +227,37 @@ static void responses_decide_requests_and_results(void **state)
         run_row(&(struct probe_transaction){.phase = PROBE_PHASE_CONTACT}, &rows[i]);
 }
 
+static struct probe_check_result get_result(struct row row)
+{
+    struct probe_transaction transaction = {.phase = PROBE_PHASE_CONTACT};
+
+    run_row(&transaction, &row);
+    return transaction.result;
+}
+
+static void only_a_redirect_that_leaves_tls_is_reported(void **state)
+{
+    const struct row encrypted = {{USER}, TO_S3 "200", "+++++++?", ""};
+    const struct row plain = {{.url = "http://r", .image = "a:1"},
+                              "200\n200|image\n307|Location: http://s3/b\n200",
+                              "+++++++?",
+                              ""};
+
+    (void)state;
+    assert_false(get_result(encrypted).has_plain_redirect);
+    assert_false(get_result(plain).has_plain_redirect);
+}
+
+static void configured_read_only_mode_is_no_suspension(void **state)
+{
+    const struct row configured = {{PUSHER, .options.is_read_only = true}, PULL, "+++++++?", ""};
+    const struct row suspended = {{PUSHER}, PULL "405" API, "+++++++?", ""};
+
+    (void)state;
+    assert_false(get_result(configured).has_suspended_pushes);
+    assert_true(get_result(suspended).has_suspended_pushes);
+}
+
 static void refusal_of_the_check_is_not_verified(void **state)
 {
     static const char *const refusals[] = {"401",
@@ -280,6 +327,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(responses_decide_requests_and_results),
+        cmocka_unit_test(only_a_redirect_that_leaves_tls_is_reported),
+        cmocka_unit_test(configured_read_only_mode_is_no_suspension),
         cmocka_unit_test(refusal_of_the_check_is_not_verified),
         cmocka_unit_test(only_verified_challenge_is_reused_with_password),
         cmocka_unit_test(malformed_images_are_refused),

@@ -30,6 +30,9 @@ static bool is_broken(const struct probe_check_result *result, enum probe_check_
 {
     const enum probe_check_cause cause = result->steps[step].cause;
 
+    /* reghad makes a registry read-only soon after its writes begin to fail. */
+    if (cause == PROBE_CHECK_CAUSE_READ_ONLY)
+        return result->has_suspended_pushes;
     if (result->steps[step].state != PROBE_CHECK_FAILS)
         return false;
     if (cause == PROBE_CHECK_CAUSE_OTHER_SERVER)

@@ -81,7 +81,7 @@ class OneNodeCluster(RecommendedCluster):
         self.wait_healthy()
         if self.has_check:
             wait_for("a verified pull", lambda: self.read_verdict("pull") == "works", 120, 1)
-            wait_for("a verified push", lambda: re.search("works|no token", self.read_verdict("push")), 300, 1)
+            wait_for("a verified push", lambda: re.search("works|not part of", self.read_verdict("push")), 300, 1)
 
     def verify_again(self, *fields):
         """Waits until reghad attributes the steps in `fields` to the changed configuration, which must settle first.

@@ -71,6 +71,8 @@ static void settings_that_hide_images_or_close_ports_affect_access(void **state)
     assert_true(admin_rule_affects_access("registries[hub].name"));
     assert_true(admin_rule_affects_access("metrics.port"));
     assert_false(admin_rule_affects_access("config.yml.http.headers.Content-Encoding"));
+    assert_true(admin_rule_affects_access("registries[registry].store.reserve_mib"));
+    assert_false(admin_rule_affects_access("config.yml.storage.s3.encrypt"));
     assert_false(admin_rule_affects_access("config.yml.middleware.storage"));
     assert_false(admin_rule_affects_access("registries[registry].command"));
 }

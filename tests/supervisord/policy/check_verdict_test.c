@@ -282,6 +282,17 @@ static void repair_of_pulls_is_kept_although_it_breaks_pushes(void **state)
                      CHECK_REGRESSION_MAY_BE_INTENDED);
 }
 
+static void read_only_mode_that_reghad_has_chosen_is_broken(void **state)
+{
+    const struct probe_check_result before = make_result(works);
+    struct probe_check_result after = make_result((struct outcome)SKIPPED(UPLOAD, READ_ONLY));
+
+    (void)state;
+    after.has_suspended_pushes = true;
+    assert_int_equal(check_regression_find(&before, &after, false).kind, CHECK_REGRESSION_BROKEN);
+    assert_int_equal(check_regression_find(&after, &after, false).kind, CHECK_REGRESSION_NONE);
+}
+
 static void change_that_also_refuses_a_step_is_kept(void **state)
 {
     static const struct outcome pairs[][2] = {
@@ -316,6 +327,7 @@ int main(void)
         cmocka_unit_test(timeouts_are_confirmed_within_a_minute),
         cmocka_unit_test(only_what_nobody_intends_is_broken),
         cmocka_unit_test(repair_of_pulls_is_kept_although_it_breaks_pushes),
+        cmocka_unit_test(read_only_mode_that_reghad_has_chosen_is_broken),
         cmocka_unit_test(change_that_also_refuses_a_step_is_kept),
     };
 

@@ -18,6 +18,7 @@ static void apply_request(const struct admin_check_request *request,
     params->user = request->user;
     params->password = request->password;
     params->options.requires_login = request->user != NULL;
+    params->options.uploads_with_login = !request->skips_upload;
     params->options.tests_proxy_rules = registry->is_behind_proxy;
     if (request->image) {
         params->image = request->image;

@@ -20,6 +20,9 @@ static bool is_secret(const struct admin_values_difference *difference)
     const char *value = difference->to ? difference->to : difference->from;
     CLEANUP(cleanup_free_string) char *redacted = redact_copy(value);
 
+    /* This only names a key of the storage's key server. */
+    if (fnmatch("config.yml*.storage.s3.keyid", difference->key, 0) == 0)
+        return false;
     return admin_rule_find(difference->key) == ADMIN_RULE_SECRET || !redacted ||
            strcmp(redacted, value) != 0 || (name && redact_is_secret_name(name, strlen(name)));
 }

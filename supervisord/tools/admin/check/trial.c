@@ -13,7 +13,8 @@
 /* A rollback also waits for nginx to follow the change, and for a failover to end. */
 #define ROLLBACK_AFTER_NS (12 * NS_PER_S)
 #define ROLLBACK_RUNS_MIN 3
-#define WARNING_AFTER_NS  (3 * NS_PER_S)
+/* Longer than the pause between two runs, so that one run during a restart prevents no rollback. */
+#define WARNING_AFTER_NS (3 * NS_PER_S)
 
 /* Returns NULL for invalid files, silently: the change may be their repair. */
 static struct settings *parse(const struct admin_snapshot *files)
@@ -53,9 +54,10 @@ void admin_check_trial_begin(struct admin_check_trial *trial)
 
         baseline->request.registry = trial->former_settings->registries[i].params.name;
         take_baseline(trial, baseline);
-        /* A node whose DNS does not lead to the registry can still try the later steps. */
+        /* The later steps can still work if DNS leads elsewhere, or only the VIP may get the login. */
         baseline->request.connects_to_vip =
             baseline->result.steps[PROBE_CHECK_CHALLENGE].state != PROBE_CHECK_WORKS ||
+            baseline->result.steps[PROBE_CHECK_LOGIN].cause == PROBE_CHECK_CAUSE_NO_LOGIN ||
             probe_check_result_has_other_host(&baseline->result);
         if (baseline->request.connects_to_vip)
             take_baseline(trial, baseline);
@@ -72,6 +74,8 @@ static struct check_regression find_regression(const struct admin_check_trial *t
                                                struct probe_check_result *ret_result)
 {
     const struct monotime started_at = monotime_now();
+    struct monotime broken_at = started_at;
+    struct probe_check_step_result failed_upload = {.state = PROBE_CHECK_NOT_VERIFIED};
     unsigned broken_count = 0;
     struct err ignored_err;
 
@@ -79,13 +83,24 @@ static struct check_regression find_regression(const struct admin_check_trial *t
                                       &ignored_err) == 0) {
         const struct check_regression found =
             check_regression_find(&baseline->result, ret_result, trial->changes_rules);
-        const int64_t elapsed_ns = monotime_since(started_at, monotime_now());
+        const struct monotime now = monotime_now();
+        struct probe_check_step_result *upload = &ret_result->steps[PROBE_CHECK_UPLOAD];
 
-        broken_count += found.kind == CHECK_REGRESSION_BROKEN;
-        if (found.kind == CHECK_REGRESSION_NONE ||
-            (found.kind == CHECK_REGRESSION_MAY_BE_INTENDED && elapsed_ns >= WARNING_AFTER_NS) ||
-            (broken_count >= ROLLBACK_RUNS_MIN && elapsed_ns >= ROLLBACK_AFTER_NS))
+        /* Report the error that has led to the read-only mode. */
+        if (upload->cause == PROBE_CHECK_CAUSE_BAD_RESPONSE)
+            failed_upload = *upload;
+        else if (ret_result->has_suspended_pushes && failed_upload.state == PROBE_CHECK_FAILS)
+            *upload = failed_upload;
+        if (found.kind == CHECK_REGRESSION_NONE)
             return found;
+        if (found.kind == CHECK_REGRESSION_BROKEN) {
+            broken_at = now;
+            if (++broken_count >= ROLLBACK_RUNS_MIN &&
+                monotime_since(started_at, now) >= ROLLBACK_AFTER_NS)
+                return found;
+        } else if (monotime_since(broken_at, now) >= WARNING_AFTER_NS) {
+            return found;
+        }
         (void)nanosleep(&(struct timespec){.tv_sec = 2}, NULL);
     }
     return (struct check_regression){.kind = CHECK_REGRESSION_NONE}; /* The registry is gone. */
@@ -120,9 +135,11 @@ static int evaluate_registry(const struct admin_check_trial *trial,
     if (found.kind == CHECK_REGRESSION_NONE)
         return 0;
     const struct probe_check_step_result *step = &result.steps[found.step];
+    const bool fails =
+        step->state == PROBE_CHECK_FAILS || step->cause == PROBE_CHECK_CAUSE_READ_ONLY;
     (void)err_set(err, EIO, "with the change, %s from this node %s at %s (%s: %s)",
                   found.step == PROBE_CHECK_UPLOAD ? "pushes" : "pulls",
-                  step->state == PROBE_CHECK_FAILS ? "fail" : "are not verified", result.url,
+                  fails ? "fail" : "are not verified", result.url,
                   probe_check_result_step_name(found.step), step->text);
     if (found.kind == CHECK_REGRESSION_BROKEN && trial->mode == ADMIN_CHECK_TRIAL_ROLL_BACK &&
         !trial->call->is_forced && !admin_check_intent_must_keep(&before, &after))

@@ -179,13 +179,13 @@ bool admin_rule_affects_access(const char *key)
              "registries.follows registries.user registries.backend registries.anonymous_* "
              "registries.allowed_networks registries.require_login registries.credentials "
              "registries.token_lifetime registries.trusted_proxies registries.proxy_rules "
+             "registries.store.reserve_mib "
              "config.yml.auth config.yml.policy config.yml.validation config.yml.catalog "
              "config.yml.proxy config.yml.middleware.registry config.yml.middleware.repository "
              "config.yml.http.addr config.yml.http.net config.yml.http.tls config.yml.http.debug "
              "config.yml.http.headers.access-control-* config.yml.storage.delete "
              "config.yml.storage.maintenance.readonly config.yml.storage.filesystem.rootdirectory "
              "config.yml.storage.s3.bucket config.yml.storage.s3.rootdirectory "
-             "config.yml.storage.s3.objectacl config.yml.storage.s3.encrypt "
-             "config.yml.storage.s3.keyid config.yml.storage.s3.regionendpoint "
+             "config.yml.storage.s3.objectacl config.yml.storage.s3.regionendpoint "
              "config.yml.storage.azure config.yml.storage.gcs");
 }
