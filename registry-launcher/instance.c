@@ -162,6 +162,7 @@ static int start_backend(struct registry_instance *instance,
     instance->saved_state.disable_upload_purging = instance->desired_state.disable_upload_purging;
     instance->saved_state.disable_descriptor_cache =
         instance->desired_state.disable_descriptor_cache;
+    instance->saved_state.disable_redirects = start_params->disable_redirects;
     instance->saved_state.overrides_drain_timeout = start_params->params->overrides_drain_timeout;
     start_params->disable_debug_server = instance->saved_state.disable_debug_server;
     if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
@@ -183,7 +184,8 @@ static void spawn_registry(struct registry_instance *instance, struct monotime n
         .bundle_digest = instance->saved_state.bundle_dir_digest,
         .readonly = instance->desired_state.readonly,
         .disable_upload_purging = instance->desired_state.disable_upload_purging,
-        .disable_descriptor_cache = instance->desired_state.disable_descriptor_cache};
+        .disable_descriptor_cache = instance->desired_state.disable_descriptor_cache,
+        .disable_redirects = instance->desired_state.disable_redirects};
     struct registry_program_exec_failure failure;
     struct err err;
 

@@ -276,6 +276,7 @@ static int exec_registry(const char *instance)
             .readonly = desired_state.readonly,
             .disable_upload_purging = desired_state.disable_upload_purging,
             .disable_descriptor_cache = desired_state.disable_descriptor_cache,
+            .disable_redirects = desired_state.disable_redirects,
             .disable_debug_server = state.disable_debug_server};
 
         /*

@@ -48,6 +48,7 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_INT_FIELD(registry_desired_state, users_item),
     WIRE_BOOL_FIELD(registry_desired_state, params.has_created_store),
     WIRE_BOUNDED_INT_FIELD(registry_desired_state, unanswered_ns, INT64_MAX),
+    WIRE_BOOL_FIELD(registry_desired_state, disable_redirects),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -117,6 +118,7 @@ static const struct wire_field drain_status_fields[] = {
     WIRE_ARRAY_FIELD(registry_drain_status, processes, process_count, draining_process_fields),
     WIRE_TEXT_FIELD(registry_drain_status, restart_digest),
     WIRE_INT_FIELD(registry_drain_status, start_cpu_wait_s),
+    WIRE_BOOL_FIELD(registry_drain_status, disable_redirects),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

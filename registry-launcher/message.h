@@ -58,7 +58,7 @@ struct registry_desired_state {
     /* Changing this number restarts the registry and resets its crash history. */
     uint32_t restart_generation;
     /*
-     * `readonly` and the two disable_* members are options for the registry's next start. Changing
+     * `readonly` and the disable_* members are options for the registry's next start. Changing
      * them does not count as a configuration change.
      */
     bool readonly;
@@ -81,6 +81,7 @@ struct registry_desired_state {
      * the launcher kills the process if it is inert; see inert.h.
      */
     int64_t unanswered_ns;
+    bool disable_redirects; /* Starts the registry so that it serves all downloads itself. */
 };
 
 struct registry_status {
@@ -135,6 +136,7 @@ struct registry_drain_status {
     char restart_digest[REGISTRY_DIGEST_BYTES];
     /* How long all processes of this registry have waited for a CPU shortly after their starts. */
     uint32_t start_cpu_wait_s;
+    bool disable_redirects; /* The current process was started with this option. */
 };
 
 /*

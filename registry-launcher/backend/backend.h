@@ -47,6 +47,7 @@ struct registry_backend_start_params {
     /* Digest of the configuration bundle to run; "" uses the command and files in `params`. */
     const char *bundle_digest;
     bool readonly, disable_upload_purging, disable_descriptor_cache, disable_debug_server;
+    bool disable_redirects;
 };
 
 #endif

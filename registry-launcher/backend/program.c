@@ -127,7 +127,8 @@ static bool build_argv_and_environment(const struct registry_backend_start_param
 
 /*
  * Adds the environment variables that make the registry read-only, override its drain timeout, or
- * disable its upload purging, descriptor cache or debug server. They are not part of the configuration bundle.
+ * disable its upload purging, descriptor cache, debug server or redirects. They are not part of the
+ * configuration bundle.
  */
 static bool add_env_vars_for_start_options(const struct registry_backend_start_params *start_params,
                                            struct registry_environment *environment,
@@ -145,6 +146,8 @@ static bool add_env_vars_for_start_options(const struct registry_backend_start_p
         result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_LONG_DRAIN);
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_debug_server)
         result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER);
+    if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_redirects)
+        result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_NO_REDIRECTS);
     if (result != REGISTRY_ENVIRONMENT_OK)
         (void)err_set(err, EINVAL, "an entry in the registry's environment %s",
                       registry_environment_file_strerror(result));

@@ -52,6 +52,7 @@ static const struct wire_field state_file_fields[] = {
     WIRE_BOOL_FIELD(registry_state_file, disable_debug_server),
     WIRE_BOUNDED_INT_FIELD(registry_state_file, slot, REGISTRY_SLOT_COUNT - 1),
     WIRE_ARRAY_FIELD(registry_state_file, draining_processes, slot_count, draining_process_fields),
+    WIRE_BOOL_FIELD(registry_state_file, disable_redirects),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

@@ -90,6 +90,7 @@ registry_environment_add_file(struct registry_environment *environment, char *by
 /* The longest value of drain_timeout, so that regha-launcher alone ends the drain. */
 #define REGISTRY_ENVIRONMENT_LONG_DRAIN      "REGISTRY_HTTP_DRAINTIMEOUT=24h"
 #define REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER "REGISTRY_HTTP_DEBUG_ADDR=\"\""
+#define REGISTRY_ENVIRONMENT_NO_REDIRECTS    "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
 /*
  * By default Distribution 3 sends traces to a collector on localhost, and logs an error every few
  * seconds if there is none. Tracing is therefore disabled unless an OTEL_ variable is set.

@@ -103,6 +103,36 @@ uint16_t bundle_status_find_users_item(const struct agreement *agreement, const 
     return (uint16_t)bundle_find_file(&bundle, info->htpasswd_path);
 }
 
+static void set_redirects(struct world_bundle *bundle_status,
+                          const struct registry_config_info *info, const char *digest)
+{
+    bundle_status->must_disable_redirects =
+        info->plain_redirect == REGISTRY_PLAIN_REDIRECT_BY_DEFAULT;
+    bundle_status->requests_plain_redirects =
+        info->plain_redirect == REGISTRY_PLAIN_REDIRECT_REQUESTED;
+    snprintf(bundle_status->redirects_digest, sizeof(bundle_status->redirects_digest), "%s",
+             digest);
+}
+
+/* Parses each bundle only once, because that reads the registry's executable. */
+static void update_redirects(const struct agreement *agreement, struct world_bundle *bundle_status)
+{
+    const struct registry_cache_entry *entry = registry_cache_find(
+        agreement->replication->registry_cache, agreement->registry->settings.params.config_path);
+    const char *digest = agreement->state.active_version.digest;
+    const struct bundle_buffer *buffer = bundle_agreement_find_by_digest(agreement, digest);
+    struct registry_config_info info;
+    struct err ignored_err;
+
+    if (!buffer && entry) {
+        set_redirects(bundle_status, &entry->local_file_info, "");
+    } else if (buffer && strcmp(bundle_status->redirects_digest, digest) != 0) {
+        /* An invalid bundle leaves `info` zeroed. */
+        (void)registry_cache_parse_bundle(buffer->bytes, buffer->length_bytes, &info, &ignored_err);
+        set_redirects(bundle_status, &info, digest);
+    }
+}
+
 void bundle_status_update(struct agreement *agreement)
 {
     const struct bundle_step_state *state = &agreement->state;
@@ -116,6 +146,7 @@ void bundle_status_update(struct agreement *agreement)
         state->is_confirmed_by_majority
             ? bundle_status_find_users_item(agreement, state->active_version.digest)
             : 0;
+    update_redirects(agreement, bundle_status);
     bundle_status->generation = state->active_version.generation;
     memcpy(bundle_status->digest, state->active_version.digest, sizeof(bundle_status->digest));
     memcpy(bundle_status->local_files_digest, state->own_report.config_files_digest,

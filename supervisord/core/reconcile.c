@@ -159,6 +159,7 @@ static void send_registry_desired_states(struct core *core, bool send_all, struc
             .disable_descriptor_cache = registry->settings.is_cache_disabled,
             .wants_drain_status = true,
             .users_item = registry->bundle.users_item,
+            .disable_redirects = registry->bundle.must_disable_redirects,
             .unanswered_ns = registry->hang.unanswered_at.ns,
         };
 

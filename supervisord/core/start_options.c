@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/start_options.h"
 
+#include <string.h>
+
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/world/journal.h"
 
@@ -11,6 +13,19 @@ static bool is_cache_option_outdated(const struct world_registry *registry)
 
     return registry->status.disable_descriptor_cache != settings->is_cache_disabled &&
            (settings->is_load_balanced || !settings->is_cache_disabled);
+}
+
+/* A process with another bundle gets the option with the restart for the active one. */
+static bool is_redirect_option_outdated(const struct world_registry *registry)
+{
+    const struct world_bundle *bundle = &registry->bundle;
+    const bool runs_active_bundle =
+        bundle->digest[0] == '\0' ||
+        strcmp(bundle->redirects_digest, registry->status.running_config_digest) == 0;
+
+    return bundle->is_startup_bundle_known && runs_active_bundle &&
+           registry->drain_status.pid == registry->status.pid &&
+           registry->drain_status.disable_redirects != bundle->must_disable_redirects;
 }
 
 void start_options_track_cache_use(struct world_registry *registry)
@@ -47,6 +62,10 @@ static const char *find_restart_purpose(const struct world *world,
     if (is_cache_option_outdated(registry) && !lb_ports_have_recent_traffic(world, registry, now))
         return settings->is_cache_disabled ? "to turn the blob descriptor cache off"
                                            : "to turn the blob descriptor cache on";
+    if (is_redirect_option_outdated(registry) &&
+        !lb_ports_have_recent_traffic(world, registry, now))
+        return registry->bundle.must_disable_redirects ? "to turn redirects to plain HTTP off"
+                                                       : "to turn redirects on";
     /* This process would still cut its transfers after 30 s, so it must have none. */
     if (is_drain_status_current && settings->params.overrides_drain_timeout &&
         !drain->overrides_drain_timeout && settings->params.supports_overlapping_restart &&
@@ -58,7 +77,7 @@ static const char *find_restart_purpose(const struct world *world,
 static bool may_need_restart(const struct world_registry *registry)
 {
     return is_cache_option_outdated(registry) || registry->must_stop_using_cache ||
-           registry->drain_status.lacks_debug_server ||
+           is_redirect_option_outdated(registry) || registry->drain_status.lacks_debug_server ||
            (registry->settings.params.overrides_drain_timeout &&
             !registry->drain_status.overrides_drain_timeout);
 }

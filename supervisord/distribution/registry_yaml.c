@@ -35,6 +35,7 @@ struct extractor {
     struct registry_validator validator;
     struct registry_config_info info;
     struct registry_storage storage;
+    int major_version; /* 0 if unknown. */
 };
 
 #define reject_config(extractor, node, ...)                                                        \
@@ -446,6 +447,47 @@ static void extract_storage(struct extractor *extractor)
         extract_s3(extractor, &extractor->storage.s3);
 }
 
+/* TLS may also end at a reverse proxy that config.yml names. */
+static bool do_clients_use_tls(const struct registry_config_info *info)
+{
+    return info->uses_tls || string_has_prefix(info->external_url, "https:") ||
+           string_has_prefix(info->kept_proxy_url, "https:") ||
+           (info->is_behind_proxy && info->token_server_uses_tls);
+}
+
+static bool is_plain_http(const struct registry_endpoint *endpoint)
+{
+    return endpoint->default_port == 80;
+}
+
+static bool is_storage_plain_http(const struct extractor *extractor)
+{
+    const struct registry_config_info *info = &extractor->info;
+
+    if (extractor->storage.driver != REGISTRY_STORAGE_S3)
+        return is_plain_http(&info->download_redirect_target);
+    return info->s3_url[0] != '\0' ? string_has_prefix(info->s3_url, "http:")
+                                   : extractor->storage.s3.use_plain_http;
+}
+
+/* A separate download address is a request for redirects, even without storage.redirect. */
+static enum registry_plain_redirect find_plain_redirect(const struct extractor *extractor)
+{
+    const struct registry_config_info *info = &extractor->info;
+    const bool ignores_address = info->has_redirect_endpoint && extractor->major_version == 2;
+
+    if (!do_clients_use_tls(info))
+        return REGISTRY_PLAIN_REDIRECT_NONE;
+    for (size_t i = 0; i < info->endpoint_count && !ignores_address; i++)
+        if (info->endpoints[i].kind == REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT)
+            return is_plain_http(&info->endpoints[i]) ? REGISTRY_PLAIN_REDIRECT_REQUESTED
+                                                      : REGISTRY_PLAIN_REDIRECT_NONE;
+    if (!is_storage_plain_http(extractor))
+        return REGISTRY_PLAIN_REDIRECT_NONE;
+    return info->has_explicit_redirect_setting ? REGISTRY_PLAIN_REDIRECT_REQUESTED
+                                               : REGISTRY_PLAIN_REDIRECT_BY_DEFAULT;
+}
+
 /*
  * Determines where the registry redirects image downloads. The default target is the storage
  * endpoint. A middleware or the s3 option redirectendpoint can set another target.
@@ -466,7 +508,6 @@ static void extract_redirects(struct extractor *extractor)
     info->has_explicit_redirect_setting = redirect;
     if (registry_option_get_bool(redirect, "disable", false))
         return;
-    info->may_redirect = middleware || strcmp(driver, "filesystem") != 0;
     for (const struct yaml_tree_item *item = middleware ? middleware->first_item : NULL; item;
          item = item->next) {
         const struct yaml_tree_node *middleware_options = yaml_tree_find(item->value, "options");
@@ -483,6 +524,9 @@ static void extract_redirects(struct extractor *extractor)
                      REGISTRY_ENDPOINT_DOWNLOAD_REDIRECT);
     info->has_redirect_endpoint = info->download_redirect_target.kind != REGISTRY_ENDPOINT_NONE &&
                                   info->endpoint_count > old_endpoint_count;
+    info->plain_redirect = find_plain_redirect(extractor);
+    info->may_redirect = (middleware || strcmp(driver, "filesystem") != 0) &&
+                         info->plain_redirect != REGISTRY_PLAIN_REDIRECT_BY_DEFAULT;
 }
 
 /* Collects the private key file of each storage middleware, even if redirects are disabled. */
@@ -718,6 +762,7 @@ static int parse_and_extract_config(const struct registry_config_source *source,
                              &extractors->storage);
     if (!should_extract_info)
         return 0;
+    extractors->major_version = source->major_version;
     extract_registry_info(extractors);
     extractors->info.upstream =
         registry_upstream_extract(yaml_tree_find(root, "proxy"), source->environment);

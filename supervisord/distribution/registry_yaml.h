@@ -45,6 +45,13 @@ struct registry_adoption {
     bool uses_node_proxy; /* That port is then the node proxy's. */
 };
 
+/* Whether config.yml and the environment make a registry with TLS redirect downloads to plain HTTP. */
+enum registry_plain_redirect {
+    REGISTRY_PLAIN_REDIRECT_NONE,
+    REGISTRY_PLAIN_REDIRECT_BY_DEFAULT, /* regha then starts the registry without redirects. */
+    REGISTRY_PLAIN_REDIRECT_REQUESTED,
+};
+
 struct registry_config_info {
     /* http.addr with a numeric port, such as ":5000" or "127.0.0.1:5000". */
     char listen_address[REGISTRY_LISTEN_ADDRESS_BYTES];
@@ -91,6 +98,7 @@ struct registry_config_info {
     /* The storage endpoint, if clients are redirected there to download images. */
     struct registry_endpoint download_redirect_target;
     bool may_redirect; /* Downloads can go to the storage, or to the host of a middleware. */
+    enum registry_plain_redirect plain_redirect;
     bool has_notifications;
     bool has_explicit_redirect_setting; /* storage.redirect is set explicitly. */
     /*

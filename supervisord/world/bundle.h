@@ -52,6 +52,9 @@ struct world_bundle {
     /* Digest of the active bundle; empty if this node's local files are used. */
     char digest[DIGEST_TEXT_BYTES];
     uint16_t users_item; /* See struct registry_desired_state. */
+    /* From enum registry_plain_redirect. The settings follow a new bundle only after the restart. */
+    bool must_disable_redirects, requests_plain_redirects;
+    char redirects_digest[DIGEST_TEXT_BYTES]; /* The bundle that these two describe, or "". */
     /* When the running process last took a new bundle without a restart; 0 if it has not. */
     struct monotime users_replaced_at;
     /* Digest of the local configuration files; empty while unknown. */

@@ -48,8 +48,8 @@ class Minio:
         self._servers = {}
         self._written = 0
 
-    def start(self, node):
-        argv = [self._binary, "server", "--quiet", "--address", ":9000", VOLUMES]
+    def start(self, node, volumes=VOLUMES):
+        argv = [self._binary, "server", "--quiet", "--address", ":9000", volumes]
         self._servers[node.name] = node.spawn(*argv, log=self._lab.logs / f"{node.name}-minio.log",
                                               environment=ENVIRONMENT)
 

@@ -184,6 +184,7 @@ static void detects_every_truncation(void **unused)
 #define SECOND_UNIT "\x01"
 #define NO_SLOTS    "\0\0\0\0" /* Two options, the slot, and an empty array. */
 #define NO_CACHE    "\x01"
+#define REDIRECTS   "\0"
 
 static void expect_found(const char *bytes, size_t length_bytes, bool second_unit)
 {
@@ -213,8 +214,8 @@ static void reads_older_and_newer_versions(void **unused)
     static const char older[] = "\x4a\0\x01\x03\x46\0" HEAD UNKNOWN_VERSION_DESIRED_STATE;
     static const char current[] =
         "\x4b\0\x01\x03\x47\0" HEAD SECOND_UNIT UNKNOWN_VERSION_DESIRED_STATE;
-    static const char newer[] =
-        "\x51\0\x01\x03\x4d\0" HEAD SECOND_UNIT NO_CACHE NO_SLOTS "?" UNKNOWN_VERSION_DESIRED_STATE;
+    static const char newer[] = "\x52\0\x01\x03\x4e\0" HEAD SECOND_UNIT NO_CACHE NO_SLOTS REDIRECTS
+                                "?" UNKNOWN_VERSION_DESIRED_STATE;
 
     (void)unused;
     expect_found(older, sizeof(older) - 1, false);

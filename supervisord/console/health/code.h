@@ -189,6 +189,8 @@
          "reghactl show probes, then reduce the load on the storage or on this node")              \
     CODE(REGISTRY_UNMAINTAINED, "registry-unmaintained",                                           \
          "reghactl registry upgrade --dry-run --registry {name}")                                  \
+    CODE(REDIRECT_UNENCRYPTED, "redirect-unencrypted",                                             \
+         "set storage.redirect.disable to true in config.yml, then run reghactl apply")            \
     CODE(REGISTRY_READ_ONLY, "registry-read-only",                                                 \
          "reghactl show history, then repair the storage or run reghactl registry {name} "         \
          "readwrite")                                                                              \

@@ -51,6 +51,16 @@ static void check_version(const struct health_report *report,
             registry->params.name);
 }
 
+static void check_redirects(const struct health_report *report,
+                            const struct world_registry *registry)
+{
+    if (registry->bundle.requests_plain_redirects)
+        health_report_add_issue(
+            report, HEALTH_NOTICE, HEALTH_CODE_REDIRECT_UNENCRYPTED,
+            "registry \"%s\" redirects downloads from HTTPS to plain HTTP, which containerd refuses",
+            registry->settings.params.name);
+}
+
 void health_recommended_report_issues(struct health_report *report)
 {
     for (size_t i = 0; i < report->world->registry_count; i++) {
@@ -58,6 +68,7 @@ void health_recommended_report_issues(struct health_report *report)
 
         health_report_set_current_object(report, "registry", registry->params.name);
         check_version(report, registry);
+        check_redirects(report, report->world->registries[i]);
         if (!follows_recommendations(registry))
             continue;
         if (!registry->is_pull_through_cache)

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
+#include "base/registry_environment.h"
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_schema.h"
 #include "supervisord/settings/derive/endpoint_rule.h"
 
-#define DISABLE_REDIRECT_VARIABLE "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
-#define ADVICE_BYTES              (ADDRESS_TEXT_BYTES + 64)
+#define ADVICE_BYTES (ADDRESS_TEXT_BYTES + 64)
 
 /* The registry whose configuration is being checked. */
 struct endpoint_check_context {
@@ -176,27 +176,42 @@ static void check_redirects(const struct endpoint_check_context *context)
     if (context->info->has_redirect_endpoint && check_redirect_endpoint(context))
         return;
     if (!registry_endpoint_is_loopback(storage_endpoint->host)) {
-        if (!context->info->has_explicit_redirect_setting)
+        if (!context->info->has_explicit_redirect_setting &&
+            context->info->plain_redirect == REGISTRY_PLAIN_REDIRECT_NONE)
             report_config_warning(
                 context->defaults, config_path,
                 "%s, line %u: clients are redirected to %s to download images: set "
-                "storage.redirect.disable to true, or to false if all clients can reach that host",
+                "storage.redirect.disable to true, or to false if all clients can reach that host "
+                "without going from HTTPS to HTTP",
                 config_path, storage_endpoint->line, storage_endpoint->host);
         return;
     }
     context->registry->redirects_disabled =
         string_list_add(params->environment, &params->environment_bytes,
-                        sizeof(params->environment), DISABLE_REDIRECT_VARIABLE);
+                        sizeof(params->environment), REGISTRY_ENVIRONMENT_NO_REDIRECTS);
     if (!context->registry->redirects_disabled)
         report_config_error(context->defaults, context->registry->environment,
-                            "is too long for regha to add " DISABLE_REDIRECT_VARIABLE);
+                            "is too long for regha to add " REGISTRY_ENVIRONMENT_NO_REDIRECTS);
     else
         report_config_warning(
             context->defaults, config_path,
             "%s, line %u: clients cannot follow redirects to %s, so regha starts the "
-            "registry with " DISABLE_REDIRECT_VARIABLE
+            "registry with " REGISTRY_ENVIRONMENT_NO_REDIRECTS
             "; set storage.redirect.disable to true to remove this warning",
             config_path, storage_endpoint->line, storage_endpoint->host);
+}
+
+static void check_plain_redirect(const struct endpoint_check_context *context)
+{
+    const char *config_path = context->registry->params.config_path;
+
+    if (context->info->plain_redirect == REGISTRY_PLAIN_REDIRECT_REQUESTED &&
+        !context->registry->redirects_disabled)
+        report_config_warning(
+            context->defaults, config_path,
+            "%s redirects downloads from HTTPS to plain HTTP, which containerd refuses: set "
+            "storage.redirect.disable to true, or redirect to an HTTPS address",
+            config_path);
 }
 
 /*
@@ -267,4 +282,5 @@ void settings_endpoints_check_reachability(struct defaults_context *defaults,
     for (size_t i = 0; i < info->endpoint_count; i++)
         check_endpoint(&context, &info->endpoints[i]);
     check_redirects(&context);
+    check_plain_redirect(&context);
 }

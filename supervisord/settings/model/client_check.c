@@ -104,6 +104,7 @@ struct probe_check_params settings_client_check_derive(const struct settings *se
                         settings_client_check_is_vip_url(registry, registry->client_url),
                     .accepts_any_name = !info->has_roles && info->external_url[0] == '\0',
                     .may_redirect = info->may_redirect,
+                    .has_plain_redirect = info->plain_redirect == REGISTRY_PLAIN_REDIRECT_REQUESTED,
                     .is_read_only = info->readonly || info->is_pull_through_cache}};
 
     if (probe && probe->type == PROBE_TYPE_REGISTRY)

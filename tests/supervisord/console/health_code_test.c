@@ -650,6 +650,9 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_REGISTRY_UNMAINTAINED:
         registry->settings.major_version = 2;
         return true;
+    case HEALTH_CODE_REDIRECT_UNENCRYPTED:
+        registry->bundle.requests_plain_redirects = true;
+        return true;
     case HEALTH_CODE_GC_UNSCHEDULED:
     case HEALTH_CODE_BACKUP_MISSING:
         registry->settings.requires_login = true;

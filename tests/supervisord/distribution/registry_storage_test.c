@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/macro.h"
 #include "supervisord/distribution/registry_yaml.h"
 
 #define HEAD "version: 0.1\nhttp: {addr: ':5000'}\n"
@@ -76,6 +77,57 @@ static void bundle_inputs_ignore_the_environment(void **unused)
     resolve(S3(""), ENV("REGISTRY_STORAGE_S3_REGIONENDPOINT=http://127.0.0.1:9000"), 2);
     assert_int_equal(facts.download_redirect_target.kind, REGISTRY_ENDPOINT_NONE);
     assert_non_null(strstr(facts.warnings, "clients cannot follow redirects"));
+}
+
+#define KEPT(http, storage, options)                                                               \
+    "version: 0.1\nhttp: {addr: ':5000', " http "}\nstorage: {" storage                            \
+    "s3: {region: us-east-1, bucket: b, accesskey: a, secretkey: s, " options "}}\n"
+#define TLS             "tls: {certificate: /c, key: /k}"
+#define MIDDLEWARE(url) "middleware: {storage: [{name: redirect, options: {baseurl: '" url "'}}]}\n"
+#define PROXY                                                                                      \
+    "auth: {token: {realm: 'https://r/auth/token', service: regha-issuer, issuer: regha-issuer, "  \
+    "rootcertbundle: /b, port: 5002}}\n"
+
+static void redirects_that_leave_tls_are_found(void **unused)
+{
+    constexpr auto none = REGISTRY_PLAIN_REDIRECT_NONE;
+    constexpr auto by_default = REGISTRY_PLAIN_REDIRECT_BY_DEFAULT;
+    constexpr auto requested = REGISTRY_PLAIN_REDIRECT_REQUESTED;
+    static const struct {
+        const char *yaml, *variable;
+        enum registry_plain_redirect with_version_2, with_version_3;
+    } rows[] = {
+        {KEPT("", "", NAMED), NULL, none, none},
+        {KEPT(TLS, "", NAMED), NULL, by_default, by_default},
+        {KEPT("host: 'https://r'", "", NAMED), NULL, by_default, by_default},
+        {KEPT("headers: {X-Regha-Proxy: ['https://r']}", "", NAMED), NULL, by_default, by_default},
+        {KEPT("", "", NAMED) PROXY, NULL, by_default, by_default},
+        {KEPT(TLS, "", "regionendpoint: 'store:9000', secure: false"), NULL, by_default,
+         by_default},
+        {KEPT(TLS, "", "regionendpoint: 'store:9000'"), NULL, none, none},
+        {KEPT(TLS, "", "regionendpoint: 'https://store', secure: false"), NULL, none, none},
+        {KEPT(TLS, "", "secure: false"), NULL, by_default, by_default},
+        {KEPT(TLS, "", ""), NULL, none, none},
+        {KEPT(TLS, "", ""), "REGISTRY_STORAGE_S3_REGIONENDPOINT=http://s", by_default, by_default},
+        {KEPT(TLS, "redirect: {disable: true}, ", NAMED), NULL, none, none},
+        {KEPT(TLS, "redirect: {disable: false}, ", NAMED), NULL, requested, requested},
+        {KEPT(TLS, "", NAMED), "REGISTRY_STORAGE_REDIRECT_DISABLE=false", requested, requested},
+        {KEPT(TLS, "", NAMED), "REGISTRY_STORAGE_REDIRECT_DISABLE=true", none, none},
+        {KEPT(TLS, "", NAMED "redirectendpoint: 'https://cdn'"), NULL, by_default, none},
+        {KEPT(TLS, "", NAMED "redirectendpoint: 'http://cdn'"), NULL, by_default, requested},
+        {KEPT(TLS, "", NAMED) MIDDLEWARE("https://cdn"), NULL, none, none},
+        {KEPT(TLS, "", NAMED) MIDDLEWARE("http://cdn"), NULL, requested, requested},
+    };
+
+    (void)unused;
+    for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+        for (int version = 2; version <= 3; version++) {
+            resolve(rows[i].yaml, ENV(rows[i].variable), version);
+            if (facts.plain_redirect !=
+                (version == 2 ? rows[i].with_version_2 : rows[i].with_version_3))
+                fail_msg("row %zu with version %d: %d", i, version, facts.plain_redirect);
+        }
+    }
 }
 
 static void unknown_version_is_reported_only_if_it_matters(void **unused)
@@ -153,6 +205,7 @@ int main(void)
         cmocka_unit_test(facts_include_the_environment),
         cmocka_unit_test(errors_name_the_variable_but_not_the_value),
         cmocka_unit_test(bundle_inputs_ignore_the_environment),
+        cmocka_unit_test(redirects_that_leave_tls_are_found),
         cmocka_unit_test(unknown_version_is_reported_only_if_it_matters),
         cmocka_unit_test(redis_includes_the_environment),
         cmocka_unit_test(directory_follows_the_driver),

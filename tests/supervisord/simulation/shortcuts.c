@@ -14,6 +14,7 @@
 REPLACE(admin_archive_record);
 REPLACE(admin_check_trial_begin);
 REPLACE(digest_compute);
+REPLACE(registry_cache_parse_bundle);
 REPLACE(registry_cache_set_active_bundle);
 REPLACE(sodium_bin2hex);
 
@@ -51,6 +52,14 @@ void __wrap_digest_compute(const void *bytes, size_t length_bytes, char ret_text
     for (size_t i = 0; i < ARRAY_SIZE(words); i++)
         words[i] = hash = mix(hash, i + 1);
     __wrap_sodium_bin2hex(ret_text, DIGEST_TEXT_BYTES, (const uint8_t *)words, sizeof(words));
+}
+
+/* It parses config.yml for the registry's start options. */
+int __wrap_registry_cache_parse_bundle(const uint8_t *, size_t,
+                                       struct registry_config_info *ret_info, struct err *)
+{
+    *ret_info = (struct registry_config_info){.port = 0};
+    return 0;
 }
 
 /* It parses config.yml for the probes. */
