@@ -362,6 +362,7 @@ static void run_periodic_tasks(struct loop_timer *timer, struct monotime now)
     access_watch_poll(core, now);
     health_summarize(&core->world, now, &core->health_summary);
     spare_check_run(&core->spare_check, &core->world, now, &core->health_summary);
+    drive_check_run(&core->drive_check, &core->world, now, &core->health_summary);
     /*
      * Recompute the desired state once per second even if nothing changed. This also refreshes the
      * status sent to the other nodes.
@@ -573,6 +574,7 @@ int core_open(struct core *core, struct loop *loop, const char *path, FILE *erro
     }
     maintenance_query_init(&core->maintenance_query, loop, &core->world.storage_maintenance_check);
     spare_check_init(&core->spare_check, loop);
+    drive_check_init(&core->drive_check, loop);
     boot_ruleset_init(&core->world.boot_ruleset, loop);
     core_operator_load_overrides(core, PROCESS_STATE_DIR "/operator");
     gc_coordinator_load_schedules(core, PROCESS_STATE_DIR);
@@ -621,6 +623,7 @@ void core_close(struct core *core)
     membership_fini(core);
     maintenance_query_fini(&core->maintenance_query);
     spare_check_fini(&core->spare_check);
+    drive_check_fini(&core->drive_check);
     vip_ping_stop(core);
     port_checks_free(core);
     hang_watch_stop(core);

@@ -9,6 +9,7 @@
 #include "supervisord/console/health/access.h"
 #include "supervisord/console/health/backup.h"
 #include "supervisord/console/health/clients.h"
+#include "supervisord/console/health/minio.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
 #include "supervisord/console/health/proxy.h"
@@ -605,6 +606,7 @@ static void run_all_health_checks(struct health_report *report)
     for (size_t i = 0; i < world->lb_port_count; i++)
         health_router_report_lb_port_issues(report, &world->lb_ports[i]);
     health_registry_report_issues(report);
+    health_minio_report_issues(report);
     health_registry_report_probe_issues(report);
     check_all_peers_health(report);
     health_registry_report_breaker_issues(report);

@@ -7,8 +7,10 @@
 #include "supervisord/console/health/cache.h"
 #include "supervisord/console/health/clients.h"
 #include "supervisord/console/health/gc.h"
+#include "supervisord/console/health/minio.h"
 #include "supervisord/console/health/space.h"
 #include "supervisord/world/client_view.h"
+#include "supervisord/world/own_server.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/storage_mount.h"
 #include "supervisord/world/vip_health.h"
@@ -266,6 +268,9 @@ enum peer_status_storage health_registry_summarize_storage(const struct world *w
     enum peer_status_storage worst_state =
         is_behind ? PEER_STATUS_STORAGE_HEALING : PEER_STATUS_STORAGE_UNKNOWN;
 
+    if (world->own_server.offline_drive == WORLD_OFFLINE_DRIVE_HERE ||
+        world_own_server_find_cut_off(world))
+        return PEER_STATUS_STORAGE_DOWN;
     for (size_t i = 0; world->probes && i < probe_set_count(world->probes); i++) {
         const enum peer_status_storage state =
             get_storage_state(world, probe_set_get_state(world->probes, i));
@@ -812,6 +817,8 @@ static void check_storage_peer_health(struct health_report *report,
 {
     const struct breaker_view *breakers = &report->world->breakers;
 
+    if (peer->verdict.state != BREAKER_OPEN && health_minio_is_peer_beyond_cut(report, peer))
+        return;
     health_report_set_current_object(report, "breaker", peer->label);
     report->host_name = get_storage_host_name(peer);
     if (peer->verdict.state == BREAKER_OPEN)

@@ -49,6 +49,10 @@
          "reghactl show probes {name}, then start the offline storage servers")                    \
     CODE(STORAGE_SERVER_STOPPED, "storage-server-stopped",                                         \
          "the storage server's log on that host, then start the server")                           \
+    CODE(STORAGE_SERVER_CUT_OFF, "storage-server-cut-off",                                         \
+         "reghactl show breakers, then repair this node's firewall or its storage network")        \
+    CODE(STORAGE_DRIVE_OFFLINE, "storage-drive-offline",                                           \
+         "mc admin info, then replace or remount the drive before you stop another node")          \
     CODE(STORAGE_SERVER_MISSING, "storage-server-missing",                                         \
          "the storage service on that host; start it, or list the real servers in breaker.peers")  \
     CODE(STORAGE_SERVER_UNRESPONSIVE, "storage-server-unresponsive",                               \

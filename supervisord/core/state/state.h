@@ -17,6 +17,7 @@
 #include "base/os/child_job.h"
 #include "base/os/systemd_notify.h"
 #include "supervisord/cluster/request_transport.h"
+#include "supervisord/core/drive_check.h"
 #include "supervisord/core/spare_check.h"
 #include "supervisord/core/state/maintenance_query.h"
 #include "supervisord/core/state/override_file.h"
@@ -105,6 +106,7 @@ struct core {
     struct push_activity push_activity;
     struct maintenance_query maintenance_query;
     struct spare_check spare_check;
+    struct drive_check drive_check;
     struct probe_set *vip_ping_probes; /* See vip_ping.h; NULL until one is needed. */
     uint32_t vip_ping_targets_hash;
     struct port_checks *port_checks;

@@ -600,6 +600,14 @@ static bool inject_storage_server_fault(int code)
     case HEALTH_CODE_STORAGE_SERVER_STOPPED:
         world->breakers.peers[1].is_refusing_connections = true;
         return true;
+    case HEALTH_CODE_STORAGE_SERVER_CUT_OFF:
+        world->own_server.quorum_count = 1;
+        SET_TEXT(world->own_server.quorums[0].probe_name, "minio-read");
+        world->own_server.quorums[0].state.verdict = QUORUM_MISSING_LOCALLY;
+        return true;
+    case HEALTH_CODE_STORAGE_DRIVE_OFFLINE:
+        world->own_server.offline_drive = WORLD_OFFLINE_DRIVE_HERE;
+        return true;
     case HEALTH_CODE_STORAGE_SERVER_MISSING:
         server->is_refusing_connections = true;
         server->last_reply_at.ns = 0;
