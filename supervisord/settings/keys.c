@@ -749,7 +749,7 @@ static const struct config_key router_config_keys[] = {
          "the read probes of the registries that use this virtual router"),
      CONFIG_KEY_HELP("the probes whose failure makes a node give the VIPs to a healthy node")},
     {"requires_derived", CONFIG_KEY_BOOL(settings_router, requires_derived_probes),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("true unless requires is set"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_DEFAULT("true"),
      CONFIG_KEY_HELP("whether the derived probes are required in addition to those in requires")},
     {"on_transition",
      CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_router, hook_paths, hook_paths_bytes),

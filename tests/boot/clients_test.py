@@ -152,7 +152,7 @@ class TestWildcard(AllClients):
         server.start_daemon("docker-registry serve /run/upstream.yml", f"curl -f {upstream}/v2/")
         config, entry = recipe("Beside private images", "text", guide.LEGACY)
         node.write("/etc/docker/registry/cache.yml", config.replace("https://registry-1.docker.io", f"http://{upstream}"))
-        text = node.read(REGHA_CONF).replace("vrid =", 'requires = ("registry-read"); vrid =')
+        text = node.read(REGHA_CONF).replace("vrid =", 'requires = ("registry-read"); requires_derived = false; vrid =')
         node.write(REGHA_CONF, re.sub(r"(?ms)^(registries = \(.*?\})\s*\);", rf"\1, {entry} );", text))
         (preparation,) = recipe("Beside private images", "sh", guide.LEGACY)
         cluster.on_all(lambda member: member.shell(preparation))

@@ -113,9 +113,6 @@
     CODE(ROUTER_STALLED, "router-stalled",                                                         \
          "journalctl -u regha-vrrp, then reduce the load or raise advert_interval; see VIRTUAL "   \
          "MACHINES in regha-install(7)")                                                           \
-    CODE(ROUTER_IGNORES_PROBES, "router-ignores-probes",                                           \
-         "regha.conf; set requires_derived = true in that virtual router, or false if you "        \
-         "intend this")                                                                            \
     CODE(SPLIT_BRAIN, "split-brain",                                                               \
          "{detail}; allow that traffic in firewalls and switches, and run reghad -t to list all "  \
          "required ports")                                                                         \

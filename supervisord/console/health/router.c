@@ -146,17 +146,6 @@ static void check_recent_vrrp_stall(struct health_report *report, const struct v
             status->name, display_format_duration(time_since_stall_ns, duration_text));
 }
 
-/* Only a notice, because the operator's own probes may cover the same faults. */
-static void check_for_ignored_probes(struct health_report *report,
-                                     const struct settings_router *router)
-{
-    if (router->ignored_probe_names[0] != '\0')
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_ROUTER_IGNORES_PROBES,
-                                "virtual router \"%s\" requires none of the derived probes (%s), "
-                                "so their failure does not move the VIP",
-                                router->params.name, router->ignored_probe_names);
-}
-
 /*
  * Reports virtual addresses that lack self-fencing. Self-fencing makes the kernel drop an address's
  * traffic if this node stops sending adverts. It is briefly absent after a change of state,
@@ -414,7 +403,6 @@ void health_router_report_issues(struct health_report *report, const struct worl
         check_split_brain(report, router, report->world->nodes[i]);
     check_duplicate_node_address(report, router);
     check_recent_vrrp_stall(report, status);
-    check_for_ignored_probes(report, &router->settings);
     check_mismatched_adverts(report, router);
     check_address_conflicts(report, router);
     check_kernel_addresses(report, router);

@@ -125,7 +125,6 @@ void settings_all_fill_defaults(struct defaults_context *defaults)
     settings_router_mark_vrid_clashes(settings);
     for (size_t i = 0; i < settings->registry_count; i++)
         settings_registry_fill_defaults(defaults, i);
-    settings_probes_warn_about_ignored(defaults);
     settings_cache_mark_auxiliary(settings);
     settings_probes_add_gateway_ping(defaults);
     for (size_t i = 0; i < settings->probe_count; i++)

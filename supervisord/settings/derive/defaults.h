@@ -108,12 +108,9 @@ struct probe_params *settings_probes_add_for_registry(struct defaults_context *d
                                                       const struct settings_registry *registry,
                                                       const struct probe_params *probe);
 
-/* Makes the virtual router require the probe, even if regha.conf sets `requires`. */
+/* Makes the virtual router require the probe, even without `requires_derived`. */
 void settings_probes_require(struct defaults_context *defaults, struct settings_router *router,
                              const char *name);
-
-/* Warns about each virtual router whose `requires` displaces all of its derived probes. */
-void settings_probes_warn_about_ignored(struct defaults_context *defaults);
 
 /* Sets `client_url`, and adds the probes of the node's proxy, the public name and the realm. */
 void settings_client_path_derive(struct defaults_context *defaults,

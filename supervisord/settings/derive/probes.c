@@ -202,37 +202,8 @@ void settings_probes_require(struct defaults_context *defaults, struct settings_
 static void add_required_probe(struct defaults_context *defaults, struct settings_router *router,
                                const char *name)
 {
-    const struct value_origin_table *origins = defaults->settings->origins;
-
-    if (value_origin_is_set_in_file(origins, &router->requires_derived_probes)) {
-        if (router->requires_derived_probes)
-            settings_probes_require(defaults, router, name);
-    } else if (!value_origin_is_set_in_file(origins, router->required_probes)) {
+    if (router->requires_derived_probes)
         settings_probes_require(defaults, router, name);
-    } else if (defaults_is_probe_required(router, name)) {
-        router->lists_derived_probe = true;
-    } else {
-        char *names = router->ignored_probe_names;
-
-        strbuf_format_message(names, sizeof(router->ignored_probe_names), "%s%s%s", names,
-                              names[0] != '\0' ? ", " : "", name);
-    }
-}
-
-void settings_probes_warn_about_ignored(struct defaults_context *defaults)
-{
-    for (size_t i = 0; i < defaults->settings->router_count; i++) {
-        struct settings_router *router = &defaults->settings->routers[i];
-
-        if (router->lists_derived_probe)
-            router->ignored_probe_names[0] = '\0';
-        if (router->ignored_probe_names[0] != '\0')
-            report_config_warning(
-                defaults, router->required_probes,
-                "lists none of the derived probes (%s), so their failure does not move the VIP: "
-                "set requires_derived = true, or false if you intend that",
-                router->ignored_probe_names);
-    }
 }
 
 static void format_url(char url[PROBE_URL_BYTES], const char *scheme, const char *host,
@@ -431,7 +402,7 @@ static void add_token_server_probe(const struct registry_probe_context *context,
     add_required_probe(defaults, router, add_registry_probe(context, &probe)->name);
 }
 
-/* Clients log in at the VIP, so the probe is required even if regha.conf sets `requires`. */
+/* Clients log in at the VIP, so the probe is required even without `requires_derived`. */
 static void add_issuer_probe(const struct registry_probe_context *context)
 {
     struct settings_router *router =

@@ -173,9 +173,7 @@ struct settings_router {
         *lb_ports; /* Load-balanced ports, in addition to those of registries. */
     size_t required_probe_count;
     char required_probes[SETTINGS_REQUIRED_PROBES_MAX][PROBE_NAME_BYTES];
-    bool requires_derived_probes; /* Meaningful only if regha.conf sets it. */
-    bool lists_derived_probe;     /* `requires` names a probe that is required by default. */
-    char ignored_probe_names[4 * PROBE_NAME_BYTES]; /* "a, b" if `requires` displaces them all. */
+    bool requires_derived_probes;
     uint16_t hook_paths_bytes;
     /* Hook programs, as consecutive NUL-terminated paths. */
     char hook_paths[SETTINGS_HOOK_PATHS_BYTES];

@@ -96,11 +96,8 @@ static void write_router(const struct writer *writer, const struct import_router
     if (router->node_priorities.count > 0)
         write_list(out, "priorities", &router->node_priorities);
     write_garp_settings(writer, router);
-    if (router->required_probes.count > 0) {
+    if (router->required_probes.count > 0)
         write_list(out, "requires", &router->required_probes);
-        /* A script such as "killall -0" misses a hung server, which the derived probes detect. */
-        fputs("    requires_derived = true;\n", out);
-    }
     if (program != NULL)
         fprintf(out, "    on_transition = ( %s );\n", program);
     fprintf(out, "  }%s\n", router->next ? "," : "");

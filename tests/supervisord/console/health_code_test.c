@@ -247,9 +247,6 @@ static bool inject_router_fault(int code)
     case HEALTH_CODE_ROUTER_STALLED:
         active->status.last_stall_at_ns = AGO(5).ns;
         return true;
-    case HEALTH_CODE_ROUTER_IGNORES_PROBES:
-        SET_TEXT(active->settings.ignored_probe_names, "minio");
-        return true;
     case HEALTH_CODE_SPLIT_BRAIN:
         peer->active_router_count = 1;
         peer->active_routers[0] = (struct world_node_active_router){51, AF_INET, AGO(60)};

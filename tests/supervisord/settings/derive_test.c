@@ -575,23 +575,22 @@ static void test_shared_config_with_another_environment(void **state)
 static void test_derived_probes_beside_configured_requirements(void **state)
 {
     static const struct {
-        const char *keys, *required, *ignored;
+        const char *keys, *required;
     } rows[] = {
-        {"", "minio registry-read", ""},
-        {"requires = ( \"own\" );", "own", "minio, registry-read"},
-        {"requires = ();", "", "minio, registry-read"},
-        {"requires = ( \"own\", \"minio\" );", "own minio", ""},
-        {"requires = ( \"registry-read\" );", "registry-read", ""},
-        {"requires = ( \"own\" ); requires_derived = true;", "own minio registry-read", ""},
-        {"requires = ( \"minio\" ); requires_derived = true;", "minio registry-read", ""},
-        {"requires = ( \"own\" ); requires_derived = false;", "own", ""},
-        {"requires_derived = false;", "", ""},
+        {"", "minio registry-read"},
+        {"requires = ( \"own\" );", "own minio registry-read"},
+        {"requires = ();", "minio registry-read"},
+        {"requires = ( \"own\", \"minio\" );", "own minio registry-read"},
+        {"requires = ( \"registry-read\" );", "registry-read minio"},
+        {"requires = ( \"own\" ); requires_derived = true;", "own minio registry-read"},
+        {"requires = ( \"own\" ); requires_derived = false;", "own"},
+        {"requires_derived = false;", ""},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct host_fixture fixture = {.dir = "."};
-        char text[1024], printed[4096] = "", required[128] = "";
+        char text[1024], required[128] = "";
         struct strbuf names = strbuf_from_buffer(required, sizeof(required));
 
         snprintf(text, sizeof(text),
@@ -600,17 +599,12 @@ static void test_derived_probes_beside_configured_requirements(void **state)
                  "probes = ( { name = \"own\"; type = \"tcp\"; url = \"tcp://127.0.0.1:1\"; } );\n"
                  "registries = ( { config = \"/etc/docker/registry/storage.yml\"; } );\n",
                  rows[i].keys);
-        warnings = fmemopen(printed, sizeof(printed) - 1, "w");
         struct settings *settings = parse_settings(text, &fixture);
-        assert_int_equal(fclose(warnings), 0);
-        warnings = NULL;
         assert_non_null(settings);
         const struct settings_router *router = &settings->routers[0];
         for (size_t j = 0; j < router->required_probe_count; j++)
             strbuf_add_item(&names, " ", "%s", router->required_probes[j]);
         assert_string_equal(required, rows[i].required);
-        assert_string_equal(router->ignored_probe_names, rows[i].ignored);
-        assert_int_equal(strstr(printed, "requires_derived") != NULL, rows[i].ignored[0] != '\0');
         settings_free(settings);
     }
 }

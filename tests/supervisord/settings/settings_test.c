@@ -137,9 +137,6 @@ static void check_same_router(const struct settings_router *a, const struct sett
     one.lb_ports = other.lb_ports = NULL;
     one.priorities = other.priorities = NULL;
     one.is_interface_guessed = other.is_interface_guessed = false;
-    /* A dump defines all probes itself, so none of them is derived. */
-    other.lists_derived_probe = one.lists_derived_probe;
-    memcpy(other.ignored_probe_names, one.ignored_probe_names, sizeof(one.ignored_probe_names));
     assert_memory_equal(&one, &other, sizeof(one));
 }
 
