@@ -15,6 +15,7 @@ from waiting import wait_for
 # recursive listing early if a page ends in team/app, and team/app-api has over 1,066 objects. A page has 1,000.
 LARGE_REPOSITORIES = {"team/app-api": 560, "team/app": 510, "team/web": 10}
 LISTING_SERVER = "n3"  # MinIO selects it by a hash of the bucket's name and the prefix.
+HEALING_TIMEOUT_S = 1800  # MinIO writes every object to a new drive, while the clients go on.
 
 
 class Garage:
@@ -84,7 +85,7 @@ class Minio:
                 self.cluster.put_objects("registry", links)
 
     def wait_until_redundant(self):
-        self.cluster.wait_for_all_drives()
+        self.cluster.wait_for_all_drives(HEALING_TIMEOUT_S)
 
     def boot_spare(self):
         return self.cluster.boot_spare()
