@@ -31,9 +31,10 @@ def node(cluster):
     return cluster.nodes[0]
 
 
-def can_push(cluster):
+def can_push(cluster, repository="app"):
     try:
-        cluster.user.push("app", "latest", oci.make_image("app"))
+        # The client follows no redirect, so the image must have no blob that exists.
+        cluster.user.push(repository, "latest", oci.image_of(oci.make_config(os.urandom(8).hex())))
     except REQUEST_ERRORS:
         return False
     return True
@@ -80,6 +81,7 @@ def test_change_to_a_cache_stays(cluster, node):
         upstream.start()
         with applied(node, "http:\n", f"proxy: {{remoteurl: 'http://{CLIENT}:6080'}}\nhttp:\n"):
             assert not can_push(cluster)
+    assert can_push(cluster, "regha/any")  # The cache has replaced the probes' tag with the upstream's.
 
 
 @pytest.mark.long
