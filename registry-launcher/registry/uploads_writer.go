@@ -18,6 +18,12 @@ import (
 // A writer collects this much before it needs a place. A shorter body, such as an image's configuration, never waits.
 const batchBytes = 64 << 10
 
+// Amazon S3's limits for a part. The driver continues after a shorter one by copying the whole upload as one part.
+const (
+	partBytesMin = 5 << 20
+	partBytesMax = 5 << 30
+)
+
 var errClosed = errors.New("already closed")
 
 // closedWriter replaces a writer of the S3 driver, which would keep its buffer in memory even after it is closed.
@@ -32,7 +38,8 @@ func (closedWriter) Close() error                 { return errClosed }
 // queuedWriter passes data to the S3 driver's writer only while its upload has a place.
 //
 // The queue can suspend a stalled upload. The driver's writer then stores what it has, and is closed. It is opened again
-// when more data arrives, as for the next chunk of a chunked upload. The client notices only the wait for a new place.
+// when more data arrives, as for the next chunk of a chunked upload. The client waits for a new place, and perhaps for
+// the driver's copy of the upload.
 type queuedWriter struct {
 	ctx    context.Context
 	upload *upload
@@ -46,6 +53,7 @@ type queuedWriter struct {
 	hasPlace    bool
 	isSuspended bool
 	suspendErr  error
+	remainder   []byte // What a suspension has taken from the driver's buffer instead of storing it.
 }
 
 func openQueuedWriter(ctx context.Context, u *upload, store driver.StorageDriver, path string, isAppend bool) (driver.FileWriter, error) {
@@ -108,7 +116,21 @@ func (w *queuedWriter) resume() error {
 	if w.inner.Size() != size {
 		return fmt.Errorf("the suspended upload had %d bytes, but now has %d", size, w.inner.Size())
 	}
-	return nil
+	if len(w.remainder) == 0 {
+		return nil
+	}
+	_, err := w.inner.Write(w.remainder)
+	w.remainder = nil
+	return err
+}
+
+// keepRemainder prevents a short part in an upload that is too large for the driver's copy.
+func (w *queuedWriter) keepRemainder() {
+	buffer := findPartBuffer(w.inner)
+	if buffer.Len() < partBytesMin && w.inner.Size()+int64(buffer.Len()) > partBytesMax {
+		w.remainder = bytes.Clone(buffer.Bytes())
+		buffer.Reset()
+	}
 }
 
 func (w *queuedWriter) takePlace() error {
@@ -120,7 +142,8 @@ func (w *queuedWriter) takePlace() error {
 	}
 	w.hasPlace = true
 	if w.upload.length != unknownLength {
-		findPartBuffer(w.inner).Grow(int(w.bufferBytes)) // The driver would allocate up to eight times as much.
+		buffer := findPartBuffer(w.inner)
+		buffer.Grow(max(0, int(w.bufferBytes)-buffer.Len())) // The driver would allocate up to eight times as much.
 	}
 	return nil
 }
@@ -135,6 +158,7 @@ func (w *queuedWriter) suspend() {
 	}
 	logrus.WithField("path", w.path).Warn("suspending a stalled upload, because others wait for memory")
 	w.upload.place.progress.endWait()
+	w.keepRemainder()
 	w.suspendErr = w.closeInner()
 	w.isSuspended, w.hasPlace = true, false
 	w.upload.queue.leave(&w.upload.place)
@@ -194,7 +218,7 @@ func (w *queuedWriter) Cancel(ctx context.Context) error {
 	w.lock.Lock()
 	defer w.lock.Unlock()
 	w.upload.place.progress.endWait()
-	w.batch, w.suspendErr, w.ctx = nil, nil, ctx // The context of a fill may have timed out.
+	w.batch, w.remainder, w.suspendErr, w.ctx = nil, nil, nil, ctx // The context of a fill may have timed out.
 	if err := w.resume(); err != nil {
 		return err
 	}
@@ -208,6 +232,9 @@ func (w *queuedWriter) Close() error {
 		defer w.upload.queue.leave(&w.upload.place) // The request continues as a download.
 	}
 	storeErr := w.storeBatch()
+	if storeErr == nil && len(w.remainder) > 0 {
+		storeErr = w.resume()
+	}
 	if w.isSuspended {
 		return cmp.Or(storeErr, w.suspendErr)
 	}
