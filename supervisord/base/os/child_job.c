@@ -2,6 +2,7 @@
 #include "base/os/child_job.h"
 
 #include <assert.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -9,6 +10,8 @@
 #include "base/cleanup.h"
 #include "base/os/directory_lock.h"
 #include "base/os/process.h"
+
+#define WRITER_EXIT_TIMEOUT_MS 10000
 
 struct launch {
     const struct child_job *job;
@@ -65,11 +68,19 @@ void child_job_init(struct child_job *child_job, struct loop *loop, const char *
     loop_timer_init(&child_job->timeout_timer, name, handle_timeout, child_job);
 }
 
+/* A writer may be waiting for the lock of one that hangs, so it gets a limited time. */
+static bool wait_for_exit(const struct child_job *child_job)
+{
+    struct pollfd exit_event = {.fd = child_job->child_exit_io.fd, .events = POLLIN};
+
+    return !child_job->locked_dir || poll(&exit_event, 1, WRITER_EXIT_TIMEOUT_MS) > 0;
+}
+
 void child_job_fini(struct child_job *child_job)
 {
     if (!child_job->loop || !child_job_is_busy(child_job))
         return;
-    if (child_job->timeout_ns == CHILD_JOB_NO_TIMEOUT) {
+    if (child_job->timeout_ns == CHILD_JOB_NO_TIMEOUT && wait_for_exit(child_job)) {
         (void)reap_child(child_job);
         return;
     }

@@ -6,8 +6,9 @@
  * One job runs at a time. A job that may be abandoned has a time limit, after which the child is
  * killed. A job that must complete has none, and the program waits for it before exiting.
  *
- * If the program dies, the child is killed, so a job must tolerate that as it would a crash. Only
- * the system call that it has begun can still take effect; see os/directory_lock.
+ * If the program dies, the child is killed unless it has changed its user, so a job must tolerate
+ * that as it would a crash. Only the system call that it has begun can still take effect; see
+ * os/directory_lock.
  */
 #ifndef SUPERVISORD_BASE_OS_CHILD_JOB_H
 #define SUPERVISORD_BASE_OS_CHILD_JOB_H
@@ -46,8 +47,8 @@ struct child_job {
  */
 void child_job_init(struct child_job *child_job, struct loop *loop, const char *name);
 /*
- * Waits for a running job that has no time limit, and kills any other. Also accepts a zeroed
- * struct.
+ * Waits for a running job that has no time limit, but only for 10 s if it locks a directory. Kills a
+ * job that still runs. Also accepts a zeroed struct.
  */
 void child_job_fini(struct child_job *child_job);
 

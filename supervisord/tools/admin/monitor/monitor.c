@@ -573,7 +573,6 @@ int admin_monitor_run(struct admin_call *call, struct err *err)
     if (call->is_dry_run)
         return err_set(err, ADMIN_CALL_EUSAGE, "this command has no --dry-run");
     CLEANUP(cleanup_close) const int lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    /* Not flock(), whose lock would stay with a child that hangs on the disk. */
     if (lock_fd < 0 || lockf(lock_fd, F_TLOCK, 0) < 0)
         return err_set_from_errno(err, "cannot lock " LOCK_PATH);
     monitor.output = mmap(NULL, sizeof(*monitor.output), PROT_READ | PROT_WRITE,
