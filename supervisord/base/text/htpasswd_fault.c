@@ -7,7 +7,7 @@
 
 #define LINE_BYTES_MAX (64 * 1024) /* The limit of Go's bufio.Scanner. */
 
-#define REFUSES_ALL ", for which a registry without roles refuses all users"
+#define REFUSES_ALL ", so a registry without roles refuses all users"
 
 bool htpasswd_fault_has_bare_carriage_return(const char *text, size_t length)
 {

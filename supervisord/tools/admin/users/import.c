@@ -74,7 +74,7 @@ static const char *find_reason(const struct fields *fields, const char *name,
     if (strcmp(name, HTPASSWD_PROBE_USER) == 0)
         return "the name is reserved for regha's probes";
     if (string_bom_bytes(name) > 0)
-        return "the name follows a byte order mark, for which the old server has rejected it too";
+        return "the line begins with a byte order mark, so the old server refused this user too";
     if (strlen(name) != fields->name_length || memcmp(name, fields->name, strlen(name)) != 0 ||
         admin_htpasswd_validate_name(name, &ignored_err) < 0)
         return "the name is empty or too long, or has a space or a control character";
