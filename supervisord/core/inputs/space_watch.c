@@ -87,21 +87,30 @@ static void add_disks(struct world_space *space, const char *paths, size_t size_
         add_disk(space, path);
 }
 
+static bool has_own_minio(const struct settings *settings, const struct settings_store *store)
+{
+    return store->is_on_nodes && !settings_is_local_node_witness(settings) &&
+           store_kind_get(store->kind)->health_api == STORE_HEALTH_API_MINIO;
+}
+
 static void list_disks(struct core *core, struct world_registry *registry, struct monotime now)
 {
     const struct settings_store *store = &registry->settings.store;
     const struct garage_toml *garage = &core->world.garage.server.toml;
     struct world_space *space = &registry->space;
-    struct minio_server minio;
+    struct minio_server minio = {};
 
+    /* The tools read the server's list quorum from the result, so `store.disks` does not replace it. */
+    if (has_own_minio(core->world.settings, store)) {
+        if (minio_server_load(&minio) < 0)
+            minio = (struct minio_server){};
+        inspection_renew(&core->minio_inspection, minio.pid, now);
+    }
     space->disk_count = 0;
     if (!store->needs_disk_discovery) {
         add_disks(space, store->disks, store->disks_bytes);
     } else if (store->kind != STORE_KIND_GARAGE) {
-        if (minio_server_load(&minio) < 0)
-            minio = (struct minio_server){.pid = 0};
         add_disks(space, minio.drives, minio.drives_bytes);
-        inspection_renew(&core->minio_inspection, minio.pid, now);
     } else if (garage->metadata_dir[0] != '\0') {
         for (size_t i = 0; i < garage->data_dir_count; i++)
             if (!garage->data_dirs[i].is_read_only)

@@ -323,11 +323,12 @@ static int check_list_quorum(const struct store *store)
 {
     struct minio_server server;
 
-    if (!store->is_minio || minio_server_load(&server) < 0 || !server.lists_from_few_drives)
+    if (!store->is_minio || store->policy.has_no_pushes || minio_server_load(&server) < 0 ||
+        !server.lists_from_few_drives)
         return 0;
     return err_set(store->err, ENOTSUP,
-                   "MinIO's listings can omit images, because MINIO_API_LIST_QUORUM is not strict; "
-                   "remove that variable, and restart each MinIO server");
+                   "MinIO's listings can omit images, because MINIO_API_LIST_QUORUM is not strict "
+                   "on this node; remove that variable, and restart each MinIO server");
 }
 
 static int detect_bucket_properties(struct store *store)
