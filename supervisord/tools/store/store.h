@@ -5,7 +5,8 @@
  * Object keys are relative to docker/registry/v2/. Requests are queued, and store_run_requests()
  * executes them in any order. Its handlers may queue more. The first error ends the call, so a
  * result of 0 means that each listing has reported, in any order, every object that existed
- * throughout the call. Functions block, and return 0 or a negative errno with a message in `err`.
+ * throughout the call; walk.h has the limits for MinIO. Functions block, and return 0 or a negative
+ * errno with a message in `err`.
  */
 #ifndef SUPERVISORD_STORE_STORE_H
 #define SUPERVISORD_STORE_STORE_H
@@ -275,8 +276,8 @@ int store_purge_versions(struct store *store, const char *prefix);
 
 /*
  * Executes all queued requests. The queue is empty afterwards, even on failure. `handlers` may be
- * NULL if there are only deletions. If a write to a tag had to be repeated, the call lasts until its
- * first transmission can no longer take effect.
+ * NULL if there are only deletions. If a write to a tag had to be repeated, the call succeeds only
+ * once its first transmission can no longer take effect.
  * Delete the registry's keys with gc_lease_run_deletions().
  */
 int store_run_requests(struct store *store, const struct store_handlers *handlers);

@@ -139,7 +139,7 @@ static int visit_subdirectory(struct store_walk *walk, const char *directory)
 /* Returns the length of the key's part up to a subdirectory's slash, or 0 if it is in none. */
 static size_t get_subdirectory_length(const char *directory, const char *key)
 {
-    const char *slash = key[0] != '\0' ? strchr(key + strlen(directory), '/') : NULL;
+    const char *slash = strchr(key + strlen(directory), '/');
 
     return slash ? (size_t)(slash + 1 - key) : 0;
 }
@@ -163,38 +163,36 @@ static int visit_entry(void *owner, struct store_listing_entry *entry)
 
 /* The pages that follow a page. */
 
+/*
+ * Continues behind the subdirectory that has the key, and in the same way inside that subdirectory.
+ * A page that began inside it would make the drives read its siblings again.
+ */
+static int split_listing(struct store_walk *walk, const char *directory, struct position after)
+{
+    char parent[STORE_KEY_BYTES], behind[STORE_KEY_BYTES];
+    size_t length;
+    int r = 0;
+
+    snprintf(parent, sizeof(parent), "%s", directory);
+    while (r == 0 && (length = get_subdirectory_length(parent, after.key)) > 0) {
+        if (store_key_set_add(&walk->split_directories, after.key, length) == -ENOMEM)
+            return fail_no_memory(walk->store);
+        snprintf(behind, sizeof(behind), "%.*s%c", (int)length - 1, after.key, '/' + 1);
+        r = queue_page(walk, PAGE_RECURSIVE, parent, (struct position){behind, ""});
+        snprintf(parent, sizeof(parent), "%.*s", (int)length, after.key);
+    }
+    return r < 0 ? r : queue_page(walk, PAGE_RECURSIVE, parent, after);
+}
+
 static int continue_listing(const struct page_reader *reader, const char *version_id)
 {
     const struct page *page = reader->page;
+    const struct position end = {reader->last_key, version_id};
 
-    if (strcmp(reader->last_key, page->after.key) == 0 &&
-        strcmp(version_id, page->after.version_id) == 0)
+    if (strcmp(end.key, page->after.key) == 0 && strcmp(version_id, page->after.version_id) == 0)
         return -EBADMSG;
-    return queue_page(page->walk, page->kind, reader->directory,
-                      (struct position){reader->last_key, version_id});
-}
-
-/*
- * Continues separately in the subdirectory of the last key, and behind that subdirectory. Neither
- * page makes the drives read its siblings again.
- */
-static int split_listing(const struct page_reader *reader)
-{
-    struct store_walk *walk = reader->page->walk;
-    const size_t length = get_subdirectory_length(reader->directory, reader->last_key);
-    char subdirectory[STORE_KEY_BYTES];
-
-    if (length == 0)
-        return continue_listing(reader, "");
-    if (store_key_set_add(&walk->split_directories, reader->last_key, length) == -ENOMEM)
-        return fail_no_memory(walk->store);
-    snprintf(subdirectory, sizeof(subdirectory), "%.*s", (int)length, reader->last_key);
-    const int r =
-        queue_page(walk, PAGE_RECURSIVE, subdirectory, (struct position){reader->last_key, ""});
-    subdirectory[length - 1] = '/' + 1;
-    return r < 0 ? r
-                 : queue_page(walk, PAGE_RECURSIVE, reader->directory,
-                              (struct position){subdirectory, ""});
+    return page->kind == PAGE_LEVEL ? queue_page(page->walk, PAGE_LEVEL, reader->directory, end)
+                                    : split_listing(page->walk, reader->directory, end);
 }
 
 static int queue_following_pages(const struct page_reader *reader,
@@ -209,8 +207,6 @@ static int queue_following_pages(const struct page_reader *reader,
     /* A level's own objects do count against the drives' limit. */
     if (page->kind == PAGE_LEVEL)
         return reader->has_objects ? continue_listing(reader, "") : 0;
-    if (get_subdirectory_length(reader->directory, page->after.key) > 0)
-        return split_listing(reader);
     return store_key_get_main_object(reader->directory, main_key)
                ? 0
                : queue_page(page->walk, PAGE_LEVEL, reader->directory, start);

@@ -9,10 +9,14 @@
  *
  * A walk therefore has two steps for a directory:
  *
- * 1. *Recursive pages* report most objects in few requests.
+ * 1. *Recursive pages* report most objects in few requests. None begins inside a subdirectory.
  * 2. *Level pages* show each subdirectory. One in which step 1 has found nothing gets both steps, and
  *    any other gets step 2. The directory of one blob, link, tag or upload needs no request if step 1
  *    has found its main object (see key.h).
+ *
+ * Nothing confirms the other objects of such a directory, such as a tag's history, or many objects
+ * that share one level, such as gc's trash. One of them can be omitted only if a drive has more stale
+ * objects than the page leaves room for, at least 66, and another drive lacks it or is offline.
  *
  * A page begins after a key. MinIO's continuation tokens are not used: they refer to a saved listing,
  * which ends early if its walk has failed, and they cost 5 s per page while a server hangs.

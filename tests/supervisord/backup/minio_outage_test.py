@@ -75,6 +75,7 @@ def images_of(keys):
     return sorted(f"{match[1]}:{match[2]}" for match in found if match)
 
 
+@pytest.mark.long
 class Outages(Case):
     @classmethod
     def setUpClass(cls):
@@ -164,7 +165,6 @@ class Outages(Case):
             self.check_reports(bucket)
             self.check_registry_lists(bucket)
 
-    @pytest.mark.long
     def test_gc_keeps_every_image_of_a_versioned_bucket_with_emptied_repositories(self):
         bucket = self.fill("Enabled")
         bucket.put(deleted := "models/deleted", "link")

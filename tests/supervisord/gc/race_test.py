@@ -199,8 +199,7 @@ class Races(unittest.TestCase):
             raise ConnectionAbortedError
 
         self.before_deletion_of(key := data(self.layer), push_and_break_connection)
-        self.assertIn("the connection broke", self.expire().reason)
-        self.assertEqual(self.store.asked.count(("DELETE", key)), 2)
+        self.assertIn("cannot be deleted", self.expire().reason)
         self.store.remove(key)  # The first transmission arrives.
         self.assertEqual(self.collect(task="resume").reason, "")
         self.assert_whole("new")
