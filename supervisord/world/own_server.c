@@ -75,7 +75,8 @@ static void add_peer_result(struct quorum_peers *peers, const struct world_node 
 {
     const struct peer_status_probe *result = peer_status_probe(&node->status, probe_name);
 
-    if (!result || result->health == PROBE_HEALTH_NOT_APPLICABLE) {
+    /* The result stays unknown if the store is no MinIO, or if a proxy hides the endpoint. */
+    if (!result || (result->health != PROBE_HEALTH_UP && result->health != PROBE_HEALTH_DOWN)) {
         peers->has_unreporting_peer = true;
         return;
     }

@@ -112,6 +112,18 @@ static void test_outage_of_all_servers_keeps_the_active_node(void **unused)
     assert_int_equal(evaluate(), PROBE_HEALTH_DOWN);
 }
 
+static void test_dead_server_of_another_product_loses_the_vip(void **unused)
+{
+    (void)unused;
+    fail_probe(quorum);
+    fail_probe(liveness);
+    for (size_t i = 0; i < world->node_count; i++) {
+        fixture.peers[i].status.probes[0].health = PROBE_HEALTH_UNKNOWN;
+        fixture.peers[i].status.probes[0].last_success_age_ns = PEER_STATUS_AGE_NEVER;
+    }
+    assert_int_equal(evaluate(), PROBE_HEALTH_DOWN);
+}
+
 static void test_only_its_own_quorum_excuses_a_slow_server(void **unused)
 {
     (void)unused;
@@ -209,6 +221,7 @@ int main(void)
         cmocka_unit_test_setup(test_server_without_quorum_fails_the_required_probe, set_up),
         cmocka_unit_test_setup(test_dead_server_is_not_called_cut_off, set_up),
         cmocka_unit_test_setup(test_outage_of_all_servers_keeps_the_active_node, set_up),
+        cmocka_unit_test_setup(test_dead_server_of_another_product_loses_the_vip, set_up),
         cmocka_unit_test_setup(test_only_its_own_quorum_excuses_a_slow_server, set_up),
         cmocka_unit_test_setup(test_peer_is_cut_off_only_if_it_runs_without_quorum, set_up),
         cmocka_unit_test_setup(test_drive_of_a_peer_is_reported_until_it_returns, set_up),
