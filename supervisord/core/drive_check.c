@@ -4,9 +4,12 @@
 #include "supervisord/world/spare_nodes.h"
 
 /* Also the pause after another fault, in which a restarted server connects to all others. */
-#define QUERY_INTERVAL_NS (15 * NS_PER_S)
-/* MinIO logs an error for each refusal. */
+#define QUERY_INTERVAL_NS               (15 * NS_PER_S)
 #define QUERY_INTERVAL_AFTER_REFUSAL_NS (5 * NS_PER_S)
+/* MinIO logs an error for each refusal, and one that is too small always refuses. */
+#define QUERY_INTERVAL_WITHOUT_SPARE_NS (2 * NS_PER_MINUTE)
+#define QUICK_REFUSALS_WITHOUT_SPARE    12
+#define SERVER_SILENCE_MAX_NS           (2 * NS_PER_S)
 #define REQUIRED_REFUSAL_COUNT          2
 
 void drive_check_init(struct drive_check *check, struct loop *loop)
@@ -37,13 +40,15 @@ static bool is_own_server_working(const struct probe_set *probes)
 }
 
 /* A missing server causes refusals too, but has a health issue of its own. */
-static bool are_all_servers_working(const struct world *world)
+static bool are_all_servers_working(const struct world *world, struct monotime now)
 {
     for (size_t i = 0; i < world->breakers.peer_count; i++) {
         const struct breaker_view_peer *peer = &world->breakers.peers[i];
+        const bool is_silent = peer->verdict.is_suspect &&
+                               monotime_since(peer->last_reply_at, now) > SERVER_SILENCE_MAX_NS;
 
         if (peer->last_reply_at.ns != 0 &&
-            (peer->is_refusing_connections || peer->verdict.state == BREAKER_OPEN))
+            (peer->is_refusing_connections || is_silent || peer->verdict.state == BREAKER_OPEN))
             return false;
     }
     for (size_t i = 0; i < world->node_count; i++) {
@@ -55,6 +60,15 @@ static bool are_all_servers_working(const struct world *world)
     return is_own_server_working(world->probes) && !world_spare_nodes_is_warming_up(world, NULL);
 }
 
+static int64_t get_query_interval_ns(const struct drive_check *check)
+{
+    if (check->refusal_count == 0)
+        return QUERY_INTERVAL_NS;
+    return check->was_ever_spare || check->refusal_count < QUICK_REFUSALS_WITHOUT_SPARE
+               ? QUERY_INTERVAL_AFTER_REFUSAL_NS
+               : QUERY_INTERVAL_WITHOUT_SPARE_NS;
+}
+
 static void record_reply(struct drive_check *check, struct monotime now)
 {
     const bool is_refusal = check->reply.kind == STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM;
@@ -62,8 +76,7 @@ static void record_reply(struct drive_check *check, struct monotime now)
     check->is_spare = check->reply.kind == STORAGE_MAINTENANCE_ALLOWED;
     check->was_ever_spare |= check->is_spare;
     check->refusal_count = is_refusal ? check->refusal_count + 1 : 0;
-    check->next_query_at =
-        monotime_add(now, is_refusal ? QUERY_INTERVAL_AFTER_REFUSAL_NS : QUERY_INTERVAL_NS);
+    check->next_query_at = monotime_add(now, get_query_interval_ns(check));
     check->reply.kind = STORAGE_MAINTENANCE_NOT_CHECKED;
 }
 
@@ -87,7 +100,7 @@ static bool are_all_peers_needed(const struct world *world, struct monotime now)
 void drive_check_run(struct drive_check *check, struct world *world, struct monotime now,
                      struct peer_status_health *health)
 {
-    if (!are_all_servers_working(world)) {
+    if (!are_all_servers_working(world, now)) {
         /* This discards the earlier results, and a pending query ignores its reply. */
         check->reply.kind = STORAGE_MAINTENANCE_NOT_CHECKED;
         record_reply(check, now);

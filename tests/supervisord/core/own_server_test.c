@@ -215,6 +215,27 @@ static void test_other_causes_of_a_refusal_are_no_offline_drive(void **unused)
     assert_int_equal(world->own_server.offline_drive, WORLD_OFFLINE_DRIVE_NONE);
 }
 
+static void test_storage_without_a_spare_server_is_rarely_queried(void **unused)
+{
+    struct drive_check check = {.refusal_count = 0};
+
+    (void)unused;
+    (void)check_drives(&check, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, 3600);
+    assert_in_range(query_count, 30, 50);
+}
+
+static void test_hung_server_is_no_offline_drive(void **unused)
+{
+    struct drive_check check = {.was_ever_spare = true};
+
+    (void)unused;
+    world->breakers.peer_count = 1;
+    world->breakers.peers[0] =
+        (struct breaker_view_peer){.verdict.is_suspect = true, .last_reply_at = AGO(3)};
+    (void)check_drives(&check, STORAGE_MAINTENANCE_WOULD_LOSE_QUORUM, 60);
+    assert_int_equal(world->own_server.offline_drive, WORLD_OFFLINE_DRIVE_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +248,8 @@ int main(void)
         cmocka_unit_test_setup(test_drive_of_a_peer_is_reported_until_it_returns, set_up),
         cmocka_unit_test_setup(test_only_spare_server_has_the_offline_drive, set_up),
         cmocka_unit_test_setup(test_other_causes_of_a_refusal_are_no_offline_drive, set_up),
+        cmocka_unit_test_setup(test_storage_without_a_spare_server_is_rarely_queried, set_up),
+        cmocka_unit_test_setup(test_hung_server_is_no_offline_drive, set_up),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
