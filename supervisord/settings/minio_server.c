@@ -51,11 +51,12 @@ static unsigned long count_expansions(const char *word)
 {
     unsigned long count = 1;
 
-    for (char *end; (word = strchr(word, '{')); word = end) {
-        const unsigned long first = strtoul(word + 1, &end, 10);
+    for (const char *brace = strchr(word, '{'); brace; brace = strchr(brace + 1, '{')) {
+        char *end;
+        const unsigned long first = strtoul(brace + 1, &end, 10);
 
         if (string_has_prefix(end, "..."))
-            count *= strtoul(end + strlen("..."), &end, 10) - first + 1;
+            count *= strtoul(end + strlen("..."), NULL, 10) - first + 1;
     }
     return count;
 }
