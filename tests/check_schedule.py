@@ -15,7 +15,7 @@ LANES, HEAVY_LANES = 3, 2
 DEFAULT_S = 25
 HEAVY_S = {
     "boot/package": 320,
-    "boot/keepalived": 240,
+    "boot/keepalived": 400,
     "boot/system": 230,
     "boot/rolling_upgrade": 200,
     "boot/switch": 180,
