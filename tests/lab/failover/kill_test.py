@@ -170,11 +170,12 @@ def test_reghad_beside_a_child_that_hangs_on_the_disk(cluster, tmp_path):
             restart_reghad(old)
             command.wait(30)
             assert "overrides-unsaved" in old.health_codes(own=True)
-            registry = old.kill(cluster.registry.process, signal.SIGSTOP)[1]
+            # A restart would repair a registry that is only stopped.
+            old.run("nft", "table inet hang { chain input { type filter hook input priority 0; tcp dport 5000 drop; }; }")
             try:
                 wait_for("a failover", lambda: cluster.holders() not in ([], [old]), 90)
             finally:
-                send_signal([registry], signal.SIGKILL)
+                old.run("nft", "delete table inet hang")
             cluster.wait_serving()
             assert set(hung) <= set(hung_jobs(old))
         wait_for("the new reghad to save its state", lambda: "overrides-unsaved" not in old.health_codes(own=True))
