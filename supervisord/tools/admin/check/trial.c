@@ -13,7 +13,7 @@
 /* A rollback also waits for nginx to follow the change, and for a failover to end. */
 #define ROLLBACK_AFTER_NS (12 * NS_PER_S)
 #define ROLLBACK_RUNS_MIN 3
-/* Longer than the pause between two runs, so that one run during a restart prevents no rollback. */
+/* Longer than the pause between two runs, so a single run during a restart prevents no rollback. */
 #define WARNING_AFTER_NS (3 * NS_PER_S)
 
 /* Returns NULL for invalid files, silently: the change may be their repair. */
