@@ -119,6 +119,7 @@ static const struct wire_field drain_status_fields[] = {
     WIRE_TEXT_FIELD(registry_drain_status, restart_digest),
     WIRE_INT_FIELD(registry_drain_status, start_cpu_wait_s),
     WIRE_BOOL_FIELD(registry_drain_status, disable_redirects),
+    WIRE_BOOL_FIELD(registry_drain_status, can_disable_redirects),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 

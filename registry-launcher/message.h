@@ -137,6 +137,8 @@ struct registry_drain_status {
     /* How long all processes of this registry have waited for a CPU shortly after their starts. */
     uint32_t start_cpu_wait_s;
     bool disable_redirects; /* The current process was started with this option. */
+    /* Always set. The launcher of 0.7.0, which sends no such field, ignores that option. */
+    bool can_disable_redirects;
 };
 
 /*

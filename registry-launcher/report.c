@@ -153,6 +153,7 @@ static void send_drain_status(struct registry_instance *instance)
     status.pid = instance->saved_state.pid;
     status.overrides_drain_timeout = instance->saved_state.overrides_drain_timeout;
     status.disable_redirects = instance->saved_state.disable_redirects;
+    status.can_disable_redirects = true;
     status.lacks_debug_server =
         instance->saved_state.disable_debug_server &&
         !registry_port_checker_is_address_busy(&instance->port_checker.listen_addresses[1]);

@@ -25,6 +25,7 @@ static bool is_redirect_option_outdated(const struct world_registry *registry)
 
     return bundle->is_startup_bundle_known && runs_active_bundle &&
            registry->drain_status.pid == registry->status.pid &&
+           registry->drain_status.can_disable_redirects &&
            registry->drain_status.disable_redirects != bundle->must_disable_redirects;
 }
 

@@ -37,7 +37,7 @@ regha_level(slow supervisord/bundle/replication supervisord/policy/bundle_consen
 set_property(TEST supervisord/bundle/replication supervisord/policy/bundle_consensus APPEND PROPERTY LABELS sanitized)
 regha_level(root supervisord/commands/control)
 # world_fixture calls into commands, which these tests do not pull in by themselves.
-foreach(name lb_outliers lb_ports probe_image)
+foreach(name lb_outliers lb_ports probe_image start_options)
   target_link_options(supervisord_core_${name}_test PRIVATE -Wl,--undefined=command_register_names_for_metrics)
 endforeach()
 target_sources(supervisord_core_maintenance_query_test PRIVATE ${CMAKE_SOURCE_DIR}/tests/probes/server.c)
