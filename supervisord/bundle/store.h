@@ -72,6 +72,6 @@ void bundle_store_init(struct bundle_store *store, struct loop *loop, void *owne
  * Only one job may run at a time.
  */
 int bundle_store_start_write(struct bundle_store *store, struct monotime now);
-void bundle_store_fini(struct bundle_store *store); /* Blocks until a running write has finished. */
+void bundle_store_fini(struct bundle_store *store); /* Waits briefly for a running write. */
 
 #endif

@@ -68,12 +68,12 @@ void child_job_init(struct child_job *child_job, struct loop *loop, const char *
     loop_timer_init(&child_job->timeout_timer, name, handle_timeout, child_job);
 }
 
-/* A writer may be waiting for the lock of one that hangs, so it gets a limited time. */
+/* A writer may hang on the disk, or wait for the lock of one that does, so its time is limited. */
 static bool wait_for_exit(const struct child_job *child_job)
 {
     struct pollfd exit_event = {.fd = child_job->child_exit_io.fd, .events = POLLIN};
 
-    return !child_job->locked_dir || poll(&exit_event, 1, WRITER_EXIT_TIMEOUT_MS) > 0;
+    return poll(&exit_event, 1, WRITER_EXIT_TIMEOUT_MS) > 0;
 }
 
 void child_job_fini(struct child_job *child_job)

@@ -47,8 +47,8 @@ struct child_job {
  */
 void child_job_init(struct child_job *child_job, struct loop *loop, const char *name);
 /*
- * Waits for a running job that has no time limit, but only for 10 s if it locks a directory. Kills a
- * job that still runs. Also accepts a zeroed struct.
+ * Waits up to 10 s for a running job that has no time limit. Kills a job that still runs. Also
+ * accepts a zeroed struct.
  */
 void child_job_fini(struct child_job *child_job);
 

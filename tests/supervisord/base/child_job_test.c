@@ -242,21 +242,14 @@ static void job_waits_for_the_lock_while_the_loop_runs(void **state)
     assert_int_equal(rmdir(dir), 0);
 }
 
-static void fini_gives_up_on_a_job_that_waits_for_the_lock(void **state)
+static void fini_gives_up_on_unlimited_work_that_hangs(void **state)
 {
-    char dir[] = "/tmp/regha-job-XXXXXX";
     struct fixture fixture;
 
     (void)state;
-    assert_non_null(mkdtemp(dir));
-    const int former_writer_fd = directory_lock_try(dir);
-    prepare_work(&fixture, check_lock, CHILD_JOB_NO_TIMEOUT);
-    fixture.work.locked_dir = dir;
-    assert_int_equal(child_job_start(&fixture.work, monotime_now()), 0);
+    start_work(&fixture, hang, CHILD_JOB_NO_TIMEOUT);
     fixture_close(&fixture);
     assert_true(waitpid(-1, NULL, 0) > 0); /* The child was killed but not reaped. */
-    close(former_writer_fd);
-    assert_int_equal(rmdir(dir), 0);
 }
 
 static void fini_without_init_is_safe(void **state)
@@ -276,7 +269,7 @@ int main(void)
         cmocka_unit_test(hung_job_holds_no_other_descriptor),
         cmocka_unit_test(stopped_job_ends_with_its_parent_and_writes_nothing),
         cmocka_unit_test(job_waits_for_the_lock_while_the_loop_runs),
-        cmocka_unit_test(fini_gives_up_on_a_job_that_waits_for_the_lock),
+        cmocka_unit_test(fini_gives_up_on_unlimited_work_that_hangs),
         cmocka_unit_test(fini_without_init_is_safe),
     };
 
