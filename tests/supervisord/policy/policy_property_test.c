@@ -192,6 +192,7 @@ enum coverage_case {
     CASE_SPARES_NONE,   /* The storage cannot spare any peer. */
     CASE_SPARES_MORE,   /* The storage can spare more than one peer. */
     CASE_SEVERAL_OPEN,  /* More than one breaker is open. */
+    CASE_HOSTS_OFF,     /* More than one is open without the drive counts. */
     CASE_BREAKER,       /* First of the breaker's states and reasons. */
     CASE_COUNT = CASE_BREAKER + (int)BREAKER_STATE_COUNT + BREAKER_REASON_COUNT,
 };
@@ -937,6 +938,25 @@ static bool stays_readable(const struct breaker_params *params, unsigned open)
            params->read_quorum + open * params->drives_per_node <= params->drives_per_erasure_set;
 }
 
+/* Without the drive counts, several hosts that are off may be blocked if the rest are a quorum. */
+static bool has_quorum_of_hosts(const struct breaker_inputs *inputs, unsigned open)
+{
+    const struct breaker_params *params = &inputs->params;
+    const unsigned host_count = PEERS + !inputs->peers[0].is_local_host;
+
+    return params->drives_per_node == 0 && params->drives_per_erasure_set == 0 &&
+           params->read_quorum != 0 && params->read_quorum + open <= host_count;
+}
+
+static unsigned count_hosts_without_heartbeats(const struct breaker_inputs *inputs)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < PEERS; i++)
+        count += inputs->peers[i].host_reachability == BREAKER_HOST_HEARTBEATS_MISSING;
+    return count;
+}
+
 static void check_breaker_properties(struct breaker_model *breaker_model,
                                      const struct breaker_decision *verdict)
 {
@@ -957,6 +977,11 @@ static void check_breaker_properties(struct breaker_model *breaker_model,
             breaker_model->violation = "P8: nothing is cut off because we stood still";
         if (!other_peer_answered(inputs, i))
             breaker_model->violation = "P8: nothing is cut off when nobody answers";
+    }
+    if (open > 1 && has_quorum_of_hosts(inputs, open)) {
+        if (open > count_hosts_without_heartbeats(inputs))
+            breaker_model->violation = "P8: only hosts that are off raise the limit";
+        return;
     }
     if (!stays_readable(&inputs->params, open))
         breaker_model->violation = "P8: what is cut off never makes a readable store unreadable";
@@ -987,14 +1012,21 @@ static void random_drive_layout(uint64_t *random_state, struct breaker_params *p
     case 3:
         params->drives_per_erasure_set = params->read_quorum - 1;
         break;
+    case 4:
+    case 5:
+        params->drives_per_node = params->drives_per_erasure_set = 0;
+        params->read_quorum = 2 + random_below(random_state, 2);
+        break;
     }
 }
 
-static void count_breaker_coverage(const struct breaker_decision *verdict, uint64_t *coverage)
+static void count_breaker_coverage(const struct breaker_params *params,
+                                   const struct breaker_decision *verdict, uint64_t *coverage)
 {
     coverage[CASE_SPARES_NONE] += verdict->max_unavailable_peers == 0;
     coverage[CASE_SPARES_MORE] += verdict->max_unavailable_peers > 1;
     coverage[CASE_SEVERAL_OPEN] += verdict->open_breaker_count > 1;
+    coverage[CASE_HOSTS_OFF] += verdict->open_breaker_count > 1 && params->drives_per_node == 0;
     for (size_t i = 0; i < PEERS; i++) {
         coverage[CASE_BREAKER + (int)verdict->peers[i].state]++;
         coverage[CASE_BREAKER + (int)BREAKER_STATE_COUNT + (int)verdict->peers[i].reason]++;
@@ -1024,7 +1056,7 @@ static const char *run_breaker(uint64_t number, uint64_t *coverage)
         const struct breaker_decision verdict =
             breaker_evaluate(&breaker_model.breaker, &breaker_model.inputs, breaker_model.now);
         check_breaker_properties(&breaker_model, &verdict);
-        count_breaker_coverage(&verdict, coverage);
+        count_breaker_coverage(&breaker_model.inputs.params, &verdict, coverage);
     }
     return breaker_model.violation;
 }
@@ -1052,7 +1084,8 @@ static void coverage_case_name(size_t coverage_case, char text[64])
                                         "a move",
                                         "no storage peer to spare",
                                         "more than one to spare",
-                                        "more than one cut off"};
+                                        "more than one cut off",
+                                        "several hosts off"};
 
     if (coverage_case < FAILOVER_REASON_COUNT)
         snprintf(text, 64, "%s", failover_reason_text((enum failover_reason)coverage_case));
