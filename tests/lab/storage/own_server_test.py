@@ -16,6 +16,7 @@ from s3_relay import Relay
 from waiting import wait_for
 
 OBSERVED_S = 15  # longer than the 10 s after which a failing storage causes its one failover
+DRIVE = "/srv/d1"
 
 
 def make():
@@ -179,7 +180,7 @@ def test_vip_stays_without_any_quorum(cluster, count):
 def test_dead_drive_degrades_health(cluster):
     holder = wait_well(cluster)
     before, begun = moves(cluster), kernel.now_ns()
-    holder.run("mount", "-t", "tmpfs", "-o", "ro", "none", "/srv/d1")
+    holder.run("mount", "-t", "tmpfs", "-o", "ro", "none", DRIVE)
     try:
         for node in cluster.nodes:
             wait_for(f"{node.name} to name the drive of {holder.name}", lambda node=node: any(
@@ -188,7 +189,35 @@ def test_dead_drive_degrades_health(cluster):
         named_s = since_s(begun)
         say(others(cluster, holder)[0].ctl("show", "health", check=False).stdout)
     finally:
-        holder.run("umount", "/srv/d1")
+        holder.run("umount", DRIVE)
     wait_well(cluster)
     assert moves(cluster) == before
     return f"named after {named_s:.0f} s"
+
+
+@pytest.mark.long
+def test_healing_server_keeps_the_vip(cluster):
+    """MinIO finds an empty drive in place of its own, formats it, and copies the images to it."""
+    images = cluster.make_images({f"healed{number}": [200_000] * 5 for number in range(20)})
+    holder = wait_well(cluster)
+    for image in images:
+        cluster.push(image)
+    before = moves(cluster), [node.registry_pid() for node in cluster.nodes]
+    blobs = f"{DRIVE}/registry/docker/registry/v2/blobs"
+
+    def count_blobs():
+        return holder.run("find", blobs, "-name", "xl.meta", check=False).stdout.count("\n")
+
+    def has_healed():
+        cluster.pull(images[0])
+        return count_blobs() >= blob_count
+
+    blob_count, begun = count_blobs(), kernel.now_ns()
+    assert blob_count >= 100
+    holder.run("mount", "-t", "tmpfs", "none", DRIVE)
+    assert count_blobs() < blob_count
+    wait_for("the drive to be healed", has_healed, 600, every=0.2)
+    healed_s = since_s(begun)
+    wait_well(cluster)
+    assert (moves(cluster), [node.registry_pid() for node in cluster.nodes]) == before
+    return f"{blob_count} blobs healed after {healed_s:.0f} s"
