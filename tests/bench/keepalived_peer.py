@@ -30,10 +30,11 @@ type Results = dict[str, dict[str, list[float]]]  # The seconds of each round, b
 
 KEEPALIVED, NO_FAULT, TWO_NODES = "keepalived", "none", "two-nodes"
 CONTENDERS = (KEEPALIVED, "active-standby", "active-active")
-LIMIT_S, RETRY_PAUSE_S = 300, 0.2
+LIMIT_S, RETRY_PAUSE_S, FORGET_S = 300, 0.2, 30
 TWO_NODES_OFF_S = 60  # Both contenders have finished their reactions by then.
 
-# The intervals and counts are the defaults of regha's probe of the registry. curl has that probe's timeout.
+# The intervals are regha's, and no count is higher. keepalived skips a check while the last one runs, so curl's
+# timeouts end before the next.
 KEEPALIVED_CONF = """\
 global_defs {{
     enable_script_security
@@ -43,7 +44,14 @@ vrrp_script minio {{
     script /etc/keepalived/check-minio
     interval 1
     timeout 5
-    fall 3
+    fall 2
+    rise 2
+}}
+vrrp_script quorum {{
+    script /etc/keepalived/check-quorum
+    interval 1
+    timeout 15
+    fall 1
     rise 2
 }}
 vrrp_script registry {{
@@ -65,17 +73,19 @@ vrrp_instance VI_1 {{
     }}
     track_script {{
         minio
+        quorum
         registry
     }}
     notify /etc/keepalived/notify
 }}
 """
 KEEPALIVED_SCRIPTS = {
-    # Only an HTTP error, curl's status 22, fails a cluster check, because one silent server delays those of all nodes.
-    "check-minio": """url=http://127.0.0.1:9000/minio/health
-        is_refused() { curl -sf -m 2 $url/$1; [ $? = 22 ]; }
-        curl -sf -m 2 $url/live && ! { is_refused cluster && is_refused cluster/read; }""",
-    "check-registry": """if curl -sf -m 2 http://127.0.0.1:5000/v2/; then : >/run/registry-has-answered
+    "check-minio": "curl -sf -m 0.9 http://127.0.0.1:9000/minio/health/live",
+    # One silent server delays these checks by up to 10 s on all nodes, so a shorter timeout would fail every node.
+    "check-quorum": """url=http://127.0.0.1:9000/minio/health/cluster
+        curl -sf -m 12 $url/read &
+        curl -sf -m 12 $url || wait $!""",
+    "check-registry": """if curl -sf -m 1.9 http://127.0.0.1:5000/v2/; then : >/run/registry-has-answered
         else [ ! -e /run/registry-has-answered ]; fi""",
     "notify": """if [ "$3" = MASTER ]; then action=start; else action=stop; fi
         systemctl $action docker-registry
@@ -115,12 +125,14 @@ class Regha(KeepalivedCluster):
         """regha reacts differently to a node's second failure within `policy.forget`, which would link the rounds."""
         self.create()
         self.migrate()
-        self.wait_ready()
-        self.primary.shell(f"""echo 'policy = {{ forget = "30s"; }};' >>{REGHA_CONF}; reghactl apply""")
+        self.wait_redundant()
+        self.primary.shell(f"""echo 'policy = {{ forget = "{FORGET_S}s"; }};' >>{REGHA_CONF}; reghactl apply""")
 
     def wait_ready(self) -> None:
+        forgotten_at = time.monotonic() + FORGET_S
         self.wait_for_all_drives()
         self.wait_redundant()
+        time.sleep(max(forgotten_at - time.monotonic(), 0))
 
 
 type Cluster = Keepalived | Regha
@@ -141,6 +153,7 @@ ONE_NODE_FAULTS: dict[str, Callable[[MinioNode], contextlib.AbstractContextManag
     "killed-minio": faults.killed_minio,
     "hung-minio": faults.hung_minio,
     "cut-off-minio": faults.cut_off_minio,
+    "rejected-minio": faults.rejected_minio,
 }
 FAULTS = (*ONE_NODE_FAULTS, TWO_NODES)
 
