@@ -84,6 +84,16 @@ def is_saved_leftover(model, periods, read, allowed):
     return allowed == {None} and was_deleted and may_be_leftover(model, periods, read.key, read)
 
 
+def may_be_half_deleted(model, periods, read):
+    """In a versioned bucket, MinIO can fail with a delete marker on two of four drives, and then answers either way.
+
+    It reports that in the body of a response with status 200, which Distribution 2.8 does not read.
+    """
+    was_deleted = any(push.value == read.value for push in model.last_pushes(read.key, read.start))
+    deletions = model.effective_deletions(read.key, read.start)
+    return was_deleted and any(is_disturbed(periods, deletion) for deletion in deletions)
+
+
 def may_be_missing(model, read):
     """A backup that lacks a layer fails. It omits a tag silently only if gc was removing that very manifest."""
     if read.name in ("final", "login") or (read.name == "snapshot" and not model.repeats_content(read.key)):
@@ -92,6 +102,7 @@ def may_be_missing(model, read):
 
 
 def check_reads(history, model, periods):
+    is_versioned = bool(history.select("bucket", "versioned"))
     for read in history.select("read"):
         if read.error:
             if read.name == "final":
@@ -103,6 +114,8 @@ def check_reads(history, model, periods):
         if read.name == "login" and may_have_missed_change(model, periods, read):
             continue
         if read.name == "snapshot" and is_saved_leftover(model, periods, read, allowed):
+            continue
+        if is_versioned and may_be_half_deleted(model, periods, read):
             continue
         if read.value is not None:
             yield Violation("returned" if allowed == {None} else "wrong-value", read, f"{read.key}: {read.value}")

@@ -83,6 +83,13 @@ class CheckerTest(unittest.TestCase):
         assert rules(*writes, listing, *fault(4, 20)) == []
         assert rules(*writes, read(7, "a:1", "x"), listing, Event("bucket", "versioned")) == ["returned"]
 
+    def test_only_a_deletion_during_a_fault_may_fail_silently_in_a_versioned_bucket(self):
+        events, versioned = (write(0, "a:1", "x"), write(5, "a:1", None)), Event("bucket", "versioned")
+        assert rules(*events, read(30, "a:1", "x"), versioned, *fault(4, 20)) == []
+        assert rules(*events, read(30, "a:1", "x"), versioned, *fault(7, 20)) == ["returned"]
+        assert rules(*events, read(30, "a:1", "y"), versioned, *fault(4, 20)) == ["returned"]
+        assert rules(*events, read(30, "a:1", "x"), *fault(4, 20)) == ["returned"]
+
     def test_a_snapshot_keeps_a_deleted_tag_only_if_it_can_be_listed(self):
         events = write(0, "a:1", "x"), write(5, "a:1", None)
         assert rules(*events, read(9, "a:1", "x", "snapshot")) == ["returned"]
