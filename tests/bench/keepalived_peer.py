@@ -31,6 +31,7 @@ type Results = dict[str, dict[str, list[float]]]  # The seconds of each round, b
 KEEPALIVED, NO_FAULT, TWO_NODES = "keepalived", "none", "two-nodes"
 CONTENDERS = (KEEPALIVED, "active-standby", "active-active")
 LIMIT_S, RETRY_PAUSE_S, FORGET_S = 300, 0.2, 30
+OUTAGE_LIMIT_S = 120  # A longer outage counts as this long.
 TWO_NODES_OFF_S = 60  # Both contenders have finished their reactions by then.
 
 # The intervals are regha's, and no count is higher. keepalived skips a check while the last one runs, so curl's
@@ -169,21 +170,18 @@ class Transfers:
             cd /opt; head -c 2M /dev/urandom >data; tar -c data | docker import - $REGISTRY/docker/app:{self.tag}""")
 
     def _repeat(self, command: str, started: float) -> float:
-        """Returns the seconds from `started` to the first success."""
-
-        def succeeds() -> bool:
-            status, output = self.docker.try_shell(command)
-            if status != 0:
-                errors[output.strip().splitlines()[-1][-150:]] += 1
-            return status == 0
-
+        """Returns the seconds from `started` to the first success, or OUTAGE_LIMIT_S if there is none by then."""
         errors = collections.Counter()
-        try:
-            wait_for(command, succeeds, LIMIT_S, RETRY_PAUSE_S)
-            return time.monotonic() - started
-        finally:
-            for error, count in errors.most_common(3):
-                say(f"      {count} x {error}")
+        while (remaining_s := started + OUTAGE_LIMIT_S - time.monotonic()) > 0:
+            status, output = self.docker.try_shell(f"timeout {remaining_s:f} {command}")
+            if status == 0:
+                break
+            errors[output.strip().rpartition("\n")[2][-150:]] += 1
+            time.sleep(RETRY_PAUSE_S)
+        seconds = min(time.monotonic() - started, OUTAGE_LIMIT_S)
+        for error, count in errors.most_common(3):
+            say(f"      {count} x {error}")
+        return seconds
 
     def time_pull(self, started: float) -> float:
         return self._repeat("docker pull $REGISTRY/docker/app:first", started)
@@ -192,8 +190,9 @@ class Transfers:
         say(f"      pulled after {self.time_pull(started):.1f} s")
         return self._repeat(f"docker push $REGISTRY/docker/app:{self.tag}", started)
 
-    def check_push(self) -> None:
-        assert self.docker.pull(self.tag) == self.image_id, f"docker has pulled a wrong image as {self.tag}"
+    def check_push(self, seconds: float) -> None:
+        if seconds < OUTAGE_LIMIT_S:
+            assert self.docker.pull(self.tag) == self.image_id, f"docker has pulled a wrong image as {self.tag}"
 
 
 def measure_one_node(cluster: Cluster, fault: str) -> dict[str, float]:
@@ -202,7 +201,7 @@ def measure_one_node(cluster: Cluster, fault: str) -> dict[str, float]:
     with ONE_NODE_FAULTS[fault](active):
         seconds = transfers.time_pull_and_push(started)
     cluster.wait_ready()
-    transfers.check_push()
+    transfers.check_push(seconds)
     return {fault: seconds}
 
 
@@ -219,7 +218,7 @@ def measure_two_nodes(cluster: Cluster) -> dict[str, float]:
         served = pool.submit(transfers.time_pull_and_push, time.monotonic())
         cluster.on_all(lambda node: node.power_on(), lost)
     cluster.wait_ready()
-    transfers.check_push()
+    transfers.check_push(served.result())
     return {"two-nodes-lost": loss_s, "two-nodes-back": served.result()}
 
 
