@@ -21,9 +21,10 @@ func extend(config *configuration.Configuration) (flush func()) {
 	if config.Middleware == nil {
 		config.Middleware = map[string][]configuration.Middleware{}
 	}
-	// These two return the bare driver, after they have changed its S3 client.
+	// These return the bare driver, after they have changed its S3 client.
 	config.Middleware["storage"] = slices.Insert(config.Middleware["storage"], 0,
-		registerStorage("created-store", tuneForCreatedStore), registerStorage("aborted-uploads", deleteAbortedUploads))
+		registerStorage("created-store", tuneForCreatedStore), registerStorage("aborted-uploads", deleteAbortedUploads),
+		registerStorage("retry-delay", shortenRetryDelay))
 	mergeLookups(config)
 	wrapStorage(config, "lists", newLister)
 	limitUploads(config)

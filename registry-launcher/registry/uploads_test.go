@@ -397,10 +397,14 @@ func TestFillWaitsBeforeItReadsAndLeavesBeforeItsDownload(t *testing.T) {
 
 // newS3Driver returns a driver whose store answers every request with this XML.
 func newS3Driver(t *testing.T, observe func(*http.Request), xml string) *s3driver.Driver {
-	server := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
+	return serveS3(t, func(response http.ResponseWriter, request *http.Request) {
 		observe(request)
 		io.WriteString(response, xml)
-	}))
+	})
+}
+
+func serveS3(t *testing.T, handle http.HandlerFunc) *s3driver.Driver {
+	server := httptest.NewServer(handle)
 	t.Cleanup(server.Close)
 	store, err := s3driver.FromParameters(t.Context(), map[string]any{"region": "test", "bucket": "bucket",
 		"regionendpoint": server.URL, "accesskey": "key", "secretkey": "secret", "forcepathstyle": true})
