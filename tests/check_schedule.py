@@ -69,7 +69,6 @@ LIGHT_S = {
     "sanitized supervisord/gc/retention": 130,
     "sanitized supervisord/backup/recovery": 115,
     "sanitized supervisord/gc/property": 110,
-    "sanitized kept/programs": 110,
     "sanitized kept/shared": 105,
     "sanitized vrrp/namespace": 100,
     "sanitized supervisord/gc/real": 90,

@@ -18,7 +18,7 @@ NEWS = """## 0.9.0~dev
 
 - Reload the rules.
 """
-EXAMPLE = breaks.Break("0.9.0", "--config` in your units", "536d5bb/flags.txt", r"^reghad --config .*", "")
+EXAMPLE = breaks.Break("0.9.0", "--config` in your units", "71442b24/flags.txt", r"^reghad --config .*", "")
 
 
 def find_errors(entry, news):
@@ -45,7 +45,7 @@ def test_wrong_break_is_found(change):
 
 
 def test_break_affects_only_its_line_and_files(monkeypatch):
-    named, other = (breaks.DIRECTORY / release / "flags.txt" for release in ("536d5bb", "1039469"))
+    named, other = (breaks.DIRECTORY / "71442b24" / name for name in ("flags.txt", "exits.txt"))
     before = {path: set(programs.read(path)) for path in (named, other)}
     monkeypatch.setattr(breaks, "BREAKS", [*breaks.BREAKS, EXAMPLE])
     assert before[named] ^ set(programs.read(named)) == {"reghad --config /etc/passwd"}

@@ -7,8 +7,7 @@ releases.py lists the parts that only long runs test.
 tests/boot/kept_store.py records the booted parts. All keys and passwords are made for these tests.
 
 Write these first: cluster.key and fingerprint.txt with reghactl, exits.txt, COMMAND-options.txt, node/routes.txt,
-s3/environment, each commands.txt, regha.conf and registry.yml, and setup.txt with "? ?" for each result.
-The files in lines begin as commands without facts; see lines_stage.py.
+s3/environment, and each commands.txt, regha.conf and registry.yml. Then delete the former release's interface.
 Review these afterwards: in journal.txt the events whose sentence is a parameter, and in hooks.txt and metrics.txt
 what depends on how busy the machine is.
 """
@@ -28,7 +27,6 @@ from kept import (
     formats_record,
     garage_stage,
     journal,
-    lines_stage,
     members_stage,
     peers_stage,
     production_record,
@@ -37,7 +35,6 @@ from kept import (
     removal_stage,
     s3_stage,
     script,
-    setup_stage,
     shared_stage,
     speaker,
     stage,
@@ -416,8 +413,8 @@ def write_lists(kept, tree):
 
 PARTS = {"lists": write_lists, "node": write_answers, "files": write_files, "wire": write_wire, "s3": write_s3,
          "shared": write_shared, "garage": write_garage, "removal": write_removal, "members": write_members,
-         "recovery": recovery_record.record, "formats": formats_record.record, "setup": setup_stage.record,
-         "lines": lines_stage.record, "states": states_stage.record, "production": production_record.record,
+         "recovery": recovery_record.record, "formats": formats_record.record,
+         "states": states_stage.record, "production": production_record.record,
          "private-cache": production_record.record_private_cache, "draft": production_record.record_draft,
          "verification": verification_record.record, "upkeep": upkeep_record.record}
 

@@ -16,7 +16,7 @@ pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 HEAD = {"PRIORITY", "SYSLOG_IDENTIFIER", "MESSAGE_ID", "MESSAGE"}
 
 
-@pytest.fixture(scope="module", params=releases_with("node"))
+@pytest.fixture(scope="module", params=releases_with("node/commands.txt"))
 def nodes(request, build):
     with stage.Stage(request.param, build=build) as nodes:
         nodes.start_in_turn()

@@ -46,8 +46,7 @@ def recorded(nodes, former):
 def check_health(nodes, former):
     """The node shows the health and the issue that the former node reports."""
     issue = speaker.news(recorded(nodes, former))[1][HEALTH_ISSUE][4:]
-    # A code follows the text since 5e29ecbc, and binary fields follow the code since 6e95bff9.
-    issue, code = (field.decode() for field in (issue + b"\0").split(b"\0")[:2])
+    issue, code = (field.decode() for field in issue.split(b"\0")[:2])  # Binary fields follow the code.
     expected = json.loads(breaks.read_text(nodes.kept / "wire/cluster.json"))
     wait_for(f"the row {expected}", lambda: expected.items() <= former.node.ctl_json("show", "cluster")[1].items())
     wait_for(f"the issue {issue}", lambda: any(row["object"] == "n2" and issue in row["what"] and code in row["code"]
@@ -60,8 +59,7 @@ def test_understands(nodes, former):
     wait_for("the former node to be heard", lambda: former.row()["reachable"])
     found = wait_for("its news", lambda: former.row()["digest"] and former.row())
     check("what is shown of it", wanted.items() <= found.items(), f"{found}, was {wanted}")
-    if (nodes.kept / "wire/cluster.json").exists():
-        check_health(nodes, former)
+    check_health(nodes, former)
 
 
 def test_is_understood(nodes, former):
@@ -70,9 +68,6 @@ def test_is_understood(nodes, former):
 
     def same():
         there, said = speaker.news(former.frames.heard)
-        if REGISTRY in said:  # releases before 5e29ecbc ignore the flags for the cache and the issuer
-            ignored = 0x30 & ~items[REGISTRY][1]
-            said[REGISTRY] = said[REGISTRY][:1] + bytes([said[REGISTRY][1] & ~ignored]) + said[REGISTRY][2:]
         # The recorded node never leaves the Active state, so after some seconds this one is down, not degraded.
         if b"\0split-brain\0" in said.get(HEALTH_ISSUE, b"") and said[HEALTH][0] == DOWN:
             said[HEALTH] = bytes([DEGRADED]) + said[HEALTH][1:]

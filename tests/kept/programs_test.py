@@ -28,17 +28,13 @@ def flags(kept, build, _):
             yield f"{line} is refused"
 
 
-def setup_abbreviations(kept, build, _):
-    """setup_test.py checks what they mean. reghactl would answer --help without parsing them."""
+def setup_options(kept, build, _):
+    """reghactl would answer --help without parsing them."""
     for path in kept.glob("*-options.txt"):
         command = [word for word in path.name.split("-")[:-1] if word != "setup"]
-        options = [line.split() for line in programs.read(path)]
-        for name, *value in options:
-            prefixes = [name[:end] for end in range(len("--x"), len(name))
-                        if sum(other.startswith(name[:end]) for other, *_ in options) == 1]
-            words = [word for prefix in (*prefixes, name) for word in (prefix, *value)]
-            if not programs.is_taken(build.folder, ["regha-setup", *command, *words]):
-                yield f"{path.name}: {' '.join(words)} is refused"
+        for line in programs.read(path):
+            if not programs.is_taken(build.folder, ["regha-setup", *command, *line.split()]):
+                yield f"{path.name}: {line} is refused"
 
 
 def keys(kept, build, _):
@@ -90,8 +86,15 @@ def events(kept, build, _):
             yield f"{line.partition('  # ')[2]} ({event}): {missing}"
 
 
-@pytest.mark.parametrize("find_differences", (flags, setup_abbreviations, keys, values, exits, key, events))
+@pytest.mark.parametrize("find_differences", (flags, setup_options, exits, events))
+@pytest.mark.parametrize("kept", releases_with("flags.txt"))
+def test_interface(kept, find_differences, this_build, tmp_path):
+    differences = list(find_differences(kept, this_build, tmp_path))
+    assert not differences, "\n".join(differences)
+
+
+@pytest.mark.parametrize("find_differences", (keys, values, key))
 @pytest.mark.parametrize("kept", releases_with("keys.txt"))
-def test_release(kept, find_differences, this_build, tmp_path):
+def test_stored_files(kept, find_differences, this_build, tmp_path):
     differences = list(find_differences(kept, this_build, tmp_path))
     assert not differences, "\n".join(differences)

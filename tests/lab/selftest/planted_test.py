@@ -42,7 +42,7 @@ BUGS = (
         'FIELD_GAUGE_METRIC("regha_vrrp_gap")',
         'FIELD_GAUGE_METRIC("regha_vrrp_gaps")',
         "bin/reghad",
-        "kept/node_test.py::test_answers[536d5bb-metrics]",
+        "kept/node_test.py::test_answers[71442b24-metrics]",
     ),
     Bug(
         "supervisord/issuer/grant.c",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The table of commands and its parser. tests/kept/lines_test.py has the lines of earlier releases. */
+/* The table of commands and its parser. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
