@@ -86,7 +86,7 @@
 
     - &wait_redundant
       name: Wait until the cluster can lose a node
-      ansible.builtin.command: reghactl wait 10m redundant # the longest wait that 0.2.0 accepts
+      ansible.builtin.command: reghactl wait 10m redundant
       register: wait
       until: wait.rc | default(0) != 5 # a timeout; a large store needs longer to check its copies
       retries: 5

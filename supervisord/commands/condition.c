@@ -16,7 +16,6 @@
 #define WAIT_MINUTES_MAX            10
 #define REDUNDANCY_WAIT_MINUTES_MAX (7 * 24 * 60) /* A scan takes hours per TB. */
 #define CATCH_UP_MINUTES            5             /* With the RPC timeout that setup writes. */
-#define OVERTIME_MINUTES            5
 
 /* A shorter wait could end before the check that it has started, and so would never succeed. */
 static bool allows_new_catch_ups(const struct world *world, int64_t timeout_ns)
@@ -168,22 +167,6 @@ static void write_checked_copies(const struct command_call *call, const struct w
     }
 }
 
-/* Whether the servers have their metadata, and some still wait for Garage's check of new blocks. */
-static bool awaits_only_new_blocks(const struct world *world)
-{
-    bool is_fetching = false;
-
-    for (size_t i = 0; i < world->node_count; i++) {
-        const struct peer_status_replica *replica = &world->nodes[i]->status.replica;
-
-        if (replica->copies == REPLICA_COPIES_FETCHING_BLOCKS && !replica->is_scanning)
-            is_fetching = true;
-        else if (replica->copies > REPLICA_COPIES_COMPLETE)
-            return false;
-    }
-    return is_fetching;
-}
-
 /* Progress is shown only on a terminal, so each new reason is also added to the output. */
 static void record_wait_reason(struct command_call *call, const char *reason)
 {
@@ -195,9 +178,11 @@ static void record_wait_reason(struct command_call *call, const char *reason)
     (void)command_call_set_progress(call, "%s", text);
 }
 
-static int check_redundancy(struct command_call *call, bool needs_catch_ups)
+static int poll_redundancy(struct command_call *call)
 {
     struct core *core = call->context->core;
+    const int64_t timeout_ns = monotime_since(call->started_at, call->pending_state.deadline);
+    const bool needs_catch_ups = allows_new_catch_ups(&core->world, timeout_ns);
     char duration[DISPLAY_DURATION_TEXT_BYTES];
     struct err err;
 
@@ -220,31 +205,6 @@ static int check_redundancy(struct command_call *call, bool needs_catch_ups)
     return command_call_finish(call, WORLD_COMMAND_DONE,
                                "the cluster can tolerate the loss of one node (waited %s)",
                                command_call_format_elapsed(call, duration));
-}
-
-static int poll_redundancy_in_overtime(struct command_call *call)
-{
-    return check_redundancy(call, false);
-}
-
-/*
- * Scripts for 0.2.0 wait 10 minutes after a reboot, which was the limit. Garage can delay its check of
- * new blocks by just as long, so that wait gets overtime.
- */
-static int poll_redundancy(struct command_call *call)
-{
-    const struct world *world = &call->context->core->world;
-    const struct monotime deadline = call->pending_state.deadline;
-    const int64_t timeout_ns = monotime_since(call->started_at, deadline);
-    const int result = check_redundancy(call, allows_new_catch_ups(world, timeout_ns));
-
-    if (result != COMMAND_RESULT_PENDING || timeout_ns != WAIT_MINUTES_MAX * NS_PER_MINUTE ||
-        !monotime_is_deadline_reached(deadline, call->now) || !awaits_only_new_blocks(world))
-        return result;
-    fprintf(call->out, "note: waiting up to %d more minutes for Garage's check of new blocks\n",
-            OVERTIME_MINUTES);
-    return command_call_set_pending(call, poll_redundancy_in_overtime,
-                                    OVERTIME_MINUTES * NS_PER_MINUTE, "%s", "");
 }
 
 /* Returns false after an error message. */

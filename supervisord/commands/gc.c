@@ -95,7 +95,6 @@ static struct gc_options get_options(const struct command_call *call, enum gc_ta
         .image = line->arguments[begins_with_image ? 0 : 1],
         .job.task = (uint8_t)task,
         .job.dry_run = cli_line_has(line, "--dry-run"),
-        .job.readonly = cli_line_has(line, "--readonly"),
         .job.is_confirmed = cli_line_has(line, "--confirm"),
         .job.remove_dangling_tags = cli_line_has(line, "--remove-dangling-tags"),
         .job.wants_details = cli_line_has(line, "--details"),

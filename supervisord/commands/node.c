@@ -305,14 +305,8 @@ static int poll_storage_maintenance_query(struct command_call *call)
 int command_node_enter_maintenance(struct command_call *call)
 {
     struct core *core = call->context->core;
-    const unsigned flags = get_drain_flags(call);
 
-    /* Scripts may pass --once, which never had an effect here, so it is not an error. */
-    if (flags & CORE_OPERATOR_MODE_UNTIL_RESTART)
-        fputs("note: maint ignores --once; maintenance lasts until reghactl ready, even across "
-              "restarts\n",
-              call->out);
-    if (flags & CORE_OPERATOR_MODE_FORCED)
+    if (cli_line_has(&call->line, "--force"))
         return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, CORE_OPERATOR_MODE_FORCED);
     if (!can_peers_take_over_all_routers(call))
         return WORLD_COMMAND_PRECONDITION_UNMET;

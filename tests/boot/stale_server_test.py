@@ -127,7 +127,7 @@ def test_gc_beside_a_full_disk_loses_no_later_push(cluster):
     # A snapshot has no free pages, so the database must soon grow.
     full.shell(f"""garage meta snapshot; systemctl stop garage; cd {DIRECTORY}/meta
         cp "$(ls -d snapshots/* | tail -n 1)/db.lmdb" db.lmdb/data.mdb; systemctl start garage""")
-    first.shell("reghactl wait 10m redundant")
+    first.shell("reghactl wait 15m redundant")
     with faults.full_disk(full):
         wait_for_issue(first, "storage-full")
         wait_for("refused pushes", lambda: full.show_json("registries")[0]["readonly"], 60, 0.5)

@@ -71,7 +71,7 @@ def test_wait_restores_a_copy_that_was_lost_without_a_visible_fault(cluster):
     push_images(cluster, "unnoticed", 1)
     (block,) = wait_for("the block", lambda: layer_blocks(third) - before)
     (third.disk.path / block).unlink()
-    output = first.shell("reghactl wait 10m redundant")
+    output = first.shell("reghactl wait 15m redundant")
     assert block in layer_blocks(third)
     return output.splitlines()[-1]
 
@@ -86,7 +86,7 @@ def test_wait_restores_a_copy_that_was_queued_for_deletion(cluster):
     collect(first, "requeued", block)
     push_images(cluster, "requeued", 1)
     (third.disk.path / block).unlink()
-    output = first.shell("reghactl wait 10m redundant")
+    output = first.shell("reghactl wait 15m redundant")
     assert block in layer_blocks(third)
     return output.splitlines()[-1]
 
@@ -179,7 +179,7 @@ def test_collected_block_is_freed_despite_a_catch_up(cluster):
     push_images(cluster, "freed", 1)
     (block,) = wait_for("the block", lambda: layer_blocks(first) - before)
     collect(first, "freed", block)
-    first.shell("reghactl wait 10m redundant")
+    first.shell("reghactl wait 15m redundant")
     wait_for("free space", lambda: not any(block in layer_blocks(node) for node in cluster.members), 900, 5)
 
 

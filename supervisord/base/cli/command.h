@@ -58,8 +58,7 @@ struct cli_option {
     const char *alias;
     const char *if_empty; /* As for an argument. */
     /* These are words that '|' separates. */
-    const char *abbreviations; /* Earlier releases accepted these, but they are now ambiguous. */
-    const char *excludes;      /* "*" stands for all but the general options. */
+    const char *excludes; /* "*" stands for all but the general options. */
     const char *needs;
     enum cli_repetition repetition;
     bool is_required;

@@ -3,14 +3,14 @@
 
 /* clang-format off */
 const struct cli_option_group cli_groups_cluster = {"Cluster", CLI_OPTIONS(
-    {"--vip", "ADDRESS", .letter = 'a', .alias = "--address", .abbreviations = "--ad",
+    {"--vip", "ADDRESS", .letter = 'a', .alias = "--address",
      .help = "the virtual IP for clients, unused and in the nodes' network"},
-    {"--nodes", "LIST", .letter = 'n', .abbreviations = "--n|--no|--nod|--node",
+    {"--nodes", "LIST", .letter = 'n',
      .help = "the addresses or host names of all nodes, each with an optional NAME="},
     {"--vrid", "NUMBER", .help = "the VRRP virtual router ID, unique in the network (default 51)"})};
 
 const struct cli_option_group cli_groups_clients = {"Clients", CLI_OPTIONS(
-    {"--port", "PORT", .letter = 'p', .abbreviations = "--p",
+    {"--port", "PORT", .letter = 'p',
      .help = "the port that clients use (default 5000)"},
     {"--public-name", "NAME", .help = "the DNS name that clients use"},
     {"--certificate", "FILE", CLI_PATH, .help = "serve TLS with this certificate chain"},
@@ -19,16 +19,16 @@ const struct cli_option_group cli_groups_clients = {"Clients", CLI_OPTIONS(
 const struct cli_option_group cli_groups_storage = {"Storage", CLI_OPTIONS(
     {"--create-store", "DIRECTORY", CLI_PATH,
      .help = "create a Garage that keeps three copies of each image, in DIRECTORY on the nodes"},
-    {"--directory", "PATH", CLI_PATH, .alias = "--folder", .abbreviations = "--f|--fo",
+    {"--directory", "PATH", CLI_PATH, .alias = "--folder",
      .help = "store the images in this directory instead of S3"},
-    {"--s3", "URL", .letter = 'm', .alias = "--minio", .abbreviations = "--m",
+    {"--s3", "URL", .letter = 'm', .alias = "--minio",
      .help = "the S3 endpoint (default: the local server)"},
     {"--access-key", "KEY", .letter = 'k',
      .help = "the S3 access key, with read and write access to the bucket"},
-    {"--secret-file", "FILE", CLI_PATH, .letter = 'f', .abbreviations = "--s",
+    {"--secret-file", "FILE", CLI_PATH, .letter = 'f',
      .help = "read the S3 secret key from FILE, or - for standard input"},
     {"--bucket", "NAME", .letter = 'b', .help = "the S3 bucket (default \"registry\")"},
-    {"--region", "NAME", .abbreviations = "--r|--re",
+    {"--region", "NAME",
      .help = "the S3 region (default: that of Garage, or \"us-east-1\")"},
     {"--storage-ca", "FILE", CLI_PATH, .help = "the certificate of the S3 endpoint's private CA"})};
 
@@ -36,7 +36,7 @@ const struct cli_option_group cli_groups_node = {"This node", CLI_OPTIONS(
     {"--garage", "PROGRAM", CLI_PATH, .help = "the program for a Garage that setup creates"},
     {"--metadata-directory", "PATH", CLI_PATH,
      .help = "keep that Garage's metadata in PATH/meta, on an SSD"},
-    {"--garage-config", "FILE", CLI_PATH, .abbreviations = "--g|--ga|--gar|--gara|--garag",
+    {"--garage-config", "FILE", CLI_PATH,
      .help = "the configuration file of an existing Garage"},
     {"--open-firewall", .help = "add the missing rules to an active ufw or firewalld"},
     {"--verbose",
@@ -74,10 +74,10 @@ static const struct cli_option_group general_for_admin = {"General", CLI_OPTIONS
 
 static const struct cli_option_group general_for_setup = {"General", CLI_OPTIONS(
     {"--yes", .letter = 'y', .help = "do not prompt"},
-    {"--dry-run", .abbreviations = "--d|--dr", .help = "only list the changes"},
+    {"--dry-run", .help = "only list the changes"},
     {"--json", .letter = 'j', .help = "print the result as JSON"},
     {"--help", .letter = 'h', .help = "print this help"},
-    {"--version", .letter = 'V', .abbreviations = "--ve|--ver", .help = "print the version"})};
+    {"--version", .letter = 'V', .help = "print the version"})};
 /* clang-format on */
 
 const struct cli_option_group *cli_groups_get_general(enum cli_program program)

@@ -55,31 +55,19 @@ static int parse_duration(const char *value, int64_t *ret_ns)
 
 /* Options. */
 
-/* Returns how many options the name at the start of `word` can mean, and one of them. */
-static size_t find_by_name(const struct parser *parser, const char *word,
-                           const struct cli_option **ret_option)
+/* Returns the option whose name is at the start of `word`, or NULL. */
+static const struct cli_option *find_by_name(const struct parser *parser, const char *word)
 {
     const size_t length = word[0] == '-' ? strcspn(word, "=") : strlen(word);
-    const bool may_be_prefix = parser->has_getopt_rules && length > strlen("--");
-    size_t count = 0;
 
     for (size_t i = 0; i < parser->accepted.count; i++) {
         const struct cli_option *option = parser->accepted.options[i];
-        const char *alias = option->alias ? option->alias : option->name;
 
         if (cli_line_is_listed(option->name, word, length) ||
-            cli_line_is_listed(alias, word, length) ||
-            cli_line_is_listed(option->abbreviations, word, length)) {
-            *ret_option = option;
-            return 1;
-        }
-        if (may_be_prefix &&
-            (strncmp(option->name, word, length) == 0 || strncmp(alias, word, length) == 0)) {
-            *ret_option = option;
-            count++;
-        }
+            cli_line_is_listed(option->alias, word, length))
+            return option;
     }
-    return count;
+    return NULL;
 }
 
 static const struct cli_option *find_by_letter(const struct parser *parser, char letter)
@@ -226,7 +214,6 @@ static bool is_argument(const struct parser *parser, const char *word)
 static int read_word(struct parser *parser, const char *word)
 {
     const char *equals_sign = strchr(word, '=');
-    const struct cli_option *option = NULL;
 
     if (parser->line->awaits_value)
         return read_value(parser, parser->line->awaits_value, word);
@@ -238,12 +225,11 @@ static int read_word(struct parser *parser, const char *word)
         parser->have_options_ended = true;
         return 0;
     }
-    const size_t match_count = find_by_name(parser, word, &option);
-    if (match_count == 1)
+    const struct cli_option *option = find_by_name(parser, word);
+    if (option)
         return begin_option(parser, option, equals_sign ? equals_sign + 1 : NULL);
     if (is_long_option(word) || strcmp(word, "-") == 0)
-        return reject_word(parser, match_count > 1 ? "ambiguous option" : "unknown option", word,
-                           strcspn(word, "="));
+        return reject_word(parser, "unknown option", word, strcspn(word, "="));
     return word[0] == '-' ? read_letters(parser, word) : read_argument(parser, word);
 }
 

@@ -3,9 +3,8 @@
  * cli/line - parses the words of a command line with the table of commands.
  *
  * Pure: no I/O, clock or global state. Options can stand anywhere, and their values follow a space
- * or '='. Scripts rely on further rules of getopt_long(3) for the commands of regha-setup: a unique
- * prefix names an option, the last value applies, "--" ends the options, and --help or --version
- * ends the line.
+ * or '='. The commands of regha-setup follow further rules of getopt_long(3): the last value
+ * applies, "--" ends the options, and --help or --version ends the line.
  */
 #ifndef SUPERVISORD_BASE_CLI_LINE_H
 #define SUPERVISORD_BASE_CLI_LINE_H

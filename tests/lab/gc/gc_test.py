@@ -16,11 +16,10 @@ from waiting import wait_for
 pytestmark = pytest.mark.cluster(make=Collected)
 
 
-@pytest.mark.parametrize("words", [(), ("--readonly",)], ids=["online", "readonly"])
-def test_by_command(cluster, words):
+def test_by_command(cluster):
     client, gone = make_garbage(cluster)
     node, before = cluster.nodes[2], {each.registry_pid() for each in cluster.nodes} - {None}
-    text = collect(node, *words).partition("\n")[0]  # the rest lists the removed repositories
+    text = collect(node).partition("\n")[0]  # the rest lists the removed repositories
     require(before <= {each.registry_pid() for each in cluster.nodes}, "a registry has restarted")
     require(text in node.ctl("show", "history", "60").stdout, f"the history lacks: {text}")
     require(node.metric("regha_gc_freed_bytes_total") > 2000, "the metrics have not counted it")
@@ -80,7 +79,7 @@ def test_dangling(cluster):
     require((answer["result"], answer["offender_count"], len(answer["offenders"])) == ("failed", count, 50), str(answer)[:300])
     log = node.log_text("regha")
     require(all(f'tag="extra{number}"' in log for number in range(count - 1)), "the log lacks a tag")
-    text = collect(node, "--remove-dangling-tags", "--readonly").partition("\n")[0]
+    text = collect(node, "--remove-dangling-tags").partition("\n")[0]
     wait_open(cluster)
     require(b"extra" not in client.ask("GET", "/v2/gc/dangling/tags/list", (200, 404)).body, "a dangling tag is still listed")
     return text
@@ -103,7 +102,7 @@ def test_rules(cluster):
     patiently("a refusal", lambda: require("gc.keep_deleted differs" in (text := gc(node)[1]), text))
     require(f"would remove {line}" in collect(node, "--dry-run"), "the other nodes' rules have changed the dry run")
     cluster.reload(rules)
-    text = collect(node, "--readonly")
+    text = collect(node)
     require(f'tag="{gone.tag}" digest="{gone.digest}"' in node.log_text("regha"), "the log lacks the tag")
     require(node.metric("regha_repository_tags", repository="ci/app") == 2, f"the metrics disagree with: {text}")
     cluster.reload()

@@ -150,7 +150,7 @@ static void test_errors_name_the_wrong_word(void **unused)
         {"failover to n2", "--force is missing"},
         {"failover --force wrong probe --dry-run", "unknown option \"--dry-run\""},
         {"node add n4", "ADDRESS is missing"},
-        {"setup --cert x", "ambiguous option \"--cert\"; the closest match is --certificate"},
+        {"setup --cert x", "unknown option \"--cert\"; the closest match is --certificate"},
         {"setup -k key hunter2", "unexpected argument after --access-key"},
         {"join -khunter2", "unknown option \"-k\""},
         {"join --token=hunter2", "unknown option \"--token\""},

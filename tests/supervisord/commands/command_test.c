@@ -726,20 +726,6 @@ static void test_maint_checks_minio_quorum_first(void **state)
     assert_int_equal(minio_reply->kind, STORAGE_MAINTENANCE_NOT_CHECKED);
 }
 
-static void test_maint_accepts_once_and_reports_that_it_is_ignored(void **state)
-{
-    core_fixture_make_peers_eligible();
-    (void)state;
-    expect("maint --once", COMMAND_RESULT_PENDING, "");
-    world->storage_maintenance_check =
-        (struct storage_maintenance_check){STORAGE_MAINTENANCE_ALLOWED, "m: 200", STORE_KIND_MINIO};
-    expect(NULL, COMMAND_RESULT_PENDING, "");
-    assert_int_equal(world->overrides.mode, OPERATOR_MODE_MAINTENANCE);
-    assert_false(world->overrides.mode_is_transient);
-    simulate_drained();
-    expect_output_contains(NULL, "note: maint ignores --once");
-}
-
 /* Maintenance proceeds, but the output must not claim that MinIO agreed. */
 static void test_maint_proceeds_without_minio(void **state)
 {
@@ -1032,30 +1018,6 @@ static void test_wait_redundant_names_what_is_missing(void **state)
            "loss of one node (waited 0 s)\n");
 }
 
-static void test_wait_of_ten_minutes_outlasts_garages_delay(void **state)
-{
-    struct peer_status_replica *replica = &fixture->peers[3].status.replica;
-
-    (void)state;
-    make_cluster_redundant();
-    replica->copies = REPLICA_COPIES_FETCHING_BLOCKS;
-    assert_int_equal(run_command("wait 10m redundant"), COMMAND_RESULT_PENDING);
-    const struct monotime deadline = call.pending_state.deadline;
-    assert_int_equal(command_poll(&call, deadline), COMMAND_RESULT_PENDING);
-    assert_int_equal(command_poll(&call, monotime_add(deadline, 5 * NS_PER_MINUTE)),
-                     WORLD_COMMAND_TIMEOUT);
-
-    assert_int_equal(run_command("wait 9m redundant"), COMMAND_RESULT_PENDING);
-    assert_int_equal(command_poll(&call, deadline), WORLD_COMMAND_TIMEOUT);
-
-    assert_int_equal(run_command("wait 10m redundant"), COMMAND_RESULT_PENDING);
-    assert_int_equal(command_poll(&call, deadline), COMMAND_RESULT_PENDING);
-    replica->copies = REPLICA_COPIES_COMPLETE;
-    for (size_t i = 0; i < world->node_count; i++)
-        world->nodes[i]->status_received_at = deadline;
-    assert_int_equal(command_poll(&call, deadline), WORLD_COMMAND_DONE);
-}
-
 static void test_wait_redundant_names_what_was_checked(void **state)
 {
     struct peer_status_replica *replica = &fixture->peers[3].status.replica;
@@ -1124,7 +1086,6 @@ int main(void)
         TEST(test_failed_drain_restores_previous_mode),
         TEST(test_maint_checks_minio_quorum_first),
         TEST(test_maint_proceeds_without_minio),
-        TEST(test_maint_accepts_once_and_reports_that_it_is_ignored),
         TEST(test_ready_pause_and_resume_set_overrides),
         TEST(test_registry_stop_and_readonly_overrides),
         TEST(test_disables_and_enables_probe),
@@ -1133,7 +1094,6 @@ int main(void)
         TEST(test_registry_is_ready_if_probe_disabled),
         cmocka_unit_test(test_manual_matches_command_table),
         TEST(test_wait_redundant_names_what_is_missing),
-        TEST(test_wait_of_ten_minutes_outlasts_garages_delay),
         TEST(test_wait_redundant_names_what_was_checked),
         TEST(test_peer_text_is_not_nagios_performance_data),
         TEST(test_only_root_sees_secrets_in_the_configuration),

@@ -109,21 +109,21 @@ static void test_commands_and_their_older_forms_make_the_same_request(void **unu
         const char *join_source;
     } cases[] = {
         {"--yes", SETUP_REQUEST_SET_UP, NULL},
-        {"--ado", SETUP_REQUEST_TAKE_OVER, NULL},
+        {"--adopt", SETUP_REQUEST_TAKE_OVER, NULL},
         {"adopt", SETUP_REQUEST_ADOPT, NULL},
         {"adopt registry --open --cutover", SETUP_REQUEST_ADOPT, NULL},
         {"join", SETUP_REQUEST_JOIN, "-"},
         {"join - -j", SETUP_REQUEST_JOIN, "-"},
-        {"--jo -", SETUP_REQUEST_JOIN, "-"},
+        {"--join -", SETUP_REQUEST_JOIN, "-"},
         {"join join --keep-join-file", SETUP_REQUEST_JOIN, "join"},
-        {"--join join --keep", SETUP_REQUEST_JOIN, "join"},
+        {"--join join --keep-join-file", SETUP_REQUEST_JOIN, "join"},
         {"store move --directory /srv", SETUP_REQUEST_MOVE, NULL},
-        {"--mo --f /srv", SETUP_REQUEST_MOVE, NULL},
+        {"--move --folder /srv", SETUP_REQUEST_MOVE, NULL},
         {"store move --end", SETUP_REQUEST_MOVE, NULL},
         {"--move", SETUP_REQUEST_MOVE, NULL},
-        {"--res /srv --sn 2026", SETUP_REQUEST_RESTORE, NULL},
-        {"--recov -y", SETUP_REQUEST_RECOVER_STORE, NULL},
-        {"reset --f --d", SETUP_REQUEST_RESET, NULL},
+        {"--restore /srv --snapshot 2026", SETUP_REQUEST_RESTORE, NULL},
+        {"--recover-store -y", SETUP_REQUEST_RECOVER_STORE, NULL},
+        {"reset --force --dry-run", SETUP_REQUEST_RESET, NULL},
     };
     struct setup_options options;
 
@@ -141,7 +141,7 @@ static void test_vip_and_directory_keep_their_older_names(void **unused)
 {
     static const char *const lines[] = {"--vip 192.0.2.1 --directory /srv/",
                                         "--address 192.0.2.1 --folder /srv",
-                                        "--add 192.0.2.1 --f /srv", "-a 192.0.2.1 --dir /srv"};
+                                        "-a 192.0.2.1 --directory /srv"};
     struct setup_options options;
 
     (void)unused;
