@@ -237,10 +237,7 @@ static int run_or_forward_switchover(struct command_call *call,
 int command_switch_run(struct command_call *call)
 {
     const char *target = cli_line_get(&call->line, "to");
-    const char *reason = cli_line_get_next(&call->line, "--force", &(size_t){0});
 
-    if (reason && reason[0] == '\0')
-        return command_call_report_usage(call, "the reason for --force is empty");
     if (call->line.argument_count == 0 && !command_call_imply_router(call, 0))
         return WORLD_COMMAND_USAGE_ERROR;
     const struct switchover_options options = {
@@ -248,7 +245,7 @@ int command_switch_run(struct command_call *call)
         .target_node = target ? settings_find_node(call->context->core->world.settings, target)
                               : HANDOVER_ANY_NODE,
         .is_dry_run = cli_line_has(&call->line, "--dry-run"),
-        .is_forced = reason != NULL,
+        .is_forced = cli_line_has(&call->line, "--force"),
     };
     if (target && options.target_node < 0)
         return command_call_report_unknown_node(call, target);

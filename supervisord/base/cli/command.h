@@ -46,7 +46,6 @@ struct cli_argument {
     const char *placeholder;
     enum cli_type type;
     bool is_optional, is_repeated;
-    const char *if_empty; /* The default target, which a warning names. Optional. */
 };
 
 struct cli_option {
@@ -56,7 +55,6 @@ struct cli_option {
     const char *help;
     char letter;
     const char *alias;
-    const char *if_empty; /* As for an argument. */
     /* These are words that '|' separates. */
     const char *excludes; /* "*" stands for all but the general options. */
     const char *needs;

@@ -53,6 +53,11 @@ static int parse_duration(const char *value, int64_t *ret_ns)
     return duration_parse(strcmp(value, "0") == 0 ? "0s" : value, ret_ns);
 }
 
+bool cli_line_is_blank(const char *word)
+{
+    return word[strspn(word, " \t")] == '\0';
+}
+
 /* Options. */
 
 /* Returns the option whose name is at the start of `word`, or NULL. */
@@ -97,6 +102,8 @@ static int store_option(struct parser *parser, const struct cli_option *option, 
     const int64_t min_ns = option->type == CLI_AGE ? NS_PER_S : 0;
     int64_t duration_ns;
 
+    if (option->placeholder && cli_line_is_blank(value))
+        return fail(parser, "the value of %s is empty", option->name);
     if ((option->type == CLI_AGE || option->type == CLI_DURATION) &&
         (parse_duration(value, &duration_ns) < 0 || duration_ns < min_ns))
         return fail(parser, "%s is \"%s\", must be a duration such as 720h%s", option->name, value,
@@ -185,7 +192,10 @@ static int read_argument(struct parser *parser, const char *word)
         parser->rest_of_name += length + (parser->rest_of_name[length] == ' ');
         return 0;
     }
-    if (get_argument(line->command, line->argument_count)) {
+    const struct cli_argument *argument = get_argument(line->command, line->argument_count);
+    if (argument && argument->type != CLI_DATA && cli_line_is_blank(word))
+        return fail(parser, "an argument is empty");
+    if (argument) {
         line->arguments[line->argument_count++] = word;
         return 0;
     }

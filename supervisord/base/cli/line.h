@@ -54,6 +54,9 @@ bool cli_line_has(const struct cli_line *line, const char *name);
 const char *cli_line_get_next(const struct cli_line *line, const char *name, size_t *cursor);
 int64_t cli_line_get_duration(const struct cli_line *line, const char *name, int64_t default_ns);
 
+/* Such a word usually is an unset variable of a script. Omitting it could widen the command. */
+bool cli_line_is_blank(const char *word);
+
 /* Whether the first `length` bytes of `word` are an item of `list`, such as "on|off" or NULL. */
 bool cli_line_is_listed(const char *list, const char *word, size_t length);
 

@@ -8,10 +8,9 @@
 #include "base/cli/state.h"
 
 /* clang-format off */
-#define OPTIONAL_NODE     {"NODE", CLI_NODE, .is_optional = true, .if_empty = "this node"}
-#define OPTIONAL_REGISTRY {"NAME", CLI_REGISTRY, .is_optional = true, .if_empty = "the only registry"}
-#define OPTIONAL_ROUTER \
-    {"VROUTER", CLI_ROUTER, .is_optional = true, .if_empty = "the only virtual router"}
+#define OPTIONAL_NODE     {"NODE", CLI_NODE, .is_optional = true}
+#define OPTIONAL_REGISTRY {"NAME", CLI_REGISTRY, .is_optional = true}
+#define OPTIONAL_ROUTER   {"VROUTER", CLI_ROUTER, .is_optional = true}
 
 const struct cli_command cli_table_entries[] = {
     {.summary = "Daily work"},
@@ -124,7 +123,7 @@ const struct cli_command cli_table_entries[] = {
          .help = "internal; used by regha-requirements.service"},
         {"--restore", "BACKUP", CLI_PATH,
          .help = "rebuild a lost cluster; reads the recovery key from standard input"},
-        {"--snapshot", "NAME", .if_empty = "the newest snapshot",
+        {"--snapshot", "NAME",
          .help = "use this snapshot of BACKUP (default: the newest)"},
         {"--drill", .help = "only test BACKUP on this machine, with its own --vip and --directory"},
         {"--recover-store", .excludes = "*",
@@ -228,7 +227,7 @@ const struct cli_command cli_table_entries[] = {
      .summary = "list the deleted images that can be restored, or restore them",
      .example = "undelete ci/app:v1",
      .arguments = {OPTIONAL_REGISTRY,
-                   {"IMAGE", CLI_TEXT, .is_optional = true, .if_empty = "all that the options select"}},
+                   {"IMAGE", CLI_TEXT, .is_optional = true}},
      .options = CLI_OPTIONS(
         {"--run", "RUN", .help = "restore what one run of garbage collection removed"},
         {"--dry-run", .help = "only list what would be restored"},
@@ -253,7 +252,7 @@ const struct cli_command cli_table_entries[] = {
      .groups = {&cli_groups_version_change, &cli_groups_registry}},
     {"clear failures", CLI_REGHAD, &cli_state_any,
      .summary = "clear this node's registry failures so that it can start again",
-     .arguments = {{"NAME", CLI_REGISTRY, .is_optional = true, .if_empty = "all registries"}}},
+     .arguments = {{"NAME", CLI_REGISTRY, .is_optional = true}}},
     {"show probes", CLI_REGHAD, &cli_state_any, .is_read_only = true,
      .summary = "list the health probes, or show one in detail",
      .example = "show probes registry-read",
@@ -365,7 +364,7 @@ const struct cli_command cli_table_entries[] = {
      .arguments = {{"IMAGE", CLI_TEXT, .is_optional = true}},
      .groups = {&cli_groups_registry, &cli_groups_trace},
      .options = CLI_OPTIONS(
-        {"--snapshot", "NAME", .if_empty = "the newest snapshot",
+        {"--snapshot", "NAME",
          .help = "use the newest snapshot whose name starts with NAME"},
         {"--from", "LOCATION", CLI_PATH,
          .help = "read from another backup, or from a registry's storage"},
@@ -557,7 +556,7 @@ const struct cli_command cli_table_entries[] = {
      .summary = "suspend automatic reactions to probes",
      .example = "pause n2 30m",
      .arguments = {OPTIONAL_NODE,
-                   {"FOR", CLI_TEXT, .is_optional = true, .if_empty = "no time limit"}}},
+                   {"FOR", CLI_TEXT, .is_optional = true}}},
     {"resume", CLI_REGHAD, &cli_state_any,
      .summary = "resume automatic reactions to probes after a pause",
      .example = "resume n2",

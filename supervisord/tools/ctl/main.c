@@ -14,7 +14,6 @@
 #include "base/os/secrets.h"
 #include "base/strbuf.h"
 #include "supervisord/tools/ctl/completion.h"
-#include "supervisord/tools/ctl/empty.h"
 #include "supervisord/tools/ctl/help.h"
 #include "supervisord/tools/ctl/key.h"
 #include "supervisord/tools/ctl/response.h"
@@ -258,11 +257,12 @@ static int run_command(const struct options *options, int arg_count, char **args
         return help_status;
     if (!line.command && !may_be_for_reghad(args[0]))
         return report_unknown_command(arg_count, args);
-    if (line.command && !is_for_reghad(&line)) {
-        ctl_empty_warn_of_values(&line);
+    if (line.command && !is_for_reghad(&line))
         return run_local_command(options, &line, arg_count, args);
-    }
-    ctl_empty_warn_of_dropped_words(&options->session, args, input.count);
+    /* reghad would not see such a word, because it gets the words joined with spaces. */
+    for (int i = 0; i < arg_count; i++)
+        if (cli_line_is_blank(args[i]))
+            return options_report_error("reghactl", "word %d of the command is empty", i + 1);
     if (options->watch_interval_ns > 0)
         return ctl_session_repeat_command(&options->session, args, arg_count,
                                           options->watch_interval_ns);

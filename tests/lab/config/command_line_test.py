@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The syntax that all commands share, the warning for an empty argument, and --verbose, with real programs."""
+"""The syntax that all commands share, the refusal of an empty argument, and --verbose, with real programs."""
 
 import json
 import re
@@ -18,16 +18,23 @@ def ctl(cluster, *words):
     return cluster.nodes[0].ctl(*words, seconds=COMMAND_S)
 
 
-def test_an_empty_argument_keeps_its_meaning_and_warns(cluster):
-    done = ctl(cluster, "pause", "", "30m")
-    assert "paused until" in done.stdout and done.stderr.endswith("without NODE, pause uses this node, n1.\n")
-    assert "without FOR, pause uses no time limit" in ctl(cluster, "pause", "n1", "").stderr
-    assert "this node, n1" in ctl(cluster, "pause", "30m", " ").stderr
-    assert "--grace is empty, so gc uses 1h" in ctl(cluster, "gc", "--dry-run", "--grace", "", "1h").stderr
-    assert "all registries" in ctl(cluster, "clear", "failures", "").stderr
-    assert "the only registry, registry" in ctl(cluster, "gc", "", "--dry-run").stderr
-    for words in (("resume", "", "", "n1"), ("resume", "n1", ""), ("show", "probes", "")):
-        assert not ctl(cluster, *words).stderr
+@pytest.mark.parametrize(
+    "words",
+    [
+        ("drain", ""),
+        ("pause", " ", "30m"),
+        ("gc", "--grace", "", "1h"),
+        ("undelete", "", "--run", "last", "--confirm"),
+        ("restore", "--snapshot", "", "--confirm"),
+        ("restore", "", "--confirm"),
+        ("node", "restart", ""),
+        ("setup", "--yes", "--restore", "/media/backup", "--snapshot="),
+    ],
+    ids=" ".join,
+)
+def test_an_empty_word_is_a_usage_error(cluster, words):
+    done = cluster.nodes[0].ctl(*words, check=False, seconds=COMMAND_S)
+    assert done.returncode == 2 and " is empty" in done.stderr, done.stdout + done.stderr
 
 
 def test_json_can_precede_or_follow_the_command(cluster):

@@ -62,7 +62,7 @@ def test_first_change_after_an_upgrade_is_undone(cluster):
     before = files_of(node)
     assert "revision restore" in run(node, "bundle", "rollback", "1", status=6)
     assert "no record of revision 7" in run(node, "revision", "restore", "7", status=1)
-    assert "not a revision number" in run(node, "revision", "restore", "", status=1)
+    assert "not a revision number" in run(node, "revision", "restore", "x", status=1)
     assert "gc.keep_deleted is shorter" in run(node, "revision", "restore", "0", "--force", status=6)
     assert revision(node, "restore", "0", "--confirm", "--dry-run")["changed"]
     assert files_of(node) == before

@@ -141,6 +141,8 @@ static void test_errors_name_the_wrong_word(void **unused)
         {"backup lst", "unexpected argument \"lst\"; the closest match is list"},
         {"registry restrat", "unexpected argument \"restrat\"; the closest match is restart"},
         {"gc --grace=1", "--grace is \"1\", must be a duration such as 720h, at least 1s"},
+        {"restore --snapshot= --confirm", "the value of --snapshot is empty"},
+        {"node restart  n2", "an argument is empty"},
         {"gc --dry-run=no", "--dry-run takes no value"},
         {"gc --delete-tag --dry-run", "--delete-tag needs a value before --dry-run"},
         {"gc --delete-tag a:1 --delete-tag b:1", "--delete-tag is given twice"},

@@ -170,10 +170,8 @@ static int copy_values(const struct cli_line *line, struct setup_choices *given,
 
     for (size_t i = 0; i < ARRAY_SIZE(copies); i++) {
         value = cli_line_get(line, copies[i].option);
-        if (value && (value[0] == '\0' ||
-                      strbuf_format_exact(copies[i].buffer, copies[i].size, "%s", value) < 0))
-            return err_set(err, EINVAL, "the value of %s is %s", copies[i].option,
-                           value[0] ? "too long" : "empty");
+        if (value && strbuf_format_exact(copies[i].buffer, copies[i].size, "%s", value) < 0)
+            return err_set(err, EINVAL, "the value of %s is too long", copies[i].option);
     }
     for (size_t cursor = 0; (value = cli_line_get_next(line, "--dns-name", &cursor));) {
         if (given->dns_name_count == SETUP_CHOICES_DNS_NAMES_MAX)
