@@ -341,7 +341,7 @@ def test_the_cutover_has_every_change_and_is_not_repeated(node):
     assert "add --cutover" in node.ctl(node.line())
     assert node.old_files() == before and node.read(HTPASSWD) == USERS
     assert ACME in node.shell("cat /etc/regha/certbot/*.ini")
-    assert "allowed_networks" not in node.read(CONF) and node.record()["version"] == 1
+    assert "allowed_networks = ( )" in node.read(CONF) and node.record()["version"] == 2
     assert "adoption-unfinished" in node.shell("reghactl -j show health || true")
     node.refuses(f"import {OLD}", "finish reghactl adopt")
     node.refuses("store move --yes --directory /var/lib/other", "an adoption is unfinished")
@@ -440,7 +440,7 @@ def test_a_kept_proxy_can_be_retired(node):
 @pytest.mark.long
 def test_only_the_operator_changes_the_networks(node):
     node.start_old(OPEN_CONFIG)
-    assert "Until the cutover, only the nodes" not in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
+    assert "Until the cutover, only the nodes" in node.ctl(node.line("--open --port 5010 --dry-run", OLD))
     node.shell("touch /run/test/starts-regha")
     assert "admits every address" in node.ctl(node.line("--open --port 5010"))
     node.set_networks('"192.0.2.7"')
@@ -492,13 +492,12 @@ def test_a_project_is_checked_before_its_registry_stops(node):
 
 
 @pytest.mark.long
-def test_a_script_may_edit_its_project_after_the_cutover(node):
+def test_a_script_stops_no_registry_that_its_project_would_start_again(node):
     node.start_project()
     line = node.line("--open --port 8443 --drop-rules", "app-registry-1")
     node.ctl(line)
-    output = node.ctl(f"{line} --cutover 2>&1")
-    assert "Correct that before the project starts again" in output and "has replaced" in output, output
-    assert "allowed_networks" not in node.read(CONF)
+    assert "still has the service registry" in node.ctl(f"{line} --cutover", fails=True)
+    assert node.is_listening()
 
 
 @pytest.mark.long
@@ -577,9 +576,9 @@ def test_a_linked_container_is_named(node):
 def test_an_open_registry_gains_no_address_unnoticed(node):
     node.start_old(OPEN_CONFIG.replace(":5000", f"{NODE}:5000"))
     line = node.line("--open --dry-run")
-    assert "unless you add --allow-from" in node.ctl(line)
+    assert f"listens only on {NODE}" in node.refuses(line, "--drop-rules")
     plan = node.ctl(f"{line} --allow-from 192.0.2.0/24")
-    assert "Only the nodes and 192.0.2.0/24" in plan and "unless you add" not in plan, plan
+    assert "Only the nodes and 192.0.2.0/24" in plan and "listens only on" not in plan, plan
     answers = (("Name that", ""), ("Networks that", "all"), ("Lose these rules", "n"))
     assert f"listens only on {NODE}" in node.answer(line.replace(" --yes", ""), *answers, status=1)
 

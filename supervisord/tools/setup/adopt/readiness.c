@@ -186,30 +186,7 @@ static int check_steps(const struct setup_machine *machine, const struct setup_s
     return setup_source_is_private(source) ? check_port_free(machine->local_address, port, err) : 0;
 }
 
-bool setup_adopt_readiness_is_plain_script(const struct setup_options *options,
-                                           const struct setup_adopt_record *record)
-{
-    return !setup_prompt_is_interactive(options) && !record->networks.is_set &&
-           record->proxy.url[0] == '\0' && record->compose.project[0] == '\0';
-}
-
-static int check_project_steps(const struct setup_machine *machine,
-                               const struct setup_options *options,
-                               const struct setup_source *source,
-                               const struct setup_adopt_record *record, struct err *err)
-{
-    const int r = setup_compose_project_check_steps(source, record->compose.project[0] != '\0',
-                                                    machine->registry.adoption.port, err);
-
-    if (r == 0 || !setup_adopt_readiness_is_plain_script(options, record))
-        return r;
-    /* The script may edit the files after the cutover. */
-    fprintf(stderr, "Warning: %s. Correct that before the project starts again.\n", err->text);
-    return 0;
-}
-
 int setup_adopt_readiness_check_steps(const struct setup_machine *machine,
-                                      const struct setup_options *options,
                                       const struct setup_adopt_record *record, struct err *err)
 {
     CLEANUP(setup_source_fini) struct setup_source source = {.arena = NULL};
@@ -222,7 +199,8 @@ int setup_adopt_readiness_check_steps(const struct setup_machine *machine,
            !monotime_is_deadline_reached(deadline, monotime_now()))
         admin_daemon_pause();
     if (r == 0 && setup_compose_project_exists(&source))
-        r = check_project_steps(machine, options, &source, record, err);
+        r = setup_compose_project_check_steps(&source, record->compose.project[0] != '\0',
+                                              machine->registry.adoption.port, err);
     return r < 0 ? err_set(err, -r,
                            "%s; nothing was stopped, so do the steps above and repeat this command",
                            err->text)

@@ -23,13 +23,8 @@ int setup_adopt_readiness_check_source(const struct setup_machine *machine,
 int setup_adopt_readiness_check_project(const struct setup_machine *machine,
                                         struct setup_adopt_record *record, struct err *err);
 
-/* Whether a script for 0.4.0 can have started this adoption, whose plan must then stay the same. */
-bool setup_adopt_readiness_is_plain_script(const struct setup_options *options,
-                                           const struct setup_adopt_record *record);
-
 /* Fails if the cutover would stop something, and then wait for a manual step. */
 int setup_adopt_readiness_check_steps(const struct setup_machine *machine,
-                                      const struct setup_options *options,
                                       const struct setup_adopt_record *record, struct err *err);
 
 /* Warns and returns 1 if the users file has changed since the last call. Otherwise returns 0, or a negative errno. */

@@ -88,24 +88,6 @@ static struct setup_port_filter_query locate_old_port(const struct setup_adopt_r
                                             process->unit};
 }
 
-/* Returns true if the address counts as a rule. nginx's `listen` may also have a port. */
-static bool check_bound_address(const struct setup_adopt_rules_input *input)
-{
-    const char *host = input->source->client_host, *own = input->machine->local_address;
-
-    if (host[0] == '\0')
-        return false;
-    if (setup_prompt_is_interactive(input->options) || !string_has_prefix(host, own) ||
-        !strchr(":", host[strlen(own)]))
-        return true;
-    /* Earlier releases have accepted the main address, so a script keeps its exit status. */
-    fprintf(stderr,
-            "Warning: the old registry listens only on %s, but the nodes listen on all IPv4 and\n"
-            "IPv6 addresses. Further clients can then connect, unless you add --allow-from.\n",
-            host);
-    return false;
-}
-
 /* Each rule is a loss of its own, so a later rule needs another confirmation. */
 static void add_filter_losses(const char *rules, struct setup_losses *losses)
 {
@@ -128,7 +110,7 @@ static int offer_networks(const struct setup_adopt_rules_input *input,
     setup_port_filter_inspect(&query, &filter);
     if (filter.is_restricted)
         add_filter_losses(filter.rules, losses);
-    if (check_bound_address(input))
+    if (input->source->client_host[0] != '\0')
         setup_losses_add(losses, SETUP_LOSS_RULE, "the old registry listens only on %s",
                          input->source->client_host);
     if (!has_new_rule(losses, record))

@@ -132,7 +132,7 @@ static int prepare_cutover(const struct setup_task *task, const struct setup_ado
     if (r == 0)
         r = setup_adopt_verify_prepare(verifier, err);
     if (r == 0)
-        r = setup_adopt_readiness_check_steps(machine, task->options, images->record, err);
+        r = setup_adopt_readiness_check_steps(machine, images->record, err);
     if (r == 0 && info->port != info->adoption.port && !info->adoption.uses_node_proxy)
         r = setup_ports_check_other_nodes(machine, &machine->configured_values, info->adoption.port,
                                           err);
@@ -256,19 +256,6 @@ static int offer_compose(const struct setup_options *options, struct setup_adopt
     return 0;
 }
 
-/* Whether nothing on this machine limits who reaches the old registry. */
-static bool is_old_port_open(const struct setup_adoption *adoption)
-{
-    const struct setup_source *source = &adoption->source;
-
-    if (!source->process)
-        return true;
-    return !source->has_unknown_proxy && !setup_losses_has(&source->losses, SETUP_LOSS_RULE) &&
-           source->port == adoption->access.port &&
-           (!adoption->record.dropped_rules ||
-            json_object_object_length(adoption->record.dropped_rules) == 0);
-}
-
 static int inspect_source(struct setup_task *task, struct setup_adoption *adoption, struct err *err)
 {
     const struct setup_adopt_images images = {task->options, task->call, &adoption->record};
@@ -288,9 +275,7 @@ static int inspect_source(struct setup_task *task, struct setup_adoption *adopti
     if (r == 0)
         r = offer_compose(task->options, adoption, err);
     /* A firewall that adopt cannot see may protect the old port, but not the cluster's. */
-    adoption->record.has_private_port =
-        !is_old_port_open(adoption) ||
-        !setup_adopt_readiness_is_plain_script(task->options, &adoption->record);
+    adoption->record.has_private_port = true;
     return r;
 }
 
