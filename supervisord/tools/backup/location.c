@@ -14,7 +14,6 @@
 #include "supervisord/policy/backup/file_format.h"
 #include "supervisord/tools/store/bucket.h"
 #include "supervisord/tools/store/directory.h"
-#include "supervisord/tools/store/route.h"
 
 #define SKOPEO_ADVICE "copy saved images with skopeo, see \"Air gaps\" in regha-install(7)"
 
@@ -93,8 +92,9 @@ static bool has_numeric_host(const char *endpoint)
 }
 
 /* Only the proxy comes from the environment, because REGISTRY_* could select another bucket. */
-static int set_route_to_bucket(struct registry_storage *storage, struct err *err)
+static int set_route_to_bucket(struct backup_location *location, struct err *err)
 {
+    struct registry_storage *storage = &location->storage;
     struct s3_config *s3 = &storage->s3;
     int r = read_variable("HTTP_PROXY", "http_proxy", s3->http_proxy, sizeof(s3->http_proxy), err);
 
@@ -104,23 +104,7 @@ static int set_route_to_bucket(struct registry_storage *storage, struct err *err
     if (r == 0)
         r = read_variable("NO_PROXY", "no_proxy", s3->no_proxy, sizeof(s3->no_proxy), err);
     s3->use_virtual_hosted_style |= storage->declines_path_style && !has_numeric_host(s3->endpoint);
-    return r;
-}
-
-/* Release 0.3.0 ignored the proxy variables and forcepathstyle. Its route is the fallback. */
-static int choose_route(struct backup_location *location, struct err *err)
-{
-    struct s3_config *s3 = &location->storage.s3, direct = *s3;
-    const int r = set_route_to_bucket(&location->storage, err);
-
-    location->route = store_route_describe(s3, &direct);
-    if (r == 0 && location->route && store_route_needs_direct(s3, &direct)) {
-        fprintf(stderr, "Warning: %s is reachable only without %s\n", location->name,
-                location->route);
-        *s3 = direct;
-        location->route = NULL;
-    }
-    explicit_bzero(&direct, sizeof(direct));
+    location->route = s3_uses_proxy(s3) ? "the proxy in HTTP_PROXY or HTTPS_PROXY" : NULL;
     return r;
 }
 
@@ -133,7 +117,7 @@ int backup_location_from_path(const char *path, struct backup_location *ret_loca
     if (r == 0)
         r = backup_location_from_storage(&storage, ret_location, err);
     if (r == 0 && storage.driver == REGISTRY_STORAGE_S3)
-        r = choose_route(ret_location, err);
+        r = set_route_to_bucket(ret_location, err);
     if (r == 0 && backup_location_is_directory(ret_location))
         ret_location->is_bare_tree = is_bare_tree(storage.directory);
     return r;

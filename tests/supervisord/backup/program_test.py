@@ -1387,27 +1387,12 @@ class RemoteTarget(BehindProxy):
         self.refuses("403", "backup", "list", "--from", self.location, environment=environment)
         self.assertEqual({target.split("/")[2] for target in targets}, {f"{self.archive.name}.s3.invalid"})
 
-    def test_private_bucket_is_reached_as_in_0_3_0(self):
-        shell("rm -f /etc/hosts /etc/resolv.conf")
-        shell("printf '127.0.0.1 localhost nas.test\\n192.0.2.11 far.test' >/etc/hosts")
-        text, words = self.location.read_text(), ("backup", "list", "--from", self.location)
-        self.location.write_text(text.replace("127.0.0.1", "nas.test"))
-        output = admin(*words, environment={"http_proxy": "http://127.0.0.1:1"})["output"]
-        self.assertIn("only without the proxy", output)
-        faults = iter([unreliable.UNAVAILABLE])
-        self.proxy.choose_fault = lambda *_: next(faults, None)
-        output = admin(*words, environment={"http_proxy": f"http://127.0.0.1:{self.proxy.server_address[1]}"})["output"]
-        self.assertNotIn("only without", output)
-        self.location.write_text(text.replace("127.0.0.1", "nas.test") + "    forcepathstyle: false\n")
-        self.assertIn("only without forcepathstyle: false", admin(*words)["output"])
-
-        public = self.serve_hook(intercept.Proxy(("192.0.2.11", 0), unreliable.Handler), lambda *_: None)
-        public.store, public.choose_fault = self.archive, lambda *_: None
-        address = f"127.0.0.1:{self.proxy.server_address[1]}"
-        self.location.write_text(text.replace(address, f"far.test:{public.server_address[1]}"))
-        self.proxy.choose_fault = lambda *_: unreliable.DENIED
-        admin(*words)
-        self.refuses("with the proxy in HTTP_PROXY", *words, environment={"http_proxy": f"http://{address}"})
+    def test_proxy_is_not_bypassed(self):
+        shell("rm -f /etc/hosts /etc/resolv.conf; echo '127.0.0.1 localhost nas.test' >/etc/hosts")
+        self.location.write_text(self.location.read_text().replace("127.0.0.1", "nas.test"))
+        words, environment = ("backup", "list", "--from", self.location), {"http_proxy": "http://127.0.0.1:1"}
+        self.refuses("with the proxy in HTTP_PROXY", *words, environment=environment)
+        admin(*words, environment=environment | {"NO_PROXY": "nas.test"})
 
 
 class ListDownloads(BehindProxy):
