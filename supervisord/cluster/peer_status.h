@@ -285,14 +285,11 @@ struct peer_status {
     /* The mode that an operator has set on the node, such as maintenance (enum operator_mode). */
     uint8_t operator_mode;
     bool is_paused;
-    bool supports_proxy;      /* An older release ignores auth.token.port in config.yml. */
-    bool supports_node_proxy; /* An older release rejects that proxy's realm. */
+    /* Always set, because a node of 0.7.0 otherwise refuses some changes. */
+    bool supports_proxy, supports_node_proxy, supports_extended_grants, supports_allowed_networks;
     struct proxy_report_hashes proxy;
     /* The node has just started and cannot report its load-balanced ports yet. */
     bool lb_ports_not_ready;
-    /* The node understands several roles per user, the catalog grant and anonymous patterns. */
-    bool supports_extended_grants;
-    bool supports_allowed_networks;
     bool has_push_tokens;   /* A token that the node has issued still permits pushes. */
     uint32_t settings_hash; /* Hash of the node's configuration text; 0 if unknown. */
     uint32_t wall_clock_s;  /* The node's clock in seconds since 1970; 0 if not reported. */

@@ -226,53 +226,6 @@ static const char *find_node_without_issuer(const struct core *core)
     return "-";
 }
 
-/* What a change needs from the peers. A peer that has sent no heartbeat yet has none of it. */
-struct needs {
-    const char *release; /* The oldest acceptable one, or NULL. */
-    bool extended_grants, allowed_networks, proxy, node_proxy;
-};
-
-/* Returns the name of a peer that is not known to meet the needs, or NULL. */
-static const char *find_older_peer(const struct world *world, struct needs needs)
-{
-    for (size_t i = 0; i < world->node_count; i++) {
-        const struct peer_status *status = &world->nodes[i]->status;
-
-        if (world->nodes[i]->is_local)
-            continue;
-        if ((needs.release && strverscmp(status->version, needs.release) < 0) ||
-            (needs.extended_grants && !status->supports_extended_grants) ||
-            (needs.allowed_networks && !status->supports_allowed_networks) ||
-            (needs.proxy && !status->supports_proxy) ||
-            (needs.node_proxy && !status->supports_node_proxy))
-            return world->nodes[i]->settings.name;
-    }
-    return NULL;
-}
-
-static int print_older_peer(struct command_call *call, struct needs needs)
-{
-    const char *name = find_older_peer(&call->context->core->world, needs);
-
-    return command_call_finish(call, WORLD_COMMAND_DONE, "%s", name ? name : "-");
-}
-
-/* Once a proxy is in use, a node that is down must not block further changes. */
-static bool can_use_proxy(const struct world *world)
-{
-    for (size_t i = 0; i < world->registry_count; i++)
-        if (world->registries[i]->settings.is_behind_proxy)
-            return true;
-    return !find_older_peer(world, (struct needs){.proxy = true});
-}
-
-static bool can_use_node_proxy(const struct world *world)
-{
-    if (world->registry_count > 0 && world->registries[0]->settings.has_node_proxy)
-        return true;
-    return !find_older_peer(world, (struct needs){.node_proxy = true});
-}
-
 /* `seconds` is the caller's time since 1970. */
 static bool is_outvoted(const struct world *world, const char *seconds)
 {
@@ -395,20 +348,9 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));
-    if (strcmp(action, "no-grants") == 0)
-        return print_older_peer(call, (struct needs){.extended_grants = true});
-    if (strcmp(action, "no-allowed-networks") == 0)
-        return print_older_peer(call, (struct needs){.allowed_networks = true});
-    if (strcmp(action, "supports-proxy") == 0)
-        return answer(call, can_use_proxy(replication->world));
-    if (strcmp(action, "supports-node-proxy") == 0)
-        return answer(call, can_use_node_proxy(replication->world));
     if (strcmp(action, "proxy-rules") == 0 || strcmp(action, "proxy-web") == 0)
         return print_proxy_progress(call, strcmp(action, "proxy-web") == 0, argument);
     if (strcmp(action, "outvoted") == 0)
         return answer(call, is_outvoted(replication->world, argument));
-    if (strcmp(action, "at-least") == 0)
-        return answer(call,
-                      !find_older_peer(replication->world, (struct needs){.release = argument}));
     return run_shared_config_action(call, action, argument);
 }

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An earlier release creates a cluster, which is upgraded and downgraded node by node under load.
+"""The latest release creates the production cluster, which is upgraded and downgraded node by node under load.
 
-That is the production cluster or, with REGHA_FORMER, the recommended one, because older releases lack caches.
+With REGHA_FORMER, it is the recommended cluster.
 If REGHA_FORMER names a build directory, the nodes install both releases from source, and no package is built.
 """
 
@@ -86,16 +86,6 @@ def test_two_releases_form_one_cluster(cluster, current):
             node.shell(f"reghactl switchover to {node.node_name}")
             assert cluster.active() is node
     return f"{traffic.count} images pushed and pulled without a failure"
-
-
-@pytest.mark.parametrize("option", ["--proxy https://registry.example.org", "--node-proxy --force"])
-def test_older_node_blocks_a_proxy(cluster, option):
-    """It would listen on the port in the realm, or reject the realm."""
-    if option.split()[0] in cluster.active().shell("reghactl help user enable-roles"):
-        pytest.skip("the former release supports this proxy")
-    (node,) = (node for node in cluster.members if running_version(node) != running_version(cluster.active()))
-    status, output = node.try_shell(f"reghactl user enable-roles {option}")
-    assert status == 6 and "older release" in output
 
 
 def test_downgrade(cluster, former):

@@ -179,16 +179,6 @@ bool htpasswd_may_list_catalog(const struct htpasswd_rights *rights)
     return htpasswd_is_unlimited(rights);
 }
 
-bool htpasswd_has_extended_grants(const struct htpasswd_rights *rights)
-{
-    struct htpasswd_grant item;
-
-    for (size_t offset = 0; next_item(rights, &offset, &item);)
-        if (is_catalog_item(&item) || memchr(item.pattern, '=', item.pattern_length))
-            return true;
-    return false;
-}
-
 bool htpasswd_is_valid_pattern(const char *pattern)
 {
     const size_t length = strlen(pattern);

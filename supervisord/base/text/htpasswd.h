@@ -84,9 +84,6 @@ bool htpasswd_next_grant(const struct htpasswd_rights *rights, size_t *offset,
 
 bool htpasswd_may_list_catalog(const struct htpasswd_rights *rights);
 
-/* Whether the rights have a second role or the catalog item, which version 0.2.0 ignores. */
-bool htpasswd_has_extended_grants(const struct htpasswd_rights *rights);
-
 /* Whether `pattern` is a repository's name, in which '*' may stand for any text. */
 bool htpasswd_is_valid_pattern(const char *pattern);
 

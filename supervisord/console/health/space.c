@@ -73,27 +73,6 @@ static void check_local_disks(struct health_report *report, const struct world_r
                                 store_kind_get(registry->settings.store.kind)->product);
 }
 
-static void check_older_peers(struct health_report *report, const struct world_registry *registry)
-{
-    for (size_t i = 0; i < report->world->node_count; i++) {
-        const struct world_node *node = report->world->nodes[i];
-        const struct peer_status_registry *status =
-            peer_status_registry(&node->status, registry->settings.params.name);
-
-        if (node->is_local || !status || !world_node_has_recent_status(node, report->now) ||
-            status->space_level != FREE_SPACE_UNREPORTED ||
-            !(status->flags & PEER_STATUS_REGISTRY_READY) ||
-            (status->flags & PEER_STATUS_REGISTRY_READONLY))
-            continue;
-        health_report_set_peer_object(report, "node", node->settings.name);
-        health_report_set_hint_detail(report, "%s", registry->settings.params.name);
-        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_PEER_IGNORES_FULL_STORAGE,
-                                "%s runs an older release, and accepts pushes that the storage "
-                                "can lose",
-                                node->settings.name);
-    }
-}
-
 static void report_refusal_for_peer(struct health_report *report, const struct world_space *space)
 {
     const struct world_node *node = world_find_node(report->world, space->worst_node);
@@ -131,5 +110,4 @@ void health_space_report_issues(struct health_report *report, const struct world
     health_report_set_peer_object(report, "registry", name);
     if (space->level < FREE_SPACE_FULL && space->worst_level >= FREE_SPACE_FULL)
         report_refusal_for_peer(report, space);
-    check_older_peers(report, registry);
 }

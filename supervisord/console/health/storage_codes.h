@@ -40,8 +40,6 @@
     CODE(STORAGE_LOSES_WRITES, "storage-loses-writes",                                             \
          "the storage servers' disks and logs, then free or repair the disks and run reghactl "    \
          "verify --deep")                                                                          \
-    CODE(PEER_IGNORES_FULL_STORAGE, "peer-ignores-full-storage",                                   \
-         "upgrade {name}, or run reghactl registry {detail} readonly there")                       \
     CODE(FILE_SERVER_UNRESPONSIVE, "file-server-unresponsive",                                     \
          "dmesg, then restart the file server or repair the network")                              \
     CODE(NFS_OPTIONS_UNSAFE, "nfs-options-unsafe", "/etc/fstab; {detail}, then reboot this node")  \

@@ -358,8 +358,6 @@ int backup_archive_load(struct backup_archive *archive, size_t index,
         backup_inventory_fini(inventory);
     snapshot->is_unreadable = r == -EBADMSG || r == -EPROTONOSUPPORT || r == -ENODATA;
     archive->job->has_archived_blobs |= r == -ENODATA;
-    archive->is_authenticated |=
-        snapshot->trust == BACKUP_SNAPSHOT_AUTHENTIC || snapshot->trust == BACKUP_SNAPSHOT_ALTERED;
     snapshot->is_incomplete = inventory->damaged_count > 0;
     if (inventory->written_ns != 0)
         snapshot->written_ns = inventory->written_ns;
@@ -435,9 +433,7 @@ int backup_archive_save(struct backup_archive *archive, int64_t time_ns)
     if (archive->count > 0)
         time_ns = MAX(time_ns, archive->snapshots[0].time_ns + NS_PER_S);
     struct backup_archive_snapshot snapshot = name_snapshot((time_t)(time_ns / NS_PER_S), 0);
-    if (backup_snapshot_format(&job->inventory, snapshot.name,
-                               archive->is_authenticated ? job->list_key : NULL, &text,
-                               &length) < 0)
+    if (backup_snapshot_format(&job->inventory, snapshot.name, job->list_key, &text, &length) < 0)
         return backup_job_fail_no_memory(job);
     if (length > BACKUP_SNAPSHOT_BYTES_MAX)
         return err_set(job->err, EFBIG, "the registry has too many images for one snapshot");

@@ -39,8 +39,6 @@ struct backup_archive {
     struct backup_archive_marker marker;
     struct backup_archive_snapshot *snapshots; /* The newest is first. */
     size_t count;
-    /* New lists get a MAC. The caller sets this, and so does the load of a list with this key. */
-    bool is_authenticated;
 };
 
 /* Opens the job's store and lists the snapshots. Returns -ENOENT if there is no backup. */

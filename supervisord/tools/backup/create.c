@@ -42,7 +42,7 @@ static int load_previous_snapshot(struct backup_archive *archive, struct backup_
         r = load_newest(archive, false);
     if (r <= 0)
         return r;
-    backup_guard_take_snapshot(guard, is_authentic || !archive->is_authenticated);
+    backup_guard_take_snapshot(guard, is_authentic);
     for (struct backup_blob *blob = inventory->blobs; blob; blob = blob->next)
         blob->snapshot_count = 1;
     backup_inventory_begin_update(inventory);

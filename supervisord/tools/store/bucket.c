@@ -17,7 +17,6 @@
 #include "supervisord/tools/store/lock.h"
 #include "supervisord/tools/store/transfers.h"
 
-#define TEST_TIMEOUT_NS           (5 * NS_PER_S)
 #define UNLOCK_TIMEOUT_NS         (2 * NS_PER_S)
 #define DEFAULT_SETTLE_NS         (30 * NS_PER_S) /* The default of gc.settle. */
 #define GC_OWN_OBJECTS_KEY_PREFIX "regha/gc-"
@@ -543,30 +542,4 @@ int store_bucket_open(const struct s3_config *config, struct store **ret_store, 
     }
     *ret_store = &bucket->store;
     return 0;
-}
-
-static bool is_tls_failure(CURLcode code)
-{
-    return code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR ||
-           code == CURLE_SSL_CACERT_BADFILE;
-}
-
-int store_bucket_test(const struct s3_config *config)
-{
-    const struct store_http_request request = {.key = GC_OWN_OBJECTS_KEY_PREFIX "absent",
-                                               .listing_kind = STORE_HTTP_LIST_OBJECTS,
-                                               .is_single_attempt = true};
-    struct store *store = NULL;
-    struct err ignored_err;
-    int r = store_bucket_open(config, &store, &ignored_err);
-
-    if (!store)
-        return r;
-    struct store_http_client *http = &((struct bucket *)store)->blocking_http;
-    store->deadline = monotime_add(monotime_now(), TEST_TIMEOUT_NS);
-    r = store_http_perform(http, &request);
-    if (r < 0 || http->response.status != 200)
-        r = is_tls_failure(http->response.curl_result) ? -EKEYREJECTED : -EIO;
-    store_close(store);
-    return r;
 }

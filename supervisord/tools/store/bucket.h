@@ -14,7 +14,4 @@
 /* Creates the driver. `config` and `err` must outlive `*ret_store`. */
 int store_bucket_open(const struct s3_config *config, struct store **ret_store, struct err *err);
 
-/* Tries one listing for a few seconds. Returns 0, -EKEYREJECTED if TLS fails, or another negative errno. */
-int store_bucket_test(const struct s3_config *config);
-
 #endif

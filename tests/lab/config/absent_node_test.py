@@ -37,8 +37,6 @@ def test_repeated_import_keeps_the_acme_account(cluster):
     first.run("sh", "-ec", CERTBOT_FILES)
     run(first, *command)
     third.stop(60)
-    first.wait_pid("reghad", 30, other_than=first.kill("reghad")[1])  # It then knows no release of n3.
-    wait_for("a majority", lambda: first.ctl("apply", check=False).returncode == 0, 60, 0.5)
-    assert "is not copied" not in run(first, *command, "--name", "b.test")
+    run(first, *command, "--name", "b.test")
     assert path_of(first, "/etc/regha/certbot/registry.account").exists()
     assert "shortlived" in path_of(first, "/etc/regha/certbot/registry.ini").read_text()

@@ -6,12 +6,10 @@ import os
 import re
 import signal
 import socket
-import subprocess
 
 import pytest
 
 import registry
-import upgrade
 from denied_client import can_connect, stays_denied
 from lab import CLIENT, VIP
 from shared_config import REGHA_CONF, SharedCluster, edit, path_of, run
@@ -174,17 +172,3 @@ def test_list_that_the_kernel_rejects_is_undone(cluster):
     cluster.wait_admitted(DENIED, PORT)
     os.close(writer)
     cluster.set_list(LIST)
-
-
-@pytest.mark.long
-def test_older_node_prevents_a_list(cluster):
-    first, second = cluster.nodes
-    cluster.set_list(None)
-    old = upgrade.build(os.environ.get("REGHA_OLD_BUILD", "98571cfe"), "regha-admin")
-    subprocess.run(["cp", "-aL", old / "bin", cluster.shared / "former"], check=True)
-    second.stop(60)
-    second.run("mount", "--bind", upgrade.FORMER, "/usr/local/sbin")
-    second.start()
-    wait_for("the older node", lambda: "0.4.0" in first.ctl("show", "cluster").stdout, 60, 0.2)
-    write_list(first, LIST)
-    assert "node n2 is down or runs an older release" in run(first, "apply", status=6)

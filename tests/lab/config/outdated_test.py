@@ -5,7 +5,6 @@ n1 has the highest priority and is the outdated node. The user "former" is remov
 reply of 200 to that user comes from n1.
 """
 
-import os
 import re
 import shutil
 import subprocess
@@ -14,7 +13,6 @@ import time
 import pytest
 
 import registry
-import upgrade
 from lab import ADDRESSES, VIP
 from shared_config import REGISTRY_CONFIG, SharedCluster, path_of, run, status_of
 from waiting import wait_for
@@ -61,17 +59,6 @@ def revert(node):
 def lose(node, observer):
     node.power_off()
     wait_for(f"the loss of {node.name}", lambda: node.name not in status_of(observer)["nodes"], TIMEOUT_S, every=0.2)
-
-
-def start_older_release(cluster, node):
-    if not (cluster.shared / "former").exists():
-        build = upgrade.build(os.environ.get("REGHA_FORMER", "40a66469"), "regha-admin", "regha-setup")
-        shutil.copytree(build / "bin", cluster.shared / "former")
-    if node.is_running:
-        node.power_off()
-    cluster.revive(node, regha=False)
-    node.run("mount", "--bind", "/media/former", "/usr/local/sbin")
-    cluster.start([node])
 
 
 def wait_code(node, code):
@@ -277,13 +264,8 @@ def fill_disk(node):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("peers", ["current", "older"])
-def test_node_is_behind_and_cannot_install(cluster, peers):
-    n1, n2, n3 = cluster.nodes
-    if peers == "older":
-        for node in (n2, n3):
-            start_older_release(cluster, node)
-        cluster.wait_in_sync()
+def test_node_is_behind_and_cannot_install(cluster):
+    n1, n2, _ = cluster.nodes
     lose(n1, n2)
     run(n2, "user", "remove", "former")
     cluster.revive(n1, regha=False)
@@ -315,27 +297,3 @@ def test_active_node_cannot_install(cluster):
     wait_for("n1 to stop its registry", lambda: not n1.registry_pid(), TIMEOUT_S, every=0.2)
     wait_for("the others to take all connections", lambda: cluster.statuses("alice") == {"200"}, TIMEOUT_S)
     return f"n1 had left the VIP {seconds:.1f} s after the command"
-
-
-@pytest.mark.long
-def test_older_release(cluster):
-    """n1 and n3 run 40a66469. Its regha-admin keeps the record, and its removed node is reported."""
-    n1, n2, n3 = cluster.nodes
-    for node in (n1, n3):
-        start_older_release(cluster, node)
-    cluster.wait_in_sync()
-    cluster.move_to(n2)
-    takeovers = count_takeovers(n2)
-    run(n2, "key", "rotate")
-    run(n3, "user", "remove", "former")
-    assert count_takeovers(n2) == takeovers
-    lose(n1, n2)
-    run(n2, "node", "remove", "n1")
-    run(n3, "apply")
-    assert path_of(n3, "/etc/regha/retired").read_text() == path_of(n2, "/etc/regha/retired").read_text()
-    start_older_release(cluster, n1)
-    wait_for("the warning", lambda: "may claim a VIP" in n2.ctl("show", "health", check=False).stdout, TIMEOUT_S)
-    n1.power_off()
-    cluster.revive(n1)
-    wait_code(n1, "node-removed")
-    wait_current_nodes_serve(cluster, n1)

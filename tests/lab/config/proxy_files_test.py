@@ -11,9 +11,8 @@ import tarfile
 import pytest
 
 import node_proxy
-import upgrade
 from lab import CLIENT, VIP
-from node_proxy import LIB, SYSTEMCTL
+from node_proxy import SYSTEMCTL
 from oci import digest as digest_of
 from shared_config import ADMIN, COMMAND_S, REGHA_CONF, SharedCluster, edit, path_of, run
 from token_client import TokenClient
@@ -299,23 +298,6 @@ def test_foreign_archive_leaves_the_previous_interface(cluster):
     assert cluster.get(node, "/").body == b"previous"
     assert not (node.disk / "state/regha-proxy/outside").exists()
     run(node, "proxy", "web", "--off")
-
-
-@pytest.mark.long
-def test_release_without_rules_serves_no_client(cluster):
-    node = cluster.nodes[1]
-    old = upgrade.build(os.environ.get("REGHA_OLD_BUILD", "98571cfe"), "regha-admin")
-    shutil.copy(old / "bin/regha-admin", cluster.shared)
-    shutil.copy(old.parent / "etc/nginx/nginx.conf", cluster.shared)
-    cluster.set_rules(DENY)
-    start = node.run("/media/regha-admin", "proxy", check=False)
-    assert start.returncode != 0 and "proxy_rules" in start.stderr, start.stderr
-    node.run("cp", "/media/nginx.conf", LIB)
-    node.run(SYSTEMCTL, "try-reload-or-restart")
-    cluster.wait_statuses(403, 503)
-    remove_rules(cluster)
-    node.run("/media/regha-admin", "proxy")
-    node.run("cp", "/media/lib/nginx.conf", LIB)
 
 
 @pytest.mark.long

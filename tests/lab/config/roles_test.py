@@ -5,7 +5,6 @@ import contextlib
 import json
 import os
 import re
-import shutil
 import signal
 import threading
 import time
@@ -14,7 +13,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import registry
-import upgrade
 from cluster import REGISTRY
 from lab import VIP
 from oci import digest as digest_of
@@ -471,32 +469,3 @@ def test_node_with_a_hung_issuer_gives_up_the_vip(cluster):
 def test_long_push_outlives_its_token(cluster, repeat):
     assert push_slowly(cluster, max(repeat, 65)) == 401
     return f"a push of {max(repeat, 65)} s succeeded, and its first token is refused"
-
-
-@pytest.mark.long
-@pytest.mark.cluster(make=LoginCluster, fresh=True)
-def test_older_node_blocks_roles(cluster):
-    n1, _, n3 = cluster.nodes
-    shutil.copy(upgrade.build("40a66469") / "bin/reghad", cluster.shared / "former-reghad")
-    n3.run("mount", "--bind", "/media/former-reghad", "/usr/local/sbin/reghad")
-    n3.write(REGHA_CONF, path_of(n3, REGHA_CONF).read_text().replace('token_lifetime = "2s"; ', ""))
-    n3.kill("reghad")
-    wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-issuer").stdout == "n3\n", 30)
-    assert "node n3 runs an older release" in run(n1, "user", "enable-roles", status=6)
-    assert not cluster.user("alice").realm
-
-
-@pytest.mark.long
-@pytest.mark.cluster(make=LoginCluster, fresh=True)
-def test_older_node_blocks_extended_grants(cluster):
-    n1, _, n3 = cluster.nodes
-    change(n1, "user", "enable-roles")
-    former = upgrade.build(os.environ.get("REGHA_FORMER", "5e29ecbc"))
-    shutil.copy(former / "bin/reghad", cluster.shared / "former-reghad")
-    n3.run("mount", "--bind", "/media/former-reghad", "/usr/local/sbin/reghad")
-    n3.kill("reghad")
-    wait_for("n3's status", lambda: n1.ctl("bundle", "admin", "no-grants").stdout == "n3\n", 30)
-    assert "node n3 is down or runs an older" in run(n1, "user", "add", "ui", "--role", "pull", "--catalog", status=6)
-    edit(n1, REGHA_CONF, "config = ", 'anonymous_repositories = ( "public" ); config = ')
-    assert "node n3 is down or runs an older" in run(n1, "apply", status=6)
-    assert cluster.user("alice").ask(address=n3.address).status == 200

@@ -2,21 +2,18 @@
 """Collections beside clients.
 
 test_load: a collection every 20 s, --repeat times. test_fault, test_flaky: each fault --repeat times.
-test_former: beside a node of commit 536d5bb.
 REGHA_LAB_REGISTRY and REGHA_LAB_MODE choose the registry. REGHA_LAB_STORE=garage runs load and fault on three Garage nodes.
 """
 import collections
 import contextlib
 import random
-import re
 import shutil
 import time
 
 import pytest
 
-import upgrade
 from gc_clients import Client, Clients
-from gc_cluster import REMOVAL_MARKER, SECONDS, Collected, collect, gc, is_offered, make_garbage, patiently, shown, wait_open
+from gc_cluster import REMOVAL_MARKER, SECONDS, Collected, collect, gc, make_garbage, patiently, shown, wait_open
 from lab import say
 from machine import FOLDER, PYTHON
 from scenario import require
@@ -171,15 +168,3 @@ def test_fault(cluster, repeat, fault):
     collect(cluster.nodes[0])
     wait_open(cluster)
     return f"{', '.join(f'{count} {when}' for when, count in hits.items())}; all finished; {clients.verify()}"
-
-
-@pytest.mark.cluster(make=Faulty, fresh=True)
-def test_former(cluster):
-    client, gone = make_garbage(cluster)
-    shutil.copytree(upgrade.build("536d5bb") / "bin", cluster.shared / "former")
-    path = cluster.nodes[3].etc / "regha/regha.conf"
-    path.write_text(re.sub(r"gc = \{.*?\};", "", path.read_text()))  # a key that it does not know
-    upgrade.replace(cluster, cluster.nodes[3], upgrade.FORMER)
-    wait_for("the refusal", lambda: "n4: the node runs an older release" in gc(cluster.nodes[0])[1], SECONDS, every=1)
-    require(is_offered(client, gone), "the layer is gone")
-    return shown(cluster.nodes[0])["text"]

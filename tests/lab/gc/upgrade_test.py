@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""gc during and after an upgrade from commit 40a66469, whose collector pauses the registries."""
+"""gc after an upgrade from commit 40a66469, whose collector pauses the registries."""
 
 import os
 import pathlib
@@ -9,7 +9,7 @@ import pytest
 
 import garage
 import upgrade
-from gc_cluster import SECONDS, CachingGarage, collect, gc, is_offered, is_swept, make_garbage, patiently, shown
+from gc_cluster import SECONDS, CachingGarage, collect, is_swept, make_garbage, patiently, shown
 from paths import ROOT
 from waiting import wait_for
 
@@ -32,27 +32,6 @@ pytestmark = [
     pytest.mark.cluster(make=Former, fresh=True),
     pytest.mark.skipif("not garage.find()", reason=garage.MISSING),
 ]
-
-
-def count_cache_restarts(cluster):
-    return [node.log_text().count("to turn the blob descriptor cache off") for node in cluster.nodes]
-
-
-def test_rolling_upgrade(cluster):
-    """Both releases refuse until the last node is upgraded. The first run then turns the cache off."""
-    client, gone = make_garbage(cluster)
-    upgrade.replace(cluster, cluster.nodes[2], upgrade.COMING)
-    for node, refusal in ((cluster.nodes[0], "n3: the node runs a newer"), (cluster.nodes[2], "runs an older release")):
-        wait_for(refusal, lambda node=node, refusal=refusal: refusal in gc(node)[1], SECONDS, every=1)
-    assert is_offered(client, gone)
-    for node in cluster.nodes[:2]:
-        upgrade.replace(cluster, node, upgrade.COMING)
-    cluster.wait_serving(60)
-    assert count_cache_restarts(cluster)[:2] == [0, 0]  # These nodes have not voted on a lease yet.
-    collect(cluster.nodes[0])
-    is_swept(cluster, client, gone)
-    collect(cluster.nodes[1])
-    assert count_cache_restarts(cluster) == [1, 1, 1]
 
 
 def test_unfinished_pause_is_recovered(cluster):

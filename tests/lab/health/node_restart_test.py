@@ -2,13 +2,10 @@
 """The order, the modes and the refusals of `reghactl node restart`. The test stands in for regha-restart.service."""
 
 import concurrent.futures
-import os
-import shutil
 import uuid
 
 import pytest
 
-import upgrade
 from garage import GarageCluster
 from waiting import wait_for
 
@@ -75,7 +72,7 @@ def test_first_failure_stops_the_command(cluster):
     order[0].ctl("ready")
 
 
-def test_stopped_and_older_nodes_are_refused(cluster):
+def test_stopped_node_is_refused(cluster):
     def row():
         return cluster.nodes[0].ctl_json("show", "nodes")[2]
 
@@ -83,10 +80,3 @@ def test_stopped_and_older_nodes_are_refused(cluster):
     node.stop()
     wait_for("the end of the heartbeats", lambda: not row()["reachable"], 30)
     refuses(cluster, "n3 is unreachable", "node", "restart", "n2")
-    node.run("rm", "-r", "/run/systemd")
-    former = upgrade.build(os.environ.get("REGHA_FORMER", "98571cfe"))
-    shutil.copytree(former / "bin", node.etc / "former")
-    node.run("mount", "--bind", "/etc/former", "/usr/local/sbin")
-    cluster.start([node])
-    wait_for("the older node", lambda: row()["reachable"] and (row()["version"] or "").startswith("0.4.0"), 30)
-    refuses(cluster, "upgrade regha there", "node", "restart")

@@ -193,8 +193,7 @@ static int run(const struct operation *operation, char **paths, struct err *err)
                              .is_confirmed = is_set("confirm"),
                              .is_merge = is_set("merge")};
     CLEANUP(backup_archive_fini)
-    struct backup_archive archive = {
-        .job = &job, .side = operation->side, .is_authenticated = operation->side == BACKUP_TARGET};
+    struct backup_archive archive = {.job = &job, .side = operation->side};
     int r = backup_location_from_path(paths[0], &storage, err);
 
     if (r == 0)

@@ -860,15 +860,13 @@ class Checks(Case):
         self.assertIn(f"{late} is not authentic", admin("backup")["output"])
         self.assertEqual(column("authenticated"), ["yes", "no", "yes", "no"])
 
-    def test_authentication_waits_for_all_nodes_and_then_stays(self):
+    def test_first_list_has_a_mac_while_a_node_is_down(self):
         shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")
         peer = '{ name = "n2"; address = "192.0.2.12"; },'
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("nodes = (", f"nodes = ( {peer}"))
-        admin("backup")
-        self.assertEqual(column("authenticated"), ["yes", "yes"])
         shutil.rmtree(self.list_path(""))
         admin("backup")
-        self.assertEqual(column("authenticated"), ["no"])
+        self.assertEqual(column("authenticated"), ["yes"])
 
 
 def without_rebuild_keys(files):

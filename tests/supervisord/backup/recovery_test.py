@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Rebuilds and second sites on one node. A long case also runs the programs of 0.3.0, or of REGHA_FORMER."""
+"""Rebuilds and second sites on one node."""
 
 import os
 import pathlib
@@ -9,7 +9,6 @@ import subprocess
 import pytest
 
 import certificates
-import upgrade
 from paths import PROGRAMS
 from supervisord.backup import one_node
 from supervisord.backup.cases import BehindProxy, Case, admin
@@ -484,28 +483,6 @@ class WayBack(TwoSites):
         one_node.erase()
         self.rebuild("--directory", self.new_directory().root)
         self.assertNotRegex(CONFIG_YML.read_text() + REGHA_CONF.read_text(), "readonly|follow")
-
-
-@pytest.mark.long
-class FormerRelease(TwoSites):
-    @staticmethod
-    def former(*words, **options):
-        build = upgrade.build(os.environ.get("REGHA_FORMER", "6e95bff9"), "regha-admin")
-        return one_node.run(build / "bin/regha-admin", *words, **options)
-
-    def test_former_release_follows_and_writes_until_a_takeover(self):
-        self.former("backup")
-        self.become_second_site()
-        switch_site("second", "main")
-        push(self.store, "v2")
-        admin("backup")
-        switch_site("main", "second")
-        self.former("backup", "--if-due")
-        self.assertEqual(pullable_tags(self.mirror), pullable_tags(self.store))
-        self.promote()
-        admin("backup", "init", self.location, "--key-stdin", stdin=self.recovery_key)
-        switch_site("second", "main")
-        self.assertIn("another cluster", self.former("backup", status=6)["error"])
 
 
 class RebuildsFromBuckets(BehindProxy, Recovery):

@@ -565,12 +565,6 @@ static bool inject_storage_fault(int code)
     case HEALTH_CODE_STORAGE_LOSES_WRITES:
         registry->space.level = FREE_SPACE_LOSING_WRITES;
         return true;
-    case HEALTH_CODE_PEER_IGNORES_FULL_STORAGE:
-        registry->space.decision.refuses_pushes = true;
-        peer->status.registry_count = 1;
-        peer->status.registries[0] = (struct peer_status_registry){
-            peer_status_hash_name("registry"), .flags = PEER_STATUS_REGISTRY_READY};
-        return true;
     case HEALTH_CODE_FILE_SERVER_UNRESPONSIVE:
         memcpy(registry->settings.directory_probe_name, storage_probe->params.name,
                PROBE_NAME_BYTES);

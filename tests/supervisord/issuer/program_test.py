@@ -3,7 +3,6 @@
 
 import datetime
 import json
-import os
 import pathlib
 import re
 import resource
@@ -14,7 +13,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import upgrade
 from supervisord.issuer import loopback
 from supervisord.issuer.loopback import FILES, ISSUER_PORT, REGHA_CONF, VIP, Case, client
 from token_client import claims_of
@@ -222,16 +220,3 @@ class Load(WithUser):
         for count, name_length in ((256, 1), (600, 10), (100, 255)):
             self.assertRaises(OSError, ask, count, name_length)
         self.wait_for_counters(time=0, scopes=3)
-
-
-@pytest.mark.long
-class FormerIssuer(Case):
-    def test_reads_new_grants_as_fewer_rights(self):
-        self.configure()
-        ci, scanner = self.add_user("ci", CI_RIGHTS), self.add_user("scanner", "--role pull --catalog")
-        former = upgrade.build(os.environ.get("REGHA_FORMER", "5e29ecbc"), "regha-issuer")
-        self.start_issuer(anonymous="base/*", programs=former / "bin")
-        scopes = [f"repository:{name}:*" for name in ("team/a", "base/a", "pull=base/a", "+catalog")]
-        self.assertEqual(access_of(ci, *scopes, "registry:catalog:*"), {"team/a": ["pull", "push"]})
-        self.assertEqual(access_of(scanner, *scopes, "registry:catalog:*"), {"team/a": ["pull"], "base/a": ["pull"]})
-        self.assertEqual(client().ask(*scopes).status, 401)

@@ -16,7 +16,6 @@
 #include "supervisord/tools/admin/backup/promote.h"
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/trial.h"
 #include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/check.h"
@@ -277,8 +276,6 @@ static int back_up(struct admin_backup_task *task)
     int r = admin_backup_task_lock_archive(task, &archive);
     const uint64_t fingerprint = backup_archive_hash_older_lists(&archive);
 
-    /* The lists of an older node would be suspect after the first authenticated one. */
-    archive.is_authenticated = admin_daemon_are_nodes_at_least(task->settings, "0.4.0");
     if (r == 0)
         r = admin_backup_task_locate_store(task);
     if (r == 0 && !task->has_saved_snapshot) {
@@ -421,7 +418,6 @@ static int save_and_release(struct admin_backup_task *task)
         r = admin_site_stop_pushes(task);
     if (r < 0)
         return r;
-    archive.is_authenticated = admin_daemon_are_nodes_at_least(task->settings, "0.4.0");
     r = write_snapshot(task, &archive);
     if (r == 0 && task->job.inventory.damaged_count > 0 && !task->is_confirmed)
         r = err_set(task->err, EIO, "the snapshot lacks the damaged images");

@@ -10,7 +10,6 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/admin/backup/config.h"
 #include "supervisord/tools/admin/backup/saved.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/backup/baseline.h"
 
@@ -174,10 +173,6 @@ static int read_key(struct admin_backup_task *task)
     explicit_bzero(recovery_key, sizeof(recovery_key));
     if (r < 0 || strcmp(task->key.fingerprint, task->marker.key) == 0)
         return r;
-    if (!admin_daemon_are_nodes_at_least(task->settings, "0.4.0"))
-        fputs(
-            "Warning: a node is down or needs an upgrade; regha 0.3.0 cannot write to this backup\n",
-            stderr);
     randombytes_buf(id, sizeof(id));
     sodium_bin2hex(task->marker.owner, sizeof(task->marker.owner), id, sizeof(id));
     memcpy(task->marker.key, task->key.fingerprint, sizeof(task->marker.key));

@@ -13,7 +13,6 @@
 #include "supervisord/tools/admin/cache/files.h"
 #include "supervisord/tools/admin/cache/upstream.h"
 #include "supervisord/tools/admin/check/check.h"
-#include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
 #include "supervisord/tools/admin/users/login.h"
 
@@ -42,9 +41,6 @@ static int check_nodes(const struct admin_change *change, struct err *err)
         if (!admin_cluster_is_reachable(&change->writer.cluster, settings->nodes[i].name))
             return err_set(err, EPERM, "a new cache needs every node, but %s is not reachable",
                            settings->nodes[i].name);
-    if (!admin_daemon_are_nodes_at_least(settings, "0.5.0"))
-        return err_set(err, EPERM,
-                       "a cache needs regha 0.5.0 on every node; see reghactl show cluster");
     return 0;
 }
 

@@ -7,7 +7,6 @@
 #include "supervisord/settings/renewal_report.h"
 #include "supervisord/tools/admin/certbot/certbot.h"
 #include "supervisord/tools/admin/certbot/request.h"
-#include "supervisord/tools/admin/config/daemon.h"
 
 static void print_next_steps(const struct admin_target *target,
                              const struct admin_certbot_settings *settings)
@@ -24,11 +23,6 @@ static void print_next_steps(const struct admin_target *target,
         fputs(
             "To test the renewal, run `reghactl certificate renew --rehearse` on the Active node.\n",
             out);
-    if (admin_daemon_is_running(target->settings) &&
-        !admin_daemon_are_nodes_at_least(target->settings, "0.4.0"))
-        fputs(
-            "Warning: a node is down or runs a release before 0.4.0, which does not run certbot.\n",
-            out);
 }
 
 static int set_and_commit(struct admin_target *target, const void *settings, struct err *err)
@@ -43,35 +37,6 @@ static int set_and_commit(struct admin_target *target, const void *settings, str
     if (r == 0 && settings)
         print_next_steps(target, settings);
     return r;
-}
-
-/*
- * Release 0.4.0 ignores the account, and passes a profile even to a certbot that rejects it. Once the
- * cluster has either, a node that is down must not cause its loss.
- */
-static int set_supported_settings(struct admin_target *target, const void *argument,
-                                  struct err *err)
-{
-    struct admin_certbot_settings settings = *(const struct admin_certbot_settings *)argument;
-    char *preferred = settings.parameters.values[ADMIN_CERTBOT_PREFERRED_PROFILE];
-    char *required = settings.parameters.values[ADMIN_CERTBOT_REQUIRED_PROFILE];
-    const struct admin_file *config = admin_certbot_get_config(target);
-    const bool had_profile = config && strstr(config->data, "-profile =");
-    const bool adds_profile = !had_profile && (preferred[0] != '\0' || required[0] != '\0');
-    const bool adds_account = settings.account && !admin_certbot_get_account(target);
-
-    if ((adds_account || adds_profile) && admin_daemon_is_running(target->settings) &&
-        !admin_daemon_are_nodes_at_least(target->settings, "0.5.0")) {
-        fputs(
-            "Warning: a first ACME account or profile is not copied, because a node is down or runs a\n"
-            "release before 0.5.0. Repeat this command once all nodes run this release.\n",
-            target->change->call->out);
-        if (adds_account)
-            settings.account = NULL;
-        if (adds_profile)
-            preferred[0] = required[0] = '\0';
-    }
-    return set_and_commit(target, &settings, err);
 }
 
 int admin_certbot_command_run(struct admin_call *call, struct err *err)
@@ -92,5 +57,5 @@ int admin_certbot_command_run(struct admin_call *call, struct err *err)
         if (admin_ca_add_name(&options.names, name, err) < 0)
             return -EINVAL;
     const int r = admin_certbot_load_settings(&options, &settings, err);
-    return r < 0 ? r : admin_target_run_selected(call, set_supported_settings, &settings, err);
+    return r < 0 ? r : admin_target_run_selected(call, set_and_commit, &settings, err);
 }

@@ -26,7 +26,6 @@
 #include "supervisord/tools/admin/tls/certificate_check.h"
 #include "supervisord/tools/admin/users/apr1_check.h"
 #include "supervisord/tools/admin/users/form_check.h"
-#include "supervisord/tools/admin/users/grant_check.h"
 
 static int load_base(struct admin_change *change, struct err *err)
 {
@@ -250,16 +249,6 @@ static int check_paths(const struct admin_change *change, const struct settings 
     return 0;
 }
 
-static int check_grants(const struct admin_change *change, const struct settings *settings,
-                        struct err *err)
-{
-    unsigned new_features = admin_grant_check_find_features(&change->files, settings);
-
-    if (new_features != 0)
-        new_features &= ~admin_grant_check_find_features(&change->base, change->settings);
-    return new_features != 0 ? admin_grant_check_nodes(settings, err) : 0;
-}
-
 static bool has_proxy_rules(const struct settings *settings)
 {
     return settings && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
@@ -480,14 +469,7 @@ int admin_change_commit(struct admin_change *change, struct err *err)
     if (r == 0)
         r = check_paths(change, settings, err);
     if (r == 0)
-        r = check_grants(change, settings, err);
-    if (r == 0 && settings_has_allowed_networks(settings) &&
-        !settings_has_allowed_networks(change->settings))
-        r = admin_networks_check_nodes(settings, err);
-    if (r == 0)
         r = admin_apr1_check_run(call, &change->base, &change->files, settings, err);
-    if (r == 0)
-        r = admin_clients_check_proxy(settings, err);
     if (r == 0)
         r = check_proxy_rules(change, settings, err);
     if (r < 0)

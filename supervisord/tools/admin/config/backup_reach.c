@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "supervisord/settings/model/cluster_state.h"
-#include "supervisord/tools/admin/config/daemon.h"
 
 #define MINUTE_S 60
 #define HOUR_S   (60 * MINUTE_S)
@@ -44,8 +43,6 @@ void admin_backup_reach_print(const struct settings *edited, const struct settin
     for (size_t i = 0; i < edited->registry_count; i++) {
         const struct settings_registry *registry = &edited->registries[i];
         const struct settings_backup *backup = &registry->backup;
-        const struct backup_retention_rules by_count = {.newest_count =
-                                                            backup->retention.newest_count};
 
         if (backup->interval_ns == 0 || cluster_state_is(registry, CLI_STATE_SECOND_SITE) ||
             is_unchanged(registry, former))
@@ -53,9 +50,5 @@ void admin_backup_reach_print(const struct settings *edited, const struct settin
         fprintf(out, "The snapshots of registry \"%s\" will reach back about ",
                 registry->params.name);
         print_reach(&backup->retention, backup->interval_ns, out);
-        if (admin_daemon_are_nodes_at_least(edited, "0.4.0"))
-            continue;
-        fputs("Warning: a node is down or needs an upgrade; a backup by regha 0.3.0 keeps ", out);
-        print_reach(&by_count, backup->interval_ns, out);
     }
 }

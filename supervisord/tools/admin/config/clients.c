@@ -139,26 +139,6 @@ static int check_vips(const struct edit *edit, struct err *err)
     return r;
 }
 
-int admin_clients_check_proxy(const struct settings *settings, struct err *err)
-{
-    bool uses_proxy = false;
-
-    for (size_t i = 0; i < settings->registry_count; i++)
-        uses_proxy |= settings->registries[i].is_behind_proxy;
-    if (!uses_proxy || !admin_daemon_is_running(settings))
-        return 0;
-    if (settings->registries[0].has_node_proxy &&
-        !admin_daemon_is_true(settings, "bundle admin supports-node-proxy"))
-        return err_set(err, EPERM,
-                       "a node is unreachable or runs an older release of regha, which cannot "
-                       "use the node proxy (auth.token.nodeproxy); see reghactl show cluster");
-    if (admin_daemon_is_true(settings, "bundle admin supports-proxy"))
-        return 0;
-    return err_set(err, EPERM,
-                   "a node is unreachable or runs an older release of regha, which cannot "
-                   "use a reverse proxy (auth.token.port); see reghactl show cluster");
-}
-
 int admin_clients_check_edits(const struct admin_call *call, const struct admin_snapshot *files,
                               const struct admin_snapshot *shared, struct err *err)
 {

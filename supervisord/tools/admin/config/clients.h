@@ -18,7 +18,4 @@
 int admin_clients_check_edits(const struct admin_call *call, const struct admin_snapshot *files,
                               const struct admin_snapshot *shared, struct err *err);
 
-/* Refuses a realm at a proxy while a node runs a release that cannot use it. */
-int admin_clients_check_proxy(const struct settings *settings, struct err *err);
-
 #endif

@@ -178,12 +178,6 @@ void admin_daemon_pause(void)
     (void)poll(NULL, 0, POLL_INTERVAL_MS);
 }
 
-bool admin_daemon_are_nodes_at_least(const struct settings *settings, const char *release)
-{
-    return settings->node_count <= 1 ||
-           admin_daemon_is_true(settings, "bundle admin at-least %s", release);
-}
-
 bool admin_daemon_find_unsupporting_node(const struct settings *settings, const char *query,
                                          char ret_node[SETTINGS_NAME_BYTES])
 {

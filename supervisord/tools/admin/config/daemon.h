@@ -21,9 +21,6 @@ bool admin_daemon_is_running(const struct settings *settings);
 __attribute__((format(printf, 2, 3))) bool admin_daemon_is_true(const struct settings *settings,
                                                                 const char *format, ...);
 
-/* Whether every node is known to run this release or a later one. */
-bool admin_daemon_are_nodes_at_least(const struct settings *settings, const char *release);
-
 /* Whether keys or credentials differ, which systemd passes to reghad only when it starts. */
 bool admin_daemon_have_secrets_changed(const struct admin_snapshot *a,
                                        const struct admin_snapshot *b);

@@ -5,7 +5,6 @@
 
 #include "base/strbuf.h"
 #include "supervisord/settings/syntax/edit.h"
-#include "supervisord/tools/admin/config/daemon.h"
 
 void admin_networks_format_value(const struct allowed_networks *list,
                                  char ret_value[ADMIN_NETWORKS_VALUE_BYTES])
@@ -53,16 +52,4 @@ bool admin_networks_are_narrowed(const struct settings *settings, const struct s
                 return true;
     }
     return false;
-}
-
-int admin_networks_check_nodes(const struct settings *settings, struct err *err)
-{
-    char node[SETTINGS_NAME_BYTES];
-
-    if (!admin_daemon_find_unsupporting_node(settings, "no-allowed-networks", node))
-        return 0;
-    return err_set(
-        err, EPERM,
-        "node %s is down or runs an older release; allowed_networks needs regha 0.5.0 on every node",
-        node);
 }

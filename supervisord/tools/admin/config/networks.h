@@ -21,10 +21,4 @@ int admin_networks_edit(char **text, size_t registry_index, const struct allowed
 /* Whether a registry of `former` gets its first list, or loses a network. */
 bool admin_networks_are_narrowed(const struct settings *settings, const struct settings *former);
 
-/*
- * Fails unless every node supports the key. admin_change_commit() calls this for a cluster's first
- * list; call it earlier to fail before other work.
- */
-int admin_networks_check_nodes(const struct settings *settings, struct err *err);
-
 #endif

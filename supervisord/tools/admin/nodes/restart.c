@@ -14,7 +14,6 @@
 #include "supervisord/tools/admin/garage/files.h"
 #include "supervisord/tools/admin/nodes/states.h"
 
-#define FIRST_RELEASE       "0.5.0"
 #define REACTION_TIMEOUT_NS NS_PER_MINUTE
 #define RESTART_TIMEOUT_NS  (10 * NS_PER_MINUTE) /* Exceeds that of regha-restart.service. */
 #define RECOVERY_TIMEOUT_NS (5 * NS_PER_MINUTE)
@@ -93,14 +92,9 @@ static int select_nodes(struct restart *restart, struct err *err)
 
 static int check_can_restart(const struct restart *restart, size_t node, struct err *err)
 {
-    const char *name = get_name(restart, node), *version = restart->states[node].version;
+    const char *name = get_name(restart, node);
     char status[NODE_PROGRAMS_STATUS_BYTES];
 
-    if (strverscmp(version, FIRST_RELEASE) < 0)
-        return err_set(
-            err, EPERM,
-            "node %s runs regha %s, which lacks this command; upgrade regha there, or reboot that node and name only the others",
-            name, version);
     for (size_t i = 0; i < restart->settings->node_count; i++)
         if (i != node && has_managed_garage(restart, node) && has_managed_garage(restart, i) &&
             restart->states[i].mode == OPERATOR_MODE_MAINTENANCE)

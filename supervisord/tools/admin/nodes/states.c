@@ -21,7 +21,6 @@ static void parse_row(struct json_object *row, struct admin_node_state *state)
 {
     state->is_reachable = strcmp(get_string(row, "reachable"), "true") == 0;
     state->is_active = strcasecmp(get_string(row, "role"), "Active") == 0;
-    snprintf(state->version, sizeof(state->version), "%s", get_string(row, "version"));
     /* The mode may be followed by ", paused". */
     for (enum operator_mode mode = 0; mode < OPERATOR_MODE_COUNT; mode++)
         if (string_has_prefix(get_string(row, "mode"), operator_mode_name(mode)))

@@ -9,7 +9,6 @@
 struct admin_node_state {
     bool is_reachable, is_active;
     enum operator_mode mode; /* OPERATOR_MODE_COUNT if it is unknown. */
-    char version[32];
 };
 
 /* The result is indexed like settings->nodes. */

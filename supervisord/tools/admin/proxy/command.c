@@ -41,11 +41,6 @@ static int begin(const struct admin_call *call, struct admin_proxy_config *confi
         return err_set(err, EPERM, "the node proxy is off: run reghactl setup --node-proxy");
     if (settings_is_local_node_witness(config->state->settings))
         return err_set(err, EPERM, "a witness has no proxy: run this command on another node");
-    /* --force is for an unreachable node. A reachable one with 0.4.0 rejects the change itself. */
-    if (!call->is_forced && !admin_daemon_are_nodes_at_least(config->state->settings, "0.5.0"))
-        return err_set(
-            err, EPERM,
-            "a node is unreachable or runs a release before 0.5.0; see reghactl show cluster");
     return 0;
 }
 

@@ -160,9 +160,7 @@ static int check_nodes(const struct settings *settings, struct err *err)
 
     if (!admin_daemon_find_unsupporting_node(settings, "no-issuer", node))
         return 0;
-    return err_set(err, EPERM,
-                   "node %s runs an older release of regha, or regha-issuer does not run "
-                   "there; roles need it on every node",
+    return err_set(err, EPERM, "regha-issuer does not run on node %s; roles need it on every node",
                    node);
 }
 
