@@ -605,8 +605,6 @@ void registry_instance_adopt(struct registry_instance *instance,
                                                                 REGISTRY_FSM_EVENT_PROCESS_ADOPTED};
     struct registry_desired_state desired_state = instance->desired_state;
 
-    /* The reghad that connects next may be an older one. */
-    desired_state.wants_drain_status = instance->desired_state.wants_drain_status = false;
     instance->is_configured = true;
     instance->has_desired_state = saved_state->has_desired_state;
     instance->unit_start_interrupted = desired_state.should_run && saved_state->pid == 0 &&

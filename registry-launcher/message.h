@@ -70,7 +70,7 @@ struct registry_desired_state {
     bool disable_descriptor_cache; /* Starts the registry without its blob descriptor cache. */
     /* Digest of the configuration bundle to start with; "" selects the local files. */
     char bundle_digest[REGISTRY_DIGEST_BYTES];
-    bool wants_drain_status; /* An older reghad does not accept a registry_drain_status. */
+    bool wants_drain_status; /* Always set. Only the launcher of 0.7.0 reads it. */
     /*
      * Index of the htpasswd file among the items of that bundle, or 0. If it is set, the running
      * processes get these users without a restart.

@@ -172,8 +172,7 @@ static void send_drain_status(struct registry_instance *instance)
         process->client_count = drain->client_count;
         status.process_count++;
     }
-    if (!instance->desired_state.wants_drain_status ||
-        memcmp(&status, &instance->last_sent_drain_status, sizeof(status)) == 0)
+    if (memcmp(&status, &instance->last_sent_drain_status, sizeof(status)) == 0)
         return;
     memcpy(&instance->last_sent_drain_status, &status, sizeof(status));
     instance->context->send_to_reghad(instance->context->owner,

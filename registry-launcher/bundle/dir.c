@@ -23,10 +23,7 @@
 
 /* Name of the file that stores the packed bundle next to its extracted files. */
 #define ENCODED_BUNDLE_FILE "bundle"
-/*
- * Its name once the directory has had the users of another bundle. After a downgrade, an older
- * launcher then writes the directory again instead of starting the registry with those users.
- */
+/* Release 0.7.0 gave it this name once the directory had the users of another bundle. */
 #define MODIFIED_BUNDLE_FILE "bundle.modified"
 #define TEMP_NAME            ".new"
 /*
@@ -302,8 +299,7 @@ static int replace_users_file(const char *path, const struct bundle *bundle, siz
                                       {.tv_sec = MAX(time(NULL), old.stat.st_mtim.tv_sec + 1)}};
     CLEANUP(cleanup_close)
     int dir_fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (dir_fd < 0 || (renameat(dir_fd, ENCODED_BUNDLE_FILE, dir_fd, MODIFIED_BUNDLE_FILE) < 0 &&
-                       errno != ENOENT))
+    if (dir_fd < 0)
         return -errno;
     (void)unlinkat(dir_fd, TEMP_NAME, 0);
     r = write_file(dir_fd, TEMP_NAME, users->data, users->data_bytes);

@@ -53,11 +53,9 @@ bool join_frame_parse_request(const uint8_t bytes[JOIN_FRAME_REQUEST_BYTES],
     memcpy(ret_request->id.bytes, id, JOIN_FRAME_ID_BYTES);
     if (memcmp(bytes, magic, sizeof(magic)) != 0)
         return memcmp(bytes, sealed_magic, sizeof(magic)) == 0;
-    ret_request->kind = memcmp(id, revocation_tag, sizeof(revocation_tag)) == 0
-                            ? JOIN_FRAME_REVOCATION
-                            : JOIN_FRAME_PLAIN;
+    ret_request->kind = JOIN_FRAME_REVOCATION;
     ret_request->address = address_from_bytes(*family ? AF_INET6 : AF_INET, family + 1);
-    return true;
+    return memcmp(id, revocation_tag, sizeof(revocation_tag)) == 0;
 }
 
 size_t join_frame_encode_header(const struct join_frame_header *header,

@@ -3,16 +3,15 @@
  * join_frame - the wire format with which a joining node fetches its ticket on the cluster port.
  *
  * Pure: no I/O, clock or global state. A ticket is the cluster's configuration, encrypted by root
- * with the secret of a join token (admin/nodes/join_token.h). The client sends a request with the ticket's ID.
+ * with the secret of a join token (admin/nodes/join_token.h). The client sends a sealed request.
  * The server replies with a header, followed by the ciphertext if the status is JOIN_FRAME_GRANTED.
  * A ticket file holds exactly that reply.
  *
- * A sealed request keeps the ID secret. It has an ephemeral public key and a MAC of that key, keyed
+ * A sealed request keeps the ticket's ID secret. It has an ephemeral public key and a MAC of that key, keyed
  * with the ID. The ciphertext of its reply is the whole ticket file, encrypted to the public key, so
  * a token that leaks later does not decrypt a recording.
  *
- * A revocation ends the right of one address to fetch the existing tickets. To an earlier release
- * it is a request for an unknown ticket.
+ * A revocation ends the right of one address to fetch the existing tickets.
  */
 #ifndef SUPERVISORD_CLUSTER_JOIN_FRAME_H
 #define SUPERVISORD_CLUSTER_JOIN_FRAME_H
@@ -32,7 +31,7 @@ struct join_frame_id {
     uint8_t bytes[JOIN_FRAME_ID_BYTES];
 };
 
-enum join_frame_kind { JOIN_FRAME_PLAIN, JOIN_FRAME_SEALED, JOIN_FRAME_REVOCATION };
+enum join_frame_kind { JOIN_FRAME_SEALED, JOIN_FRAME_REVOCATION };
 
 /* The first JOIN_FRAME_REQUEST_BYTES of a connection. */
 struct join_frame_request {

@@ -204,8 +204,7 @@ static void handle_fetch(struct join_connection *connection, struct join_frame_r
     char path[PATH_MAX];
     struct err ignored_err;
 
-    if (request->kind == JOIN_FRAME_SEALED)
-        find_sealed_id(connection, &request->id);
+    find_sealed_id(connection, &request->id);
     join_server_format_ticket_path(server->dirs.tickets, &request->id, path);
     struct join_frame_header header = authorize(connection, path);
     log_request(connection, header.status, now);
@@ -215,7 +214,7 @@ static void handle_fetch(struct join_connection *connection, struct join_frame_r
     }
     close_other_transfers(connection);
     if (file_read(path, TICKET_BYTES_MAX, &connection->reply, &ignored_err) < 0 ||
-        (request->kind == JOIN_FRAME_SEALED && seal_reply(connection) < 0) ||
+        seal_reply(connection) < 0 ||
         loop_timer_set(server->loop, &connection->timer, monotime_add(now, SEND_TIMEOUT_NS)) < 0 ||
         loop_io_start(server->loop, &connection->io, LOOP_WRITE) < 0)
         close_connection(connection);
@@ -237,8 +236,7 @@ static void handle_request(struct join_connection *connection, struct monotime n
             join_server_revoke(&connection->server->dirs, &request.address, is_own);
         refuse_request(connection,
                        &(struct join_frame_header){.status = JOIN_FRAME_UNKNOWN_TICKET});
-    } else if (request.kind == JOIN_FRAME_PLAIN ||
-               connection->request_bytes == JOIN_FRAME_SEALED_REQUEST_BYTES) {
+    } else if (connection->request_bytes == JOIN_FRAME_SEALED_REQUEST_BYTES) {
         handle_fetch(connection, &request, now);
     }
 }

@@ -30,7 +30,7 @@ struct issuer {
     struct channel_server *server;
     struct issuer_push_report push_report;
     struct issuer_statistics statistics;
-    bool is_push_report_wanted, are_counters_wanted;
+    bool are_counters_wanted;
     bool is_stopping;
     struct monotime stop_deadline;
     struct loop_timer stop_timer;
@@ -51,15 +51,13 @@ static void handle_connection(void *owner, struct channel_peer *peer)
 {
     struct issuer *issuer = owner;
 
-    issuer->is_push_report_wanted = false;
     issuer->are_counters_wanted = false;
     send_sockets(issuer, peer);
 }
 
 static void send_push_report(const struct issuer *issuer)
 {
-    if (issuer->is_push_report_wanted)
-        channel_broadcast(issuer->server, &issuer_message_push_report_layout, &issuer->push_report);
+    channel_broadcast(issuer->server, &issuer_message_push_report_layout, &issuer->push_report);
 }
 
 static void send_counters(const struct issuer *issuer)
@@ -139,7 +137,6 @@ static void apply_message(struct issuer *issuer, const struct channel_desired_st
     struct issuer_service *service = find_service(issuer, desired->name);
     struct err err;
 
-    issuer->is_push_report_wanted = desired->wants_push_report;
     issuer->are_counters_wanted = desired->wants_counters;
     if (service)
         take_regha_conf_settings(&service->context.settings, desired);

@@ -32,7 +32,7 @@ struct issuer_desired_state {
     bool allows_anonymous_pull;
     uint32_t token_lifetime_s;
     char probe_repositories[2048];     /* What the probes may pull, separated by commas. */
-    bool wants_push_report;            /* An older reghad would reject an issuer_push_report. */
+    bool wants_push_report;            /* Always set. Only the issuer of 0.7.0 reads it. */
     char anonymous_repositories[1024]; /* Patterns that anyone may pull, separated by commas. */
     bool wants_counters;
     char cors_headers[ISSUER_CORS_HEADERS_BYTES]; /* Lines of the form "NAME:VALUE". */

@@ -24,8 +24,6 @@
 #define NET_LB_FWMARK_DELIVER_LOCALLY 0x0d000000
 /* A reply, or a packet for another node. The self-fencing rules let it pass. */
 #define NET_LB_FWMARK_OUTGOING 0x0e000000
-/* The whole mark of replies in earlier releases, whose rules remain briefly after an upgrade. */
-#define NET_LB_FWMARK_LEGACY_REPLY 0x72000402
 
 /*
  * Test packets check that load-balanced traffic can reach a node. A test packet is a TCP reset to

@@ -91,8 +91,6 @@ def test_tokens_are_spent_and_superseded(cluster):
     decryptable = (bytes.fromhex(ticket.name), ticket.read_bytes()[100:132])
     recording = record_fetch(n3, tokens[2])
     assert b"RGJN" in recording and not any(part in recording for part in decryptable)
-    recording = record_fetch(n3, tokens[2].removesuffix(".2"))  # As an earlier release fetches it.
-    assert all(part in recording for part in decryptable)
 
     path_of(n3, "/etc/regha/shared.new").write_text("makes the join fail after the fetch")
     assert ctl(n3, "setup", "--join", "-", text_in=tokens[2], check=False).returncode != 0

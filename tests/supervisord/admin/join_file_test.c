@@ -67,14 +67,15 @@ static void expect_truncations_refused(struct fixture *fixture)
     }
 }
 
-static void writes_version_1_as_the_earlier_release_did(void **state)
+static void reads_version_1(void **state)
 {
     struct fixture *fixture = *state;
 
     assert_int_equal(admin_snapshot_find(&fixture->files, "/etc/regha/cluster.key")->mode, 0600);
-    format(fixture);
-    assert_string_equal(fixture->text, fixture->kept.bytes);
-    expect_truncations_refused(fixture);
+    for (size_t length = fixture->kept.length_bytes; length-- > 0;) {
+        fixture->kept.bytes[length] = '\0';
+        assert_int_equal(parse(fixture, fixture->kept.bytes, length), -EINVAL);
+    }
 }
 
 static void version_2_carries_any_file(void **state)
@@ -112,7 +113,7 @@ static void refuses_later_versions_and_special_modes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        FIXTURE_TEST(writes_version_1_as_the_earlier_release_did),
+        FIXTURE_TEST(reads_version_1),
         FIXTURE_TEST(version_2_carries_any_file),
         FIXTURE_TEST(refuses_later_versions_and_special_modes),
     };

@@ -168,15 +168,14 @@ static void expect_refusal(struct fixture *fixture, int result, const char *mess
 static void token_round_trips_and_detects_damage(void **state)
 {
     static const char *const servers[] = {"10.0.0.11", "fd00::11"};
-    static const size_t lengths[] = {45, 61};
+    static const size_t lengths[] = {47, 63};
     char text[ADMIN_JOIN_TOKEN_TEXT_BYTES], padded[2 * ADMIN_JOIN_TOKEN_TEXT_BYTES];
     struct admin_join_token parsed;
     struct err err;
 
     (void)state;
     for (size_t i = 0; i < 2; i++) {
-        const struct admin_join_token token = {
-            parse_address(servers[i]), 9652, 1800000000, {7, 8}, false};
+        const struct admin_join_token token = {parse_address(servers[i]), 9652, 1800000000, {7, 8}};
 
         admin_join_token_format(&token, text);
         assert_int_equal(strlen(text), lengths[i]);
@@ -204,16 +203,6 @@ static void serves_a_listed_node_repeatedly(void **state)
     expect_payload(*state);
 }
 
-static void serves_a_client_of_an_earlier_release(void **state)
-{
-    struct fixture *fixture = *state;
-
-    start_server(fixture, CLIENT);
-    issue(fixture, CLIENT, 3600);
-    fixture->token.is_sealed = false;
-    expect_payload(fixture);
-}
-
 static void revoke_from(struct fixture *fixture, const char *source, const char *address)
 {
     const struct address from = parse_address(source), revoked = parse_address(address);
@@ -232,8 +221,6 @@ static void only_the_node_or_a_peer_revokes_a_ticket(void **state)
     revoke_from(fixture, PEER, PEER);
     expect_payload(fixture);
     revoke_from(fixture, CLIENT, CLIENT);
-    expect_refusal(fixture, -EALREADY, "already been used");
-    fixture->token.is_sealed = false;
     expect_refusal(fixture, -EALREADY, "already been used");
     revoke_from(fixture, PEER, CLIENT);
     expect_refusal(fixture, -ENOKEY, "a newer one exists");
@@ -359,7 +346,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(token_round_trips_and_detects_damage),
         FIXTURE_TEST(serves_a_listed_node_repeatedly),
-        FIXTURE_TEST(serves_a_client_of_an_earlier_release),
         FIXTURE_TEST(only_the_node_or_a_peer_revokes_a_ticket),
         FIXTURE_TEST(a_new_token_supersedes_the_old_one),
         FIXTURE_TEST(refuses_another_address),

@@ -100,7 +100,6 @@ static void generates_table_for_one_router(void **state)
         "accept; }\n"
         "add rule netdev regha out_4 meta oif . meta mark vmap @adverts\n"
         "add rule netdev regha out_4 meta oif != @guarding accept\n"
-        "add rule netdev regha out_4 meta mark 0x72000402 accept\n"
         "add rule netdev regha out_4 meta mark & 0x0f000000 == 0x0e000000 meta l4proto tcp accept\n"
         "add rule netdev regha out_4 ip protocol 112 fib saddr type local jump unmarked_4\n"
         "add rule netdev regha out_4 ip6 nexthdr 112 fib saddr type local jump unmarked_6\n"

@@ -175,8 +175,6 @@ static void write_interface_rules(FILE *file, const struct net_link_entry *link)
     write_egress_chain(file, link);
     fprintf(file, "%s out_%u meta oif . meta mark vmap @adverts\n", rule_prefix, ifindex);
     fprintf(file, "%s out_%u meta oif != @guarding accept\n", rule_prefix, ifindex);
-    fprintf(file, "%s out_%u meta mark 0x%08x accept\n", rule_prefix, ifindex,
-            NET_LB_FWMARK_LEGACY_REPLY);
     fprintf(file, "%s out_%u meta mark & 0x%08x == 0x%08x meta l4proto tcp accept\n", rule_prefix,
             ifindex, NET_LB_FWMARK_MASK, NET_LB_FWMARK_OUTGOING);
     fprintf(file, "%s out_%u ip protocol 112 fib saddr type local jump unmarked_4\n", rule_prefix,

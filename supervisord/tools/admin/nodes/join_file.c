@@ -44,23 +44,8 @@ static bool fits_version_1(const struct admin_snapshot *files)
     return count == files->count;
 }
 
-static void format_version_1(const struct admin_snapshot *files, FILE *out)
-{
-    fputs(MAGIC_1, out);
-    for (size_t i = 0; i < ARRAY_SIZE(fixed_files); i++) {
-        const struct admin_file *file = admin_snapshot_find(files, fixed_files[i].path);
-
-        if (file)
-            fprintf(out, "%s %zu\n%s\n", file->path, file->length, file->data);
-    }
-}
-
 void admin_join_file_format(const struct admin_snapshot *files, FILE *out)
 {
-    if (fits_version_1(files)) {
-        format_version_1(files, out);
-        return;
-    }
     fputs(MAGIC_2, out);
     ADMIN_SNAPSHOT_FOR_EACH (file, files) {
         fprintf(out, "%o %s %s %zu %s\n", file->mode, file->user, file->group, file->length,

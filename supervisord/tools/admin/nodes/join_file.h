@@ -7,7 +7,7 @@
  * - Version 2 holds any files. The header is "MODE USER GROUP LENGTH PATH", and "end" is the last
  *   line.
  *
- * Version 1 is written whenever it suffices, so that earlier releases can join.
+ * Only version 2 is written, but snapshots of earlier releases contain version 1.
  */
 #ifndef SUPERVISORD_ADMIN_NODES_JOIN_FILE_H
 #define SUPERVISORD_ADMIN_NODES_JOIN_FILE_H

@@ -9,7 +9,7 @@
 #include "base/strbuf.h"
 
 #define PREFIX         "regha1-" /* The digit is the format version. */
-#define SEALED_SUFFIX  ".2"      /* An earlier release ignores it. */
+#define VERSION_SUFFIX ".2"
 #define BASE64_DIGITS  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define BASE64_VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
 #define CHECKSUM_BYTES 2
@@ -25,7 +25,7 @@ enum token_offset {
 #define TOKEN_BYTES_MAX            TOKEN_BYTES(ADDRESS_IPV6_BYTES)
 #define HASH_BYTES                 32
 
-static_assert(sizeof(PREFIX SEALED_SUFFIX) - 1 +
+static_assert(sizeof(PREFIX VERSION_SUFFIX) - 1 +
                       sodium_base64_ENCODED_LEN(TOKEN_BYTES_MAX, BASE64_VARIANT) <=
                   ADMIN_JOIN_TOKEN_TEXT_BYTES,
               "the longest token fits");
@@ -88,8 +88,7 @@ void admin_join_token_format(const struct admin_join_token *token,
     memcpy(ret_text, PREFIX, sizeof(PREFIX));
     (void)sodium_bin2base64(ret_text + prefix_length, ADMIN_JOIN_TOKEN_TEXT_BYTES - prefix_length,
                             bytes, length + CHECKSUM_BYTES, BASE64_VARIANT);
-    if (token->is_sealed)
-        memcpy(ret_text + strlen(ret_text), SEALED_SUFFIX, sizeof(SEALED_SUFFIX));
+    memcpy(ret_text + strlen(ret_text), VERSION_SUFFIX, sizeof(VERSION_SUFFIX));
     sodium_memzero(bytes, sizeof(bytes));
 }
 
@@ -121,8 +120,7 @@ int admin_join_token_parse(const char *text, struct admin_join_token *ret_token,
         return err_set(err, EINVAL, "the input is not a join token, which starts with " PREFIX);
     text += strlen(PREFIX);
     const char *end = text + strspn(text, BASE64_DIGITS);
-    ret_token->is_sealed = string_has_prefix(end, SEALED_SUFFIX);
-    const bool is_valid = (ret_token->is_sealed || *end != '.') &&
+    const bool is_valid = string_has_prefix(end, VERSION_SUFFIX) &&
                           sodium_base642bin(bytes, sizeof(bytes), text, (size_t)(end - text), NULL,
                                             &length, NULL, BASE64_VARIANT) == 0 &&
                           decode_fields(bytes, length, ret_token);

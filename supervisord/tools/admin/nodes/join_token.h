@@ -21,7 +21,6 @@ struct admin_join_token {
     uint16_t port;
     uint32_t expires_at_s; /* Unix time. It explains a refusal after the ticket has been removed. */
     uint8_t secret[ADMIN_JOIN_TOKEN_SECRET_BYTES];
-    bool is_sealed; /* Its server takes sealed requests (join_frame.h), so no other kind is sent. */
 };
 
 /* The text needs no quoting in a shell. It has up to 47 characters for IPv4 and 63 for IPv6. */

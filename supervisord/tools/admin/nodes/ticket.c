@@ -87,10 +87,8 @@ int admin_ticket_issue(const struct admin_ticket_params *params, const uint8_t *
     uint8_t *bytes = malloc(JOIN_FRAME_HEADER_BYTES_MAX + header.ciphertext_bytes);
     if (!bytes)
         return err_set(err, ENOMEM, "out of memory");
-    *ret_token = (struct admin_join_token){.server = params->server,
-                                           .port = params->port,
-                                           .expires_at_s = header.expires_at_s,
-                                           .is_sealed = true};
+    *ret_token = (struct admin_join_token){
+        .server = params->server, .port = params->port, .expires_at_s = header.expires_at_s};
     randombytes_buf(ret_token->secret, sizeof(ret_token->secret));
     struct request_crypto_key key = admin_join_token_derive_key(ret_token);
     const size_t header_bytes = join_frame_encode_header(&header, bytes);
@@ -160,22 +158,18 @@ static int send_request(struct fetch *fetch)
 {
     const struct admin_join_token *token = fetch->token;
     const struct join_frame_id id = admin_join_token_derive_ticket_id(token);
-    struct join_frame_request request = {.kind = JOIN_FRAME_PLAIN, .id = id};
+    struct join_frame_request request = {.kind = JOIN_FRAME_SEALED};
     uint8_t bytes[JOIN_FRAME_SEALED_REQUEST_BYTES];
     CLEANUP(cleanup_close)
     int fd = connect_to(&token->server, token->port, &fetch->source, SEND_TIMEOUT_S);
 
     if (fd < 0)
         return fd;
-    if (token->is_sealed) {
-        request.kind = JOIN_FRAME_SEALED;
-        (void)crypto_auth(request.id.bytes, fetch->keys.public_key, crypto_box_PUBLICKEYBYTES,
-                          id.bytes);
-    }
+    (void)crypto_auth(request.id.bytes, fetch->keys.public_key, crypto_box_PUBLICKEYBYTES,
+                      id.bytes);
     join_frame_encode_request(&request, bytes);
     memcpy(bytes + JOIN_FRAME_REQUEST_BYTES, fetch->keys.public_key, crypto_box_PUBLICKEYBYTES);
-    if (send(fd, bytes, token->is_sealed ? sizeof(bytes) : JOIN_FRAME_REQUEST_BYTES, MSG_NOSIGNAL) <
-        0)
+    if (send(fd, bytes, sizeof(bytes), MSG_NOSIGNAL) < 0)
         return -errno;
     return cleanup_take_fd(&fd);
 }
@@ -328,7 +322,7 @@ int admin_ticket_fetch(const struct admin_join_token *token, uint8_t **ret_paylo
     int r = exchange(&fetch, err);
     if (r == 0 && fetch.header.status == JOIN_FRAME_WRONG_ADDRESS && choose_allowed_source(&fetch))
         r = exchange(&fetch, err);
-    if (r == 0 && fetch.header.status == JOIN_FRAME_GRANTED && token->is_sealed)
+    if (r == 0 && fetch.header.status == JOIN_FRAME_GRANTED)
         r = unseal_reply(&fetch, err);
     explicit_bzero(&fetch.keys, sizeof(fetch.keys));
     if (r == 0)
