@@ -482,7 +482,6 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_lb_add_registry_port(defaults, registry, info);
 }
 
-/* An explicit backup.keep limits the backup's size, so no rule by age is added to it. */
 static void derive_backup(const struct value_origin_table *origins, struct settings_backup *backup)
 {
     static const struct backup_retention_rules default_rules = {
@@ -491,9 +490,8 @@ static void derive_backup(const struct value_origin_table *origins, struct setti
 
     if (!value_origin_is_set_in_file(origins, &backup->check_period_ns))
         backup->check_period_ns = 30 * 24 * NS_PER_HOUR;
-    if (value_origin_is_set_in_file(origins, &rules->newest_count))
-        return;
-    rules->newest_count = default_rules.newest_count;
+    if (!value_origin_is_set_in_file(origins, &rules->newest_count))
+        rules->newest_count = default_rules.newest_count;
     for (size_t i = 0; i < BACKUP_PERIOD_COUNT; i++)
         if (!value_origin_is_set_in_file(origins, &rules->period_counts[i]))
             rules->period_counts[i] = default_rules.period_counts[i];

@@ -91,10 +91,12 @@ class Case(unittest.TestCase):
         self.rewrite_list(name, lambda text: re.sub(r"(?m)^(damaged \d+) .*", r"\1", text), new_name)
 
     def configure_backup(self, keys):
-        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("every =", f"{keys} every =", 1))
+        REGHA_CONF.write_text(re.sub(r"\bevery =", f"{keys} every =", REGHA_CONF.read_text(), count=1))
 
     def keep(self, count):
-        REGHA_CONF.write_text(re.sub(r"(keep = \d+; )?\bevery =", f"keep = {count}; every =", REGHA_CONF.read_text()))
+        """Keeps only the newest snapshots."""
+        REGHA_CONF.write_text(re.sub(r"\bkeep(_daily|_weekly|_monthly)? = \d+; ", "", REGHA_CONF.read_text()))
+        self.configure_backup(f"keep = {count}; keep_daily = 0; keep_weekly = 0; keep_monthly = 0;")
 
     def serve_hook(self, server, hook):
         server.hook = hook

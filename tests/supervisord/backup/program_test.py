@@ -317,7 +317,9 @@ class Directories(Copies, Case):
         self.assertTrue(any("pruned" in admin("backup") for _ in range(17)))
         for day, tags in days.items():
             self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", day)), tags)
-        self.configure_backup("keep_daily = 0;")
+        self.configure_backup("keep = 15;")
+        self.assertNotIn("pruned", admin("backup", "prune"))
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep = 15;", "keep_daily = 0;"))
         self.assertEqual(admin("backup", "prune")["pruned"][-2:], ["20200116T000000Z", "20200115T000000Z"])
         self.keep(14)
         self.assertIn("will reach back about 65 minutes", admin("apply", "--dry-run")["output"])
@@ -526,7 +528,7 @@ class Guards(Case):
         self.check_first_snapshot()
 
     def test_old_damaged_list_keeps_only_the_blobs(self):
-        self.configure_backup("keep_monthly = 1;")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep_monthly = 0;", "keep_monthly = 1;"))
         self.list_path(self.first).rename(self.list_path("20200101T000000Z")).write_text("cut")
         self.replace_first_image()
         results = [admin("backup") for _ in range(3)]
@@ -1458,7 +1460,7 @@ class ListDownloads(BehindProxy):
 
         self.proxy.choose_fault = archive_oldest
         self.refuses(f"{self.names[0]} is in an archive storage class", "backup", "prune")
-        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep =", "keep_monthly = 1; keep ="))
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep_monthly = 0;", "keep_monthly = 1;"))
         result = admin("backup")
         self.assertIn("backup-archived", result["output"])
         self.assertNotIn("damaged", result["output"])
