@@ -71,7 +71,7 @@ def test_node_is_upgraded_without_a_failed_request(cluster, number):
     node = max((node for node in cluster.members if not is_upgraded(node)), key=lambda node: node.has_vip())
     with under_load(cluster) as traffic:
         upgrade(node)
-        node.shell(f"reghactl user add user{number}")
+        node.shell(f"reghactl user add user{number} --role admin")
         if not node.has_vip():
             node.shell(f"reghactl wait 4m redundant; reghactl switchover to {node.node_name}")
     assert sum(map(is_upgraded, cluster.members)) == number

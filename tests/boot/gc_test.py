@@ -57,7 +57,7 @@ def test_run_removes_a_leftover_tag_while_a_user_is_added(recommended):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         run = pool.submit(second.shell, "reghactl -t 60s -j gc")
         wait_for("the deletions", lambda: run.done() or shown(second)["phase"] == "sweeping", SECONDS, 0.5)
-        first.shell("reghactl user add newcomer")
+        first.shell("reghactl user add newcomer --role admin")
         assert not run.done(), f"the run has ended before the change: {run.result()}"
         assert json.loads(run.result())["restored_objects"] == 0
     assert client.tags("tool") == ["3.1.4"]

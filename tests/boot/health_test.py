@@ -50,7 +50,7 @@ def test_missing_join(cluster):
 
 def test_lost_node(cluster):
     n1, _, n3 = cluster.members
-    n1.shell("reghactl user add bob")
+    n1.shell("reghactl user add bob --role admin")
     with faults.power_off(n3):
         wait_for_outline(n1, ["peer-unreachable"], {"breaker-open"})
         assert "until 120 s after every node has the change" in n1.shell("reghactl user remove bob")

@@ -94,7 +94,7 @@ class Sequence:
     def add_user(self, node):
         user, password = self.random.choice(USERS), f"password-{self.number}"
         self.passwords.append((user, password))
-        return self.command(node, f"echo {password} | reghactl user add {user} --password-stdin", user, password)
+        return self.command(node, f"echo {password} | reghactl user add {user} --role admin --password-stdin", user, password)
 
     def remove_user(self, node):
         user = self.random.choice(USERS)

@@ -376,8 +376,8 @@ const struct cli_command cli_table_entries[] = {
 
     {.summary = "Users, TLS and keys"},
     {"user add", CLI_ADMIN, &cli_state_any,
-     .summary = "add a user (without --role, an admin), or change its role",
-     .example = "user add alice",
+     .summary = "add a user, or change its role",
+     .example = "user add ci --role push",
      .arguments = {{"NAME", .type = CLI_TEXT}},
      .groups = {&cli_groups_registry},
      .options = CLI_OPTIONS(

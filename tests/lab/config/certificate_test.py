@@ -261,7 +261,7 @@ def test_login_that_is_not_enforced(cluster):
     copy.write_text(opened)
     run(node, "registry", "registry", "restart")
     wait_code(node, "registry-login-not-enforced")
-    assert node.holds_vip() and node.ctl_json("user", "add", "bob")["changed"]
+    assert node.holds_vip() and node.ctl_json("user", "add", "bob", "--role", "admin")["changed"]
 
 
 @pytest.mark.cluster(make=SingleNode, group="renewed CA")

@@ -29,7 +29,7 @@ SIGNING_KEY = "/etc/docker/registry/token.key"
 ROLES = {
     "reader": (("--role", "pull"), "y-----"),
     "writer": (("--role", "push"), "yyyy--"),
-    "alice": ((), "yyyyyy"),
+    "alice": (("--role", "admin"), "yyyyyy"),
     "team": (("--role", "push", "--repository", "base", "--repository", "team/*"), "yyy---"),
     "lead": (("--role", "admin", "--repository", "team/*"), "yyy-y-"),
     "guest": (("--role", "admin", "--repository", "other/*"), "------"),

@@ -367,7 +367,7 @@ def test_realm_follows_the_certificate(stage):
     stage.refuses("user add bob --role root", "not pull, push or admin")
     stage.refuses("user add bob --repository a", "needs --role")
     stage.refuses("user add bob --role pull --repository a:latest", "omit the host and the tag")
-    expect("easy to guess" in stage.sh("reghactl user add bob --password-stdin", stdin="a").stdout, "no warning")
+    expect("easy to guess" in stage.sh("reghactl user add bob --role pull --password-stdin", stdin="a").stdout, "silent")
     stage.reset(CONFIG + "auth: {token: {realm: 'https://a/t', service: s, issuer: i, rootcertbundle: /etc/a}}\n")
     stage.refuses("user enable-roles", "manage its users on that server", 6)
     stage.reset(CONFIG + "  host: https://proxy.test\n")

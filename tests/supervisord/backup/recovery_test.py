@@ -406,7 +406,7 @@ class Promotions(TwoSites):
     def test_users_are_the_newest_even_if_an_image_is_damaged(self):
         self.become_second_site()
         switch_site("second", "main")
-        admin("user", "add", "bob")
+        admin("user", "add", "bob", "--role", "admin")
         layer = push(self.store, "v2")[1]
         admin("backup")
         self.archive.remove(pretended.data(layer))

@@ -94,7 +94,7 @@ class Case(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return json.loads(done.stdout) if "-j" in argv else done.stdout + done.stderr
 
-    def add_user(self, name, options=""):
+    def add_user(self, name, options="--role admin"):
         self.ctl(f"user add {name} {options} --password-stdin")
         return client(name)
 

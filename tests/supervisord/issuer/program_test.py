@@ -76,7 +76,7 @@ class Grants(Case):
         self.assertIn("Role of ci: push on a,b\n", self.ctl("user add ci --repository a --role push --repository b"))
 
     def test_passwd_changes_only_the_password_of_an_existing_user(self):
-        self.assertNotIn("an admin", self.ctl("user add robot --role pull"))
+        self.ctl("user add robot --role pull")
         before = (FILES / "htpasswd").read_text()
         self.assertIn("there is no user robto", self.ctl("user passwd robto", 1))
         self.ctl("user passwd robot --role admin", 2)
@@ -92,8 +92,8 @@ class Grants(Case):
             ("--role pull --repository admin=a", 1, "is not a repository"),
             ("--catalog", 1, "--catalog needs --role"),
             ("--role pull --repository registry.example.org/team/*", 0, "if registry.example.org is this"),
-            ("", 0, "typo becomes an admin"),
-            ("--force", 0, "this adds an admin"),
+            ("", 2, "give --role"),
+            ("--force", 2, "there is no user typo"),
         ):
             self.assertIn(cause, self.ctl(f"user add typo {options} --dry-run", status))
         valid = REGHA_CONF.read_text()

@@ -596,7 +596,7 @@ def test_a_login_that_the_cluster_rejects_stops_nothing(node):
     assert f"Before the stop: Pulls work at https://{NAME}:5000" in output and password not in output, output
     node.pull("v1")
 
-    node.shell(f"echo '{password}' | reghactl user add {user} --password-stdin")
+    node.shell(f"echo '{password}' | reghactl user add {user} --role admin --password-stdin")
     node.answer("adopt", confirm, *login, ("Check the name", "n"), ending=f"\nPulls work at https://{NAME}:5000")
     node.pull("v1")
     node.shell(f"grep -rqF '{password}' /etc/regha /var/lib/regha", fails=True)
@@ -770,7 +770,7 @@ def test_any_other_registry_moves_by_the_manuals_procedure(node):
     access = f"--public-name {NAME} --port 5010 --certificate /etc/ssl/own.crt --certificate-key /etc/ssl/own.key"
     node.shell(f"rm {HTPASSWD}; mv /run/test/old.pid /run/test/remote.pid")
     node.ctl(f"setup --yes --recommended {access} --vip {ADDRESS} --nodes {NODE} --directory /var/lib/images")
-    node.shell(f"echo '{LOGIN[6:]}' | reghactl user add alice --password-stdin")
+    node.shell(f"echo '{LOGIN[6:]}' | reghactl user add alice --role admin --password-stdin")
     node.ctl(f"import {OLD}")
     node.write("/etc/hosts", f"{ADDRESS} {NAME}\n")
     node.push_other("latest")

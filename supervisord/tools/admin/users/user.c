@@ -22,15 +22,9 @@ struct user_arguments {
     const char *name;
     struct admin_htpasswd_password password; /* From standard input, or "". */
     bool resets_password;                    /* Generates a password for an existing user too. */
-    bool reports_default_role;
+    bool needs_role;                         /* Otherwise a new user is an admin. */
     struct admin_rights rights;
 };
-
-static void print_default_role(const struct admin_target *target, const char *name)
-{
-    fprintf(stderr, "Note: %s becomes an admin, who can pull, push and delete all images. %s\n",
-            name, target->info.has_roles ? "--role limits that." : "This registry has no roles.");
-}
 
 /*
  * Adds the user with `user->password`, which is generated if it is "". An existing user keeps its
@@ -52,13 +46,10 @@ static int add_user(struct admin_target *target, struct user_arguments *user, st
                        "this registry has no roles, so every user is an admin; "
                        "`reghactl user enable-roles` turns them on");
     const bool is_new = !admin_htpasswd_has_user(login.htpasswd, user->name);
-    if (is_new && user->resets_password && !user->rights.is_given)
-        fprintf(
-            target->change->call->out,
-            "Warning: there is no user %s whose password could be changed, so this adds an admin.\n",
-            user->name);
-    else if (is_new && !user->rights.is_given && user->reports_default_role)
-        print_default_role(target, user->name);
+    if (is_new && user->needs_role && target->info.has_roles && !user->rights.is_given)
+        return err_set(err, ADMIN_CALL_EUSAGE,
+                       "there is no user %s; to add that user, give --role pull, push or admin",
+                       user->name);
     if (password->text[0] == '\0' && (user->resets_password || is_new))
         admin_htpasswd_generate_password(password);
     if (password->text[0] != '\0' || !user->rights.is_given)
@@ -373,7 +364,7 @@ static int change_user(struct admin_call *call, admin_target_handler *handler, s
 {
     struct user_arguments user = {.name = call->line->arguments[0],
                                   .resets_password = call->is_forced || handler == run_passwd,
-                                  .reports_default_role = true};
+                                  .needs_role = true};
     int r = admin_rights_read_options(call->line, &user.rights, err);
 
     if (r == 0 && cli_line_has(call->line, "--password-stdin"))
