@@ -4,7 +4,6 @@
 import functools
 import io
 import os
-import re
 import shutil
 import tarfile
 
@@ -99,8 +98,13 @@ def test_web_interface_reaches_every_node(cluster):
         assert {name: cluster.get(node, f"/{name}").body for name in files} == files
     (etag,) = {cluster.get(node, "/").getheader("ETag") for node in cluster.nodes}
     hidden = dict.fromkeys((".git/HEAD", ".git/.lock", ".well-known/a", "app/.env"), b"")
-    output = cluster.set_web({"index.html": b"two", **hidden})
-    assert re.findall("anyone can download (.*);", output) == [".git", "app/.env"]
+    cluster.set_web({"index.html": b"two", **hidden})
+    served = cluster.nodes[0].disk / "state/regha-proxy"
+    assert [path.name for path in served.rglob(".*") if path.name != ".well-known"] == []
+    cluster.nodes[0].run("touch", "/var/lib/regha-proxy/web/.env")
+    statuses = [cluster.get(cluster.nodes[0], f"/{name}").status for name in (".env", ".git/HEAD", ".well-known/a")]
+    assert statuses == [404, 404, 200]
+    cluster.nodes[0].run("rm", "/var/lib/regha-proxy/web/.env")
     page = cluster.get(cluster.nodes[1], "/")
     assert page.body == b"two" and page.getheader("ETag") != etag and page.getheader("Content-Security-Policy")
     cluster.wait_statuses(404, 404, path="/empty")

@@ -277,7 +277,6 @@ static int store_web(const struct admin_call *call, const struct admin_proxy_con
     const int r = admin_tree_pack(dir, &archive, err);
     if (r < 0)
         return r;
-    admin_tree_warn_of_hidden_files(dir, call->out);
     digest_compute(archive.bytes, archive.length_bytes, ret_digest);
     return call->is_dry_run ? 0 : admin_image_push(config, ret_digest, &archive, err);
 }

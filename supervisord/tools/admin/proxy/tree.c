@@ -87,12 +87,23 @@ static int pack_file(const FTSENT *entry, const char *dir, FILE *out, struct err
     return 0;
 }
 
+/* Names such as .env and .git are easily published by accident. */
+static bool is_hidden(const FTSENT *entry)
+{
+    return entry->fts_level != FTS_ROOTLEVEL && entry->fts_name[0] == '.' &&
+           strcmp(entry->fts_name, ".well-known") != 0;
+}
+
 static int pack_files(const char *dir, FILE *out, struct err *err)
 {
     CLEANUP(close_tree) FTS *tree = open_tree(dir, FTS_PHYSICAL | FTS_COMFOLLOW);
     size_t count = 0;
 
-    for (const FTSENT *entry; tree && (entry = fts_read(tree));) {
+    for (FTSENT *entry; tree && (entry = fts_read(tree));) {
+        if (is_hidden(entry)) {
+            fts_set(tree, entry, FTS_SKIP);
+            continue;
+        }
         if (entry->fts_info == FTS_D || entry->fts_info == FTS_DP)
             continue;
         if (++count > ADMIN_TAR_FILES_MAX)
@@ -129,22 +140,6 @@ size_t admin_tree_measure_archive(const char *dir)
         bytes += ADMIN_TAR_BLOCK_BYTES + length + admin_tar_get_padding(length);
     }
     return bytes;
-}
-
-void admin_tree_warn_of_hidden_files(const char *dir, FILE *out)
-{
-    CLEANUP(close_tree) FTS *tree = open_tree(dir, FTS_PHYSICAL | FTS_COMFOLLOW);
-
-    for (FTSENT *entry; tree && (entry = fts_read(tree));) {
-        if (entry->fts_level == FTS_ROOTLEVEL || entry->fts_info == FTS_DP ||
-            entry->fts_name[0] != '.' || strcmp(entry->fts_name, ".well-known") == 0)
-            continue;
-        fprintf(
-            out,
-            "Warning: anyone can download %s; if it is private, remove it and repeat the command\n",
-            get_relative_path(entry, dir));
-        fts_set(tree, entry, FTS_SKIP);
-    }
 }
 
 static int unpack_file(const struct admin_tar_entry *entry, const char *dir, time_t mtime_s)

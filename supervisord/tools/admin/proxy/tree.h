@@ -4,18 +4,14 @@
 #define SUPERVISORD_ADMIN_PROXY_TREE_H
 
 #include <stdint.h>
-#include <stdio.h>
 
 #include "base/file.h"
 
-/* Equal files give an equal archive. Free it even after an error. */
+/* Omits hidden files. Equal files give an equal archive. Free it even after an error. */
 int admin_tree_pack(const char *dir, struct file *ret_archive, struct err *err);
 
-/* Returns the size of that archive, without reading the files. */
+/* Returns the size of the archive that was unpacked into `dir`, without reading the files. */
 size_t admin_tree_measure_archive(const char *dir);
-
-/* Warns about names such as .env and .git, which are easily published by accident. */
-void admin_tree_warn_of_hidden_files(const char *dir, FILE *out);
 
 /* Creates `dir`, which must not exist, with the archive's files, and makes them durable. */
 int admin_tree_unpack(const struct file *archive, const char *dir, time_t mtime_s, struct err *err);
