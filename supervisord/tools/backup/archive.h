@@ -76,9 +76,6 @@ uint64_t backup_archive_hash_older_lists(const struct backup_archive *archive);
 int backup_archive_load(struct backup_archive *archive, size_t index,
                         struct backup_inventory *inventory);
 
-/* The harmless reason why a list is suspect. */
-#define BACKUP_ARCHIVE_DOWNGRADE_TEXT "as after a downgrade to 0.3.0"
-
 /* Whether a list is altered, or is not authentic although an earlier one is. Load all lists first. */
 bool backup_archive_is_suspect(const struct backup_archive *archive, size_t index);
 

@@ -127,9 +127,8 @@ static void report_causes(const struct backup_archive *archive, size_t index,
             job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
             "its image list is damaged; delete the list from " BACKUP_ARCHIVE_SNAPSHOTS_DIR);
     if (backup_archive_is_suspect(archive, index))
-        backup_job_report(
-            job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
-            "its image list was altered, or was written without this backup's key, " BACKUP_ARCHIVE_DOWNGRADE_TEXT);
+        backup_job_report(job, BACKUP_OUTCOME_DAMAGED, check.snapshot,
+                          "its image list was altered, or was written without this backup's key");
     for (const struct backup_name *name = snapshot->names.first; name; name = name->next)
         if (backup_inventory_walk(snapshot, name->manifest, check_blob, &check) < 0)
             backup_job_report_name(job, BACKUP_OUTCOME_DAMAGED, name, check.cause.text);

@@ -35,6 +35,16 @@ static int read_storage(struct backup_job *job, const struct backup_location *so
     return r;
 }
 
+/* Anyone who can write to the backup can remove a list's MAC, or give it that of another key. */
+static bool counts_as_altered(const struct backup_job *job, const struct backup_restore *restore)
+{
+    if (restore->trust == BACKUP_SNAPSHOT_UNAUTHENTICATED)
+        return job->list_key != NULL;
+    if (restore->trust == BACKUP_SNAPSHOT_UNKNOWN_KEY)
+        return job->list_key && restore->is_own_backup;
+    return restore->trust == BACKUP_SNAPSHOT_ALTERED;
+}
+
 static int read_source(struct backup_job *job, struct backup_restore *restore)
 {
     CLEANUP(backup_archive_fini)
@@ -56,11 +66,10 @@ static int read_source(struct backup_job *job, struct backup_restore *restore)
     if (r == 0)
         r = backup_archive_distrust_if_suspect(&archive, index);
     restore->trust = archive.snapshots[index].trust;
-    if (r == 0 && restore->trust == BACKUP_SNAPSHOT_ALTERED && !restore->accepts_altered_list)
+    if (r == 0 && counts_as_altered(job, restore) && !restore->accepts_altered_list)
         return err_set(
             job->err, EPERM,
-            "snapshot %s was altered, or written without this cluster's key, " BACKUP_ARCHIVE_DOWNGRADE_TEXT
-            "; --snapshot selects another one, and --force accepts it",
+            "snapshot %s was altered, or written without this cluster's key; --snapshot selects another one, and --force accepts it",
             restore->used_snapshot);
     if (r == -EBADMSG &&
         backup_archive_check_not_pruned(&archive, restore->used_snapshot) == -ESTALE)

@@ -15,6 +15,7 @@ struct backup_restore {
     const char *snapshot; /* The start of its name; NULL selects the newest. */
     /* REPOSITORY, REPOSITORY:TAG or REPOSITORY@DIGEST, with wildcards; NULL selects all. */
     const char *image;
+    bool is_own_backup; /* Its lists were written with the job's key, unless that was replaced. */
     bool accepts_altered_list;
     bool checks_space_first;
     bool was_promoted; /* The site has no backup yet, so a merge is from the lost main site. */

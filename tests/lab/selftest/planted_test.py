@@ -60,8 +60,8 @@ BUGS = (
     ),
     Bug(
         "supervisord/tools/backup/restore.c",
-        "restore->trust == BACKUP_SNAPSHOT_ALTERED && !restore->accepts_altered_list",
-        "restore->trust == BACKUP_SNAPSHOT_ALTERED && restore->accepts_altered_list",
+        "counts_as_altered(job, restore) && !restore->accepts_altered_list",
+        "counts_as_altered(job, restore) && restore->accepts_altered_list",
         "tests/copier_driver",
         "supervisord/backup/copier_test.py::Damage::test_edited_list_is_refused_even_with_a_correct_checksum",
     ),

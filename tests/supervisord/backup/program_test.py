@@ -316,7 +316,7 @@ class Directories(Copies, Case):
         self.assertIn("will reach back about 90 days", admin("apply", "--dry-run")["output"])
         self.assertTrue(any("pruned" in admin("backup") for _ in range(17)))
         for day, tags in days.items():
-            self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", day)), tags)
+            self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", day, "--force")), tags)
         self.configure_backup("keep = 15;")
         self.assertNotIn("pruned", admin("backup", "prune"))
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep = 15;", "keep_daily = 0;"))
@@ -490,7 +490,7 @@ class Guards(Case):
         pathlib.Path("/etc/regha/backup/registry.key").write_text("ab" * 32)
         for words in ((), ("prune",), ("init", self.location)):
             self.refuses("another cluster or key", "backup", *words, status=6)
-        self.check_first_snapshot()
+        self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", self.first, "--force")), self.tags)
         self.assertNotEqual(admin("backup", "init", self.location, "--force")["recovery_key"], self.recovery_key)
         admin("backup")
 
@@ -851,16 +851,23 @@ class Checks(Case):
         self.assertNotIn("pruned", admin("backup", "prune"))
         self.assertEqual(column("authenticated"), ["altered", "yes"])
 
-    def test_list_without_a_mac_is_labelled_and_reported_if_it_is_late(self):
+    def test_list_without_a_mac_needs_force_and_is_reported_if_it_is_late(self):
         self.rewrite_list(self.first, self.swap_tag)
         self.redate(self.first, self.first)
-        self.assertIn("not authenticated", admin("restore", "a/b:v1", "--dry-run")["output"])
+        self.refuses("was altered", "restore", "--dry-run", status=6)
+        self.assertIn("not authenticated", admin("restore", "a/b:v1", "--dry-run", "--force")["output"])
         self.assertNotIn("Warning", admin("backup")["output"])
         self.assertEqual(pullable_tags(self.restore_elsewhere()), self.tags)
         self.redate(late := admin("backup")["snapshot"], late)
         self.refuses("was altered", "restore", "--dry-run", status=6)
         self.assertIn(f"{late} is not authentic", admin("backup")["output"])
         self.assertEqual(column("authenticated"), ["yes", "no", "yes", "no"])
+
+    def test_own_list_with_the_mac_of_another_key_needs_force(self):
+        admin("backup", "init", "--force", self.location)
+        self.assertEqual(column("authenticated"), ["unknown"])
+        self.refuses("without this cluster's key", "restore", "--dry-run", status=6)
+        admin("restore", "--dry-run", "--force")
 
     def test_first_list_has_a_mac_while_a_node_is_down(self):
         shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")

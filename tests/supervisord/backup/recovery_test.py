@@ -153,10 +153,16 @@ class Rebuilds(Recovery):
         admin("backup")
         self.redate(name := admin("backup")["snapshot"], name)
         self.assertEqual([row["state"] for row in admin("backup", "list")["snapshots"]], ["damaged", "complete"])
-        self.assertIn("downgrade", self.refuses("damaged", "backup", "check")["output"])
-        self.refuses("downgrade", "restore", status=6)
+        self.assertIn("was altered", self.refuses("damaged", "backup", "check")["output"])
+        self.refuses("was altered", "restore", status=6)
         one_node.erase()
-        self.check_refusal("was altered or renamed, or has no MAC, as after a downgrade")
+        self.check_refusal("was altered or renamed, or has no MAC")
+
+    def test_only_list_without_its_mac_needs_its_full_name(self):
+        self.redate(name := admin("backup")["snapshot"], name)
+        one_node.erase()
+        self.check_refusal("has no MAC")
+        self.rebuild("--snapshot", name, "--dry-run")
 
     def test_altered_snapshot_needs_its_full_name(self):
         self.rewrite_list(name := admin("backup")["snapshot"], lambda text: text.replace(" v1 ", " v2 "))

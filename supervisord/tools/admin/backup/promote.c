@@ -34,11 +34,9 @@ static int open_newest_copy(struct admin_backup_task *task, const char *recovery
             "this site has not copied the main site's configuration; run reghactl backup first, or omit --key-stdin");
     r = admin_saved_open(saved, &copies, 0, recovery_key);
     if (r == 0 && saved->snapshot.trust == BACKUP_SNAPSHOT_ALTERED && !task->call->is_forced)
-        return err_set(
-            task->err, EPERM,
-            "snapshot %s was altered or renamed, or has no MAC, " BACKUP_ARCHIVE_DOWNGRADE_TEXT
-            "; --force accepts it",
-            saved->snapshot.name);
+        return err_set(task->err, EPERM,
+                       "snapshot %s was altered or renamed, or has no MAC; --force accepts it",
+                       saved->snapshot.name);
     return r;
 }
 

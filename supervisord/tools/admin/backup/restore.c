@@ -64,15 +64,19 @@ static int check_store_is_in_use(struct admin_backup_task *task)
     return r;
 }
 
+static bool is_rebuilt(const struct admin_backup_task *task)
+{
+    return cluster_state_is(task->store.registry, CLI_STATE_REBUILD) ||
+           cluster_state_is(task->store.registry, CLI_STATE_DRILL);
+}
+
 static const char *select_snapshot(const struct admin_backup_task *task)
 {
     const struct settings_backup *settings = &task->store.registry->backup;
-    const bool is_rebuilt = cluster_state_is(task->store.registry, CLI_STATE_REBUILD) ||
-                            cluster_state_is(task->store.registry, CLI_STATE_DRILL);
 
     if (task->restored_snapshot[0] != '\0')
         return task->restored_snapshot;
-    if (task->snapshot || task->from || task->merges || !is_rebuilt)
+    if (task->snapshot || task->from || task->merges || !is_rebuilt(task))
         return task->snapshot;
     return admin_rebuild_pin_is_released(settings->rebuild_snapshot) ? NULL
                                                                      : settings->rebuild_snapshot;
@@ -87,6 +91,7 @@ static int restore_images(struct admin_backup_task *task)
         .may_import = task->from && !task->merges,
         .snapshot = select_snapshot(task),
         .image = task->image,
+        .is_own_backup = !task->from && !task->merges && !is_rebuilt(task),
         .accepts_altered_list = task->call->is_forced,
         .is_source_read_only = cluster_state_is(task->store.registry, CLI_STATE_DRILL),
         .was_promoted = task->store.registry->backup.location[0] == '\0',

@@ -25,12 +25,10 @@ int admin_saved_open(struct admin_saved *saved, struct backup_archive *archive, 
         return err_set(job->err, EINVAL, "a recovery key has 64 hexadecimal digits");
     job->list_key = key.bytes;
     int r = backup_archive_load(archive, index, &job->inventory);
-    if (r == 0)
-        r = backup_archive_distrust_if_suspect(archive, index);
     job->list_key = NULL;
     saved->snapshot = archive->snapshots[index];
-    /* A list has its MAC and its configuration from the same key. */
-    if (saved->snapshot.trust == BACKUP_SNAPSHOT_UNKNOWN_KEY)
+    /* A list has its MAC and its configuration from the same key, and anyone can remove a MAC. */
+    if (saved->snapshot.trust != BACKUP_SNAPSHOT_AUTHENTIC)
         saved->snapshot.trust = BACKUP_SNAPSHOT_ALTERED;
 
     const char *sealed = job->inventory.configuration;
@@ -62,10 +60,7 @@ void admin_saved_print_snapshot(const struct admin_saved *saved, const struct ad
                 snapshot->name, (int64_t)(age_ns / NS_PER_HOUR),
                 (int64_t)(age_ns % NS_PER_HOUR / NS_PER_MINUTE));
     if (snapshot->trust == BACKUP_SNAPSHOT_ALTERED)
-        fputs("Warning: this snapshot was altered or renamed\n", call->out);
-    else if (snapshot->trust != BACKUP_SNAPSHOT_AUTHENTIC)
-        fputs("Warning: this snapshot is not authenticated, like those of regha 0.3.0\n",
-              call->out);
+        fputs("Warning: this snapshot was altered or renamed, or has no MAC\n", call->out);
 }
 
 static struct json_object *get_user_list(const struct admin_call *call)

@@ -87,8 +87,7 @@ int setup_rebuild_source_open(struct setup_rebuild_source *source,
     if (snapshot->trust == BACKUP_SNAPSHOT_ALTERED && (!name || strcmp(name, snapshot->name) != 0))
         return err_set(
             err, EPERM,
-            "snapshot %s was altered or renamed, or has no MAC, " BACKUP_ARCHIVE_DOWNGRADE_TEXT
-            "; --snapshot selects another one, or accepts this one by its full name",
+            "snapshot %s was altered or renamed, or has no MAC; --snapshot selects another one, or accepts this one by its full name",
             snapshot->name);
     admin_saved_print_snapshot(&source->saved, call);
     source->registry = find_registry(source);
