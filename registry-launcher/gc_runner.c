@@ -45,8 +45,7 @@ static void handle_gc_exit(void *owner, const struct registry_program_result *ex
 
     (void)now;
     if (exit_info->was_signaled || exit_info->status_or_signal != 0)
-        log_warning("garbage collection (regha-gc) exited abnormally" LOG_ID(
-                        "the collector of garbage ended early"),
+        log_warning("garbage collection (regha-gc) exited abnormally",
                     "registry=%s %s=%d output=\"%s\"", gc_runner->name,
                     exit_info->was_signaled ? "signal" : "code", exit_info->status_or_signal,
                     log_quote(exit_info->output, quoted_output, sizeof(quoted_output)));
@@ -125,9 +124,8 @@ static void start_or_wait(struct registry_gc_runner *gc_runner, struct monotime 
         return;
     cleanup_close_and_reset(&gc_runner->waiting_socket);
     if (r < 0)
-        log_warning("cannot start garbage collection (regha-gc)" LOG_ID(
-                        "the collector of garbage cannot be started"),
-                    "registry=%s reason=\"%s\"", gc_runner->name, err.text);
+        log_warning("cannot start garbage collection (regha-gc)", "registry=%s reason=\"%s\"",
+                    gc_runner->name, err.text);
 }
 
 static void handle_retry_timer(struct loop_timer *timer, struct monotime now)

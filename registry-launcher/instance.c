@@ -55,9 +55,8 @@ static void try_save_state(struct registry_instance *instance)
     struct err err;
 
     if (has_process && save_state(instance, &err) < 0)
-        log_warning("cannot write the registry's state file" LOG_ID(
-                        "a restart of the launcher would not find the registry"),
-                    "registry=%s reason=\"%s\"", instance->status.name, err.text);
+        log_warning("cannot write the registry's state file", "registry=%s reason=\"%s\"",
+                    instance->status.name, err.text);
 }
 
 /* Forgets the registry's current process after it has exited or begun to drain. */
@@ -236,9 +235,8 @@ static void drain_in_background(struct registry_instance *instance, struct monot
     struct registry_draining_process *record = &saved_state->draining_processes[slot];
     int r = 0;
 
-    log_info("starting a new registry process while the old one drains" LOG_ID(
-                 "the registry drains while the next one is started"),
-             "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
+    log_info("starting a new registry process while the old one drains", "registry=%s pid=%lld",
+             instance->status.name, (long long)saved_state->pid);
     *record = (struct registry_draining_process){
         .pid = saved_state->pid,
         .start_time_ticks = saved_state->start_time_ticks,
@@ -315,9 +313,7 @@ static void dispatch_event(struct registry_instance *instance,
         registry_state_file_remove(instance->context->state_dir, instance->status.name);
     if (loop_timer_set(instance->context->loop, &instance->timer,
                        registry_fsm_get_deadline(&instance->fsm)) < 0)
-        log_err(
-            "out of memory for a registry timer" LOG_ID("no memory for a deadline of the registry"),
-            "registry=%s", instance->status.name);
+        log_err("out of memory for a registry timer", "registry=%s", instance->status.name);
     registry_report_status(instance);
 }
 
@@ -419,9 +415,8 @@ static void handle_config_captured(void *owner, bool is_up_to_date, struct monot
 
     if (capture->last_result.error[0] != '\0' &&
         strcmp(instance->status.config_read_error, capture->last_result.error) != 0)
-        log_warning("cannot read the registry's configuration files" LOG_ID(
-                        "the files of the registry cannot be read"),
-                    "registry=%s reason=\"%s\"", instance->status.name, capture->last_result.error);
+        log_warning("cannot read the registry's configuration files", "registry=%s reason=\"%s\"",
+                    instance->status.name, capture->last_result.error);
     if (capture->bundle_changed)
         context->send_to_reghad(context->owner, &registry_message_bundle_layout,
                                 &capture->captured_bundle, capture->bundle_fd);
@@ -615,9 +610,8 @@ void registry_instance_adopt(struct registry_instance *instance,
                                          saved_state->bundle_dir_digest);
     adopt_draining_processes(instance, now);
     if (saved_state->pid != 0 && adopt_process(instance) == 0) {
-        log_info("adopted the registry process that was already running" LOG_ID(
-                     "the registry of a launcher before is adopted"),
-                 "registry=%s pid=%lld", instance->status.name, (long long)saved_state->pid);
+        log_info("adopted the registry process that was already running", "registry=%s pid=%lld",
+                 instance->status.name, (long long)saved_state->pid);
         dispatch_event(instance, &adopted_event, NULL, now);
     } else if (saved_state->pid != 0) {
         forget_current_process(instance);

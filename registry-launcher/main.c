@@ -96,18 +96,14 @@ static void stop_all_registries(struct launcher *launcher, struct monotime now)
 {
     loop_timer_cancel(launcher->context.loop, &launcher->restart_query_timer);
     launcher->shutdown_mode_decided = true;
-    log_info(
-        "shutting down after stopping all registries" LOG_ID("stops every registry, then itself"),
-        "");
+    log_info("shutting down after stopping all registries", "");
     registry_hooks_run_for_stop_state(&launcher->hooks, now);
     registry_supervisor_stop(&launcher->supervisor, launcher, handle_registries_stopped, now);
 }
 
 static void exit_leaving_registries_running(struct launcher *launcher)
 {
-    log_info("exiting and leaving the registries running" LOG_ID(
-                 "ends and leaves the registries running"),
-             "");
+    log_info("exiting and leaving the registries running", "");
     loop_stop(launcher->context.loop, EXIT_SUCCESS);
 }
 
@@ -190,10 +186,8 @@ static int start_launcher(struct launcher *launcher, struct err *err)
     if (r < 0)
         return r;
     if (!process_is_pidfd_supported())
-        log_warning(
-            "pidfd_open is not available: registry exits are detected with a short delay" LOG_ID(
-                "pidfd_open is refused here: the end of a registry is noticed a moment later"),
-            "missing=\"Linux 5.3, or a container engine that allows the call\"");
+        log_warning("pidfd_open is not available: registry exits are detected with a short delay",
+                    "missing=\"Linux 5.3, or a container engine that allows the call\"");
     systemd_notify_init(&launcher->systemd_notifier, context->loop);
     loop_timer_init(&launcher->restart_query_timer, "restart-answer", handle_restart_query_timeout,
                     launcher);

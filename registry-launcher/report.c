@@ -105,14 +105,12 @@ void registry_report_exit(struct registry_instance *instance,
     if (strcmp(previous_detail, status->detail) == 0 && instance->fsm.state == REGISTRY_FAILED)
         return; /* Do not log the same failure for every retry. */
     if (stop_requested)
-        log_info("the registry stopped on request" LOG_ID("the registry ended as asked"),
-                 "registry=%s", status->name);
+        log_info("the registry stopped on request", "registry=%s", status->name);
     else
-        log_warning(
-            "the registry exited or failed to start" LOG_ID("the registry ended or cannot start"),
-            "registry=%s cause=%s code=%d reason=\"%s\"", status->name,
-            registry_message_exit_cause_name(cause), exit_info->code,
-            log_quote(status->detail, quoted_detail, sizeof(quoted_detail)));
+        log_warning("the registry exited or failed to start",
+                    "registry=%s cause=%s code=%d reason=\"%s\"", status->name,
+                    registry_message_exit_cause_name(cause), exit_info->code,
+                    log_quote(status->detail, quoted_detail, sizeof(quoted_detail)));
 }
 
 void registry_report_drained(struct registry_instance *instance, uint8_t slot, int exit_code)
@@ -128,10 +126,8 @@ void registry_report_drained(struct registry_instance *instance, uint8_t slot, i
                  drain->client_count, (long long)(drain->idle_ns / NS_PER_S));
     else
         log_info(drain->sigkill_sent
-                     ? "killed the old registry process because its drain timeout expired" LOG_ID(
-                           "the registry that drained was killed at the end of its time")
-                     : "the old registry process finished draining and exited" LOG_ID(
-                           "the registry that drained has ended"),
+                     ? "killed the old registry process because its drain timeout expired"
+                     : "the old registry process finished draining and exited",
                  "registry=%s pid=%lld code=%d", instance->status.name, pid, exit_code);
 }
 
@@ -230,8 +226,8 @@ void registry_report_process_using_port(void *owner, struct monotime now)
         strcmp(status->detail, instance->port_checker.owner_description) == 0)
         return;
     memcpy(status->detail, instance->port_checker.owner_description, sizeof(status->detail));
-    log_warning("the registry's port is already in use" LOG_ID("the port of the registry is taken"),
-                "registry=%s reason=\"%s\"", status->name, status->detail);
+    log_warning("the registry's port is already in use", "registry=%s reason=\"%s\"", status->name,
+                status->detail);
     registry_report_status(instance);
 }
 
@@ -261,8 +257,7 @@ void registry_report_check_start_preconditions(struct registry_instance *instanc
     const char *const problem = find_start_problem(instance, now, &cause);
     if (problem != NULL) {
         if (cause == REGISTRY_EXIT_START_REFUSED && strcmp(status->detail, problem) != 0)
-            log_warning("the registry would fail to start if this node needed it" LOG_ID(
-                            "the registry could not be started now"),
+            log_warning("the registry would fail to start if this node needed it",
                         "registry=%s reason=\"%s\"", status->name, problem);
         status->exit_cause = (uint8_t)cause;
         strbuf_format_message(status->detail, sizeof(status->detail), "%s", problem);

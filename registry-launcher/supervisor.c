@@ -28,8 +28,7 @@ static struct registry_instance *add_instance(struct registry_supervisor *superv
     if (supervisor->count < REGISTRY_INSTANCES_MAX)
         instance = malloc(sizeof(*instance));
     if (instance == NULL) {
-        log_err("too many registries, ignoring one" LOG_ID("there is no room for another registry"),
-                "registry=%s", desired_state->params.name);
+        log_err("too many registries, ignoring one", "registry=%s", desired_state->params.name);
         return NULL;
     }
     registry_instance_init(instance, supervisor->context, desired_state);
@@ -91,9 +90,8 @@ static void adopt_instance(struct registry_supervisor *supervisor, const char *n
     const int r = registry_state_file_read(dir, name, &state, &desired_state, &err);
 
     if (r < 0)
-        log_warning(
-            "cannot load a registry's state file" LOG_ID("a record of a registry is of no use"),
-            "registry=%s reason=\"%s\"", name, err.text);
+        log_warning("cannot load a registry's state file", "registry=%s reason=\"%s\"", name,
+                    err.text);
     if (r < 0 || ((state.is_from_previous_boot || !state.has_desired_state) &&
                   !registry_state_file_has_live_process(&state))) {
         registry_state_file_remove(dir, name);
@@ -152,9 +150,7 @@ static void apply_desired_state(struct registry_supervisor *supervisor,
     char quoted_name[4 * REGISTRY_NAME_BYTES];
 
     if (problem != NULL) {
-        log_err("rejected invalid registry settings from reghad" LOG_ID(
-                    "a goal for a registry makes no sense"),
-                "registry=\"%s\" reason=\"%s\"",
+        log_err("rejected invalid registry settings from reghad", "registry=\"%s\" reason=\"%s\"",
                 log_quote(desired_state->params.name, quoted_name, sizeof(quoted_name)), problem);
         return;
     }

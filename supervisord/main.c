@@ -143,9 +143,7 @@ static void open_metrics_listener(struct daemon *daemon)
             : http_server_open(daemon->loop, world, world->settings, &daemon->http_server, &err);
 
     if (r < 0)
-        log_err(
-            "cannot apply the new metrics settings" LOG_ID("metrics are not served as configured"),
-            "reason=\"%s\"", err.text);
+        log_err("cannot apply the new metrics settings", "reason=\"%s\"", err.text);
 }
 
 /* Moves the control socket and the HTTP listener if the new settings require it. */
@@ -156,9 +154,8 @@ static void handle_settings_change(void *owner)
     struct err err;
 
     if (control_apply_socket_path(daemon->control_server, settings->control.socket_path, &err) < 0)
-        log_err("cannot move the control socket; the previous path stays in use" LOG_ID(
-                    "the control socket stays where it was"),
-                "reason=\"%s\"", err.text);
+        log_err("cannot move the control socket; the previous path stays in use", "reason=\"%s\"",
+                err.text);
     open_metrics_listener(daemon);
 }
 

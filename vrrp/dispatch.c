@@ -75,7 +75,7 @@ static void log_discarded_packet(struct vrrp_discard_log *discard_log, const cha
     const enum log_level level = choose_log_level(slot);
     if (!log_limit_allows(&slot->log_limit, DISCARD_LOG_INTERVAL_NS, now, &suppressed_count))
         return;
-    log_write(level, "VRRP packet discarded" LOG_ID("packet discarded"),
+    log_write(level, "VRRP packet discarded",
               "reason=%s interface=%s source=%s vrid=%u ttl=%u length=%zu suppressed=%llu "
               "unheard=%llu",
               vrrp_message_drop_name(drop_reason),
@@ -352,8 +352,8 @@ static void log_listen_failure(struct vrrp_advert_receiver *rx, const struct err
     uint64_t suppressed_count;
 
     if (log_limit_allows(&rx->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now, &suppressed_count))
-        log_warning("cannot listen for VRRP advertisements" LOG_ID("cannot listen for adverts"),
-                    "interface=%s reason=\"%s\"", rx->dispatch->interface, err->text);
+        log_warning("cannot listen for VRRP advertisements", "interface=%s reason=\"%s\"",
+                    rx->dispatch->interface, err->text);
 }
 
 static bool open_socket(struct vrrp_advert_receiver *rx, unsigned ifindex, struct monotime now)

@@ -122,9 +122,7 @@ static void log_missing_adverts(struct vrrp_router *router, struct monotime now)
 {
     log_limited(
         LOG_LEVEL_WARNING, &router->log_limits.missing_adverts, VRRP_ROUTER_LOG_INTERVAL_NS, now,
-        "no VRRP advertisements for this virtual router, although another in its group has an Active node; its network may be partitioned" LOG_ID(
-            "nobody is heard for this virtual router, while another one of its group "
-            "has an active router: a segment is cut, or it holds a part only"),
+        "no VRRP advertisements for this virtual router, although another in its group has an Active node; its network may be partitioned",
         "vrouter=%s vrid=%u interface=%s", router->params.name, router->params.vrid,
         router->params.interface);
 }
@@ -451,8 +449,7 @@ static void log_router_not_ready(struct vrrp_router *router, struct monotime now
 
     if (log_limit_allows(&router->log_limits.router_not_ready, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                          &suppressed_count))
-        log_warning("virtual router is not ready to start with its group" LOG_ID(
-                        "virtual router cannot run with its group yet"),
+        log_warning("virtual router is not ready to start with its group",
                     "vrouter=%s vrid=%u interface=%s family=%s missing=\"%s\"", params->name,
                     params->vrid, params->interface, params->family == AF_INET6 ? "IPv6" : "IPv4",
                     router->readiness == VRRP_ROUTER_LINK_DOWN

@@ -127,9 +127,7 @@ static void apply_heartbeat_config(struct vrrp_ipc_server *server,
                             : NULL;
 
     if (error)
-        log_err(
-            "rejected invalid cluster settings from reghad" LOG_ID("the cluster's goal is refused"),
-            "reason=\"%s\"", error);
+        log_err("rejected invalid cluster settings from reghad", "reason=\"%s\"", error);
     else if (cluster_desired_state || !is_partial_update)
         vrrp_peers_set_desired_state(server->peers, cluster_desired_state, now);
 }
@@ -151,9 +149,8 @@ static void handle_desired_states(void *owner, struct channel_peer *peer,
         return;
     }
     if (desired_state_set->count > ROUTER_DESIRED_STATES_MAX + 1) {
-        log_err("rejected the settings from reghad: more virtual routers than VRIDs" LOG_ID(
-                    "more virtual routers than there are VRIDs are refused"),
-                "count=%zu", desired_state_set->count);
+        log_err("rejected the settings from reghad: more virtual routers than VRIDs", "count=%zu",
+                desired_state_set->count);
         return;
     }
     for (size_t i = 0; i < desired_state_set->count; i++) {
@@ -176,7 +173,7 @@ static void handle_connection_closed(void *owner, struct channel_peer *peer, str
     if (peer != server->reghad_connection)
         return;
     server->reghad_connection = NULL;
-    log_info("connection to reghad lost" LOG_ID("whoever told us what to do is gone"), "");
+    log_info("connection to reghad lost", "");
     vrrp_routers_handle_reghad_disconnect(server->routers, now);
 }
 

@@ -122,9 +122,8 @@ static void handle_stop_timeout(struct loop_timer *timer, struct monotime now)
     struct program *program = timer->owner;
 
     (void)now;
-    log_warning("timed out waiting for regha-net to remove the VIPs" LOG_ID(
-                    "regha-net did not say that the addresses are gone"),
-                "waited_ms=%lld", (long long)(STOP_TIMEOUT_NS / NS_PER_MS));
+    log_warning("timed out waiting for regha-net to remove the VIPs", "waited_ms=%lld",
+                (long long)(STOP_TIMEOUT_NS / NS_PER_MS));
     loop_stop(program->loop, EXIT_SUCCESS);
 }
 
@@ -137,7 +136,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
         return;
     program->is_stopping = program->ipc_server.is_stopping = true;
     systemd_notify_stopping(&program->systemd_notifier);
-    log_info("shutting down and releasing all VIPs" LOG_ID("stopping: resigns everywhere"), "");
+    log_info("shutting down and releasing all VIPs", "");
     vrrp_routers_stop(&program->routers, now);
     vrrp_peers_announce_shutdown(&program->peers, now);
     program->routers.context.has_pending_messages = true;

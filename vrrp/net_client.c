@@ -21,9 +21,8 @@ static void handle_regha_net_message(void *owner, struct channel_message *messag
     if (message->layout == &net_message_mac_addresses)
         memcpy(&client->conflicts.local_macs, message->value, sizeof(client->conflicts.local_macs));
     if (r < 0)
-        log_err("out of memory for a status message from regha-net" LOG_ID(
-                    "no memory for what regha-net says"),
-                "message=%s", message->layout->name);
+        log_err("out of memory for a status message from regha-net", "message=%s",
+                message->layout->name);
     /* Work that depends on regha-net's report is done at the end of the event loop iteration. */
     routers->context.has_pending_messages = true;
     /*
@@ -40,7 +39,7 @@ static void handle_connected(void *owner, struct monotime now)
 {
     struct vrrp_net_client *client = owner;
 
-    log_info("connected to regha-net" LOG_ID("regha-net is there"), "");
+    log_info("connected to regha-net", "");
     client->routers->context.is_regha_net_ready = true;
     client->routers->needs_full_address_update = client->routers->context.has_pending_messages =
         true;

@@ -45,9 +45,8 @@ static uint32_t set_realtime_capabilities(bool should_enable)
         (should_enable ? capability_sets[0].permitted & REALTIME_CAPS_MASK : 0);
     if (syscall(SYS_capset, &header, capability_sets) == 0)
         return capability_sets[0].effective;
-    log_warning("cannot set the capabilities for real-time scheduling" LOG_ID(
-                    "capabilities for real time are not as they should be"),
-                "error=\"%s\"", strerror(errno));
+    log_warning("cannot set the capabilities for real-time scheduling", "error=\"%s\"",
+                strerror(errno));
     return previous_effective_caps;
 }
 
@@ -62,16 +61,13 @@ static void lock_memory(bool has_ipc_lock)
     if (!has_ipc_lock &&
         (getrlimit(RLIMIT_MEMLOCK, &limit) < 0 || limit.rlim_cur != RLIM_INFINITY)) {
         log_warning(
-            "not permitted to lock memory; VRRP advertisements may be late under memory pressure" LOG_ID(
-                "adverts may be late when memory is short: it is not locked"),
+            "not permitted to lock memory; VRRP advertisements may be late under memory pressure",
             "needs=CAP_IPC_LOCK");
         return;
     }
     if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0)
-        log_warning(
-            "cannot lock memory; VRRP advertisements may be late under memory pressure" LOG_ID(
-                "memory is not locked"),
-            "error=\"%s\"", strerror(errno));
+        log_warning("cannot lock memory; VRRP advertisements may be late under memory pressure",
+                    "error=\"%s\"", strerror(errno));
 }
 
 static bool has_sched_policy(int policy)
@@ -92,12 +88,10 @@ static void enable_realtime(int64_t interval_ns)
 
     lock_memory(set_realtime_capabilities(true) & CAP_TO_MASK(CAP_IPC_LOCK));
     if (setrlimit(RLIMIT_RTTIME, &rttime_limit) < 0)
-        log_warning(
-            "cannot limit real-time CPU time (RLIMIT_RTTIME)" LOG_ID("a runaway is not limited"),
-            "error=\"%s\"", strerror(errno));
+        log_warning("cannot limit real-time CPU time (RLIMIT_RTTIME)", "error=\"%s\"",
+                    strerror(errno));
     if (set_sched_policy(SCHED_FIFO, SCHED_FIFO_PRIORITY) < 0)
-        log_warning("cannot use SCHED_FIFO; VRRP advertisements may be late under load" LOG_ID(
-                        "adverts may be late under load: SCHED_FIFO is not allowed"),
+        log_warning("cannot use SCHED_FIFO; VRRP advertisements may be late under load",
                     "interval_ms=%lld needs=CAP_SYS_NICE error=\"%s\"",
                     (long long)(interval_ns / NS_PER_MS), strerror(errno));
 }
@@ -105,9 +99,8 @@ static void enable_realtime(int64_t interval_ns)
 static void disable_realtime(void)
 {
     if (!has_sched_policy(SCHED_OTHER) && set_sched_policy(SCHED_OTHER, 0) < 0)
-        log_warning("cannot switch from SCHED_FIFO back to SCHED_OTHER" LOG_ID(
-                        "SCHED_FIFO cannot be given back"),
-                    "error=\"%s\"", strerror(errno));
+        log_warning("cannot switch from SCHED_FIFO back to SCHED_OTHER", "error=\"%s\"",
+                    strerror(errno));
     (void)munlockall(); /* Has no effect if no memory is locked. */
     (void)set_realtime_capabilities(false);
 }

@@ -78,8 +78,7 @@ static void handle_send_error(void *owner, int error)
     router->counters.send_errors++;
     router->context->send_failed = true;
     log_limited(LOG_LEVEL_WARNING, &router->log_limits.send_error, VRRP_ROUTER_LOG_INTERVAL_NS,
-                monotime_now(),
-                "cannot send a VRRP advertisement" LOG_ID("an advert could not be sent"),
+                monotime_now(), "cannot send a VRRP advertisement",
                 "vrouter=%s vrid=%u interface=%s error=\"%s\"", params->name, params->vrid,
                 params->interface, strerror(error));
 }
@@ -186,20 +185,15 @@ static void log_advert_differences(struct vrrp_router *router, const struct vrrp
         const char *message;
     } differences[] = {
         {advert->interval_differs, &counters->interval_mismatches, &log_limits->interval_mismatch,
-         "another VRRP router uses a different advertisement interval" LOG_ID(
-             "another router advertises at another interval")},
+         "another VRRP router uses a different advertisement interval"},
         {advert->addresses_differ, &counters->address_mismatches, &log_limits->address_mismatch,
-         "another VRRP router advertises a different list of VIPs" LOG_ID(
-             "another router advertises other addresses")},
+         "another VRRP router advertises a different list of VIPs"},
         {advert->omits_link_local_address && !router->peer_quirks.omits_link_local_address,
          &counters->address_mismatches, &log_limits->missing_link_local,
-         "another VRRP router omits the link-local address from its advertisements; this node now omits it too" LOG_ID(
-             "another router advertises no link-local address: so do we, for it drops what has "
-             "one")},
+         "another VRRP router omits the link-local address from its advertisements; this node now omits it too"},
         {advert->checksum_form == VRRP_CHECKSUM_RFC9568, &counters->rfc9568_checksum_count,
          &log_limits->checksum_variant,
-         "another VRRP router computes the checksum without the pseudo-header" LOG_ID(
-             "another router uses the checksum without pseudo-header")},
+         "another VRRP router computes the checksum without the pseudo-header"},
     };
     char text[ADDRESS_TEXT_BYTES];
 
@@ -307,8 +301,7 @@ struct vrrp_router *vrrp_router_new(struct vrrp_process_context *context,
     if (vrrp_state_file_open(&router->state_file, context->state_dir, &desired_state->params,
                              &err) < 0)
         log_warning(
-            "cannot save the VRRP state; this virtual router will not resume its state after a restart of regha-vrrp" LOG_ID(
-                "a restart of regha-vrrp will not resume this virtual router"),
+            "cannot save the VRRP state; this virtual router will not resume its state after a restart of regha-vrrp",
             "vrouter=%s reason=\"%s\"", desired_state->params.name, err.text);
     router->is_waiting_to_join = vrrp_state_file_is_waiting_to_join(&router->state_file);
     router->peer_quirks = vrrp_state_file_read_peer_quirks(&router->state_file);
@@ -428,8 +421,7 @@ static bool open_send_sockets(struct vrrp_router *router, const struct net_link 
     if (r < 0) {
         if (log_limit_allows(&router->log_limits.socket_error, VRRP_ROUTER_LOG_INTERVAL_NS, now,
                              &suppressed_count))
-            log_warning("virtual router cannot send VRRP advertisements" LOG_ID(
-                            "virtual router cannot send"),
+            log_warning("virtual router cannot send VRRP advertisements",
                         "vrouter=%s vrid=%u reason=\"%s\"", router->params.name,
                         router->params.vrid, err.text);
         return false;
@@ -438,10 +430,8 @@ static bool open_send_sockets(struct vrrp_router *router, const struct net_link 
     if (r == 0)
         return true;
     if (!router->sender.can_set_mark && router->params.fencing_timeout_ns > 0)
-        log_warning(
-            "cannot set the fwmark on VRRP advertisements; the VIPs have no self-fencing" LOG_ID(
-                "adverts cannot be marked, so addresses are not guarded"),
-            "vrouter=%s vrid=%u", router->params.name, router->params.vrid);
+        log_warning("cannot set the fwmark on VRRP advertisements; the VIPs have no self-fencing",
+                    "vrouter=%s vrid=%u", router->params.name, router->params.vrid);
     update_address_desired_state(router);
     /*
      * Report the new source address, because the other nodes accept adverts only from reported

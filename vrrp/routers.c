@@ -231,9 +231,8 @@ static void add_router(struct vrrp_routers *routers, const struct vrrp_desired_s
         dispatch && group ? vrrp_router_new(&routers->context, desired_state) : NULL;
 
     if (!router) {
-        log_err("out of memory for another virtual router" LOG_ID(
-                    "no memory for another virtual router"),
-                "vrouter=%s", desired_state->params.name);
+        log_err("out of memory for another virtual router", "vrouter=%s",
+                desired_state->params.name);
         if (dispatch && vrrp_dispatch_has_no_routers(dispatch))
             remove_dispatcher(routers, dispatch);
         remove_empty_groups(routers);
@@ -266,9 +265,8 @@ static void update_router(struct vrrp_routers *routers, struct vrrp_router *rout
         strcmp(router->desired_state.params.name, desired_state->params.name) != 0;
     vrrp_router_set_desired_state(router, desired_state);
     if (!group)
-        log_err(
-            "out of memory for another virtual router group" LOG_ID("no memory for another group"),
-            "vrouter=%s", desired_state->params.name);
+        log_err("out of memory for another virtual router group", "vrouter=%s",
+                desired_state->params.name);
     else if (group != router->group)
         vrrp_group_move_router(router, group, now);
     remove_empty_groups(routers);
@@ -333,8 +331,7 @@ void vrrp_routers_set_desired_states(struct vrrp_routers *routers,
         struct vrrp_router *router = find_router(routers, desired_states[i]);
 
         if (error)
-            log_err("rejected invalid virtual router settings from reghad" LOG_ID(
-                        "a virtual router is refused"),
+            log_err("rejected invalid virtual router settings from reghad",
                     "vrouter=%s vrid=%u reason=\"%s\"", desired_states[i]->params.name,
                     desired_states[i]->params.vrid, error);
         else if (router)

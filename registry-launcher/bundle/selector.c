@@ -17,8 +17,7 @@ static void record_failure(struct registry_bundle_selector *selector, const char
                            const char *error)
 {
     if (strcmp(selector->failed_write_digest, digest) != 0)
-        log_warning("cannot write the registry's configuration bundle to disk" LOG_ID(
-                        "the bundle of the registry cannot be put in its folder"),
+        log_warning("cannot write the registry's configuration bundle to disk",
                     "registry=%s digest=%.12s reason=\"%s\"", selector->desired_state->params.name,
                     digest, error);
     snprintf(selector->failed_write_digest, sizeof(selector->failed_write_digest), "%s", digest);
@@ -95,8 +94,7 @@ void registry_bundle_selector_receive(struct registry_bundle_selector *selector,
     int owned_fd = fd;
 
     if (!sealed_memfd_is_valid(owned_fd, bundle->bundle_bytes)) {
-        log_err("ignoring a configuration bundle that was not passed in a sealed memfd" LOG_ID(
-                    "a bundle did not come in sealed memory"),
+        log_err("ignoring a configuration bundle that was not passed in a sealed memfd",
                 "registry=%s", selector->desired_state->params.name);
         return;
     }

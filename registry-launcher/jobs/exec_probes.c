@@ -192,9 +192,8 @@ void registry_exec_probes_set_desired_states(
         const char *error_message =
             registry_validation_check_exec_probe_desired_state(desired_states[i]);
         if (error_message != NULL) {
-            log_err("rejected invalid exec probe settings from reghad" LOG_ID(
-                        "a goal for the command of a probe makes no sense"),
-                    "reason=\"%s\"", error_message);
+            log_err("rejected invalid exec probe settings from reghad", "reason=\"%s\"",
+                    error_message);
             continue;
         }
         struct probe_command *probe_command = find_probe_command(probes, desired_states[i]->name);

@@ -83,9 +83,8 @@ static void write_marker_file(const struct hook *hook)
     const int length = snprintf(text, sizeof(text), "%u %lld\n", hook->queue.current_change.state,
                                 (long long)hook->queue.current_change.changed_at_ns);
     if (fd < 0 || write(fd, text, (size_t)length) != length)
-        log_warning("cannot write the state file of a hook" LOG_ID(
-                        "a restart of the launcher would tell a hook again"),
-                    "vrouter=%s", hook->latest_desired_state.name);
+        log_warning("cannot write the state file of a hook", "vrouter=%s",
+                    hook->latest_desired_state.name);
 }
 
 static void remove_marker_file(const struct hook *hook)
@@ -113,8 +112,8 @@ static void record_hook_failure(struct hook *hook, const char *reason)
     hook->status.failure_count++;
     strbuf_format_message(hook->status.last_error, sizeof(hook->status.last_error), "%s: %s",
                           hook->program_path, reason);
-    log_warning("a hook (notify script) failed" LOG_ID("a hook failed"),
-                "vrouter=%s state=%s program=%s reason=\"%s\"", hook->current_desired_state.name,
+    log_warning("a hook (notify script) failed", "vrouter=%s state=%s program=%s reason=\"%s\"",
+                hook->current_desired_state.name,
                 registry_message_hook_state_name(hook->queue.current_change.state),
                 hook->program_path, reason);
 }
@@ -132,14 +131,14 @@ static void log_hook_output(const struct hook *hook,
 
         strbuf_format_message(text, sizeof(text), "%.*s", (int)length, line);
         if (length > 0)
-            log_info("output of a hook (notify script)" LOG_ID("a hook says"),
-                     "vrouter=%s program=%s text=\"%s\"", hook->current_desired_state.name,
-                     hook->program_path, log_quote(text, quoted_line, sizeof(quoted_line)));
+            log_info("output of a hook (notify script)", "vrouter=%s program=%s text=\"%s\"",
+                     hook->current_desired_state.name, hook->program_path,
+                     log_quote(text, quoted_line, sizeof(quoted_line)));
         line += length + (line[length] == '\n');
     }
     if (*line != '\0' || exit_info->dropped_output_bytes > 0)
-        log_info("the output of a hook was truncated" LOG_ID("a hook says more than is kept"),
-                 "vrouter=%s program=%s", hook->current_desired_state.name, hook->program_path);
+        log_info("the output of a hook was truncated", "vrouter=%s program=%s",
+                 hook->current_desired_state.name, hook->program_path);
 }
 
 static void free_hook(struct hook *hook)
@@ -274,7 +273,7 @@ static void run_next_program(struct hook *hook, struct monotime now)
     while (registry_hook_queue_next_program(&hook->queue, count, &i)) {
         if (i == 0) {
             hook->current_desired_state = hook->latest_desired_state;
-            log_info("running hooks (notify scripts) for a state change" LOG_ID("hooks are told"),
+            log_info("running hooks (notify scripts) for a state change",
                      "vrouter=%s state=%s programs=%zu", hook->latest_desired_state.name,
                      registry_message_hook_state_name(hook->queue.current_change.state), count);
         }
@@ -310,8 +309,7 @@ static struct hook *add_hook(struct registry_hooks *hooks,
     struct hook *hook = hooks->count < REGISTRY_HOOKS_MAX ? calloc(1, sizeof(*hook)) : NULL;
 
     if (hook == NULL) {
-        log_err("too many hooks, ignoring one" LOG_ID("there is no room for another hook"),
-                "vrouter=%s", desired_state->name);
+        log_err("too many hooks, ignoring one", "vrouter=%s", desired_state->name);
         return NULL;
     }
     hook->hooks = hooks;
@@ -401,9 +399,7 @@ void registry_hooks_set_desired_states(
     for (size_t i = 0; i < count; i++) {
         const char *error_message = registry_validation_check_hook_desired_state(desired_states[i]);
         if (error_message != NULL) {
-            log_err("rejected invalid hook settings from reghad" LOG_ID(
-                        "a goal for a hook makes no sense"),
-                    "reason=\"%s\"", error_message);
+            log_err("rejected invalid hook settings from reghad", "reason=\"%s\"", error_message);
             continue;
         }
         struct hook *hook = find_hook(hooks, desired_states[i]);

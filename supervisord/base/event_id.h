@@ -7,8 +7,8 @@
  * etc/journal/regha.catalog explains the events that an operator should act on, and a test
  * recomputes their IDs.
  *
- * Programs select events by ID, so the ID must survive rewording: a reworded message is followed by
- * LOG_ID("the original wording"), and keeps the ID of that wording.
+ * Programs select events by the IDs that the catalog or the manual shows. If such a message is
+ * reworded, LOG_ID("the original wording") follows it, and keeps the ID of that wording.
  */
 #ifndef BASE_EVENT_ID_H
 #define BASE_EVENT_ID_H

@@ -593,8 +593,7 @@ void request_server_reopen_listener(struct request_server *server, struct monoti
                                      LISTEN_BACKLOG);
     const int r = fd < 0 ? fd : listener_start(&server->listener, fd);
     if (r < 0 && !server->listen_error_logged)
-        log_err("cannot accept requests from other nodes" LOG_ID(
-                    "requests of other nodes are not taken"),
+        log_err("cannot accept requests from other nodes",
                 "reason=\"cannot listen on cluster port %u: %s\"", context->port, strerror(-r));
     server->listen_error_logged = r < 0;
     if (r < 0)

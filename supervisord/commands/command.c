@@ -244,15 +244,13 @@ static void log_command(struct command_call *call, int result)
 
     log_quote(call->line_text, quoted_line, sizeof(quoted_line));
     if (result == WORLD_COMMAND_DENIED)
-        log_limited(
-            LOG_LEVEL_WARNING, &call->context->denied_command_log_limit, NS_PER_S, call->now,
-            "control command denied: the user lacks permission" LOG_ID("a command was denied"),
-            "uid=%u command=\"%s\"", (unsigned)call->uid, quoted_line);
+        log_limited(LOG_LEVEL_WARNING, &call->context->denied_command_log_limit, NS_PER_S,
+                    call->now, "control command denied: the user lacks permission",
+                    "uid=%u command=\"%s\"", (unsigned)call->uid, quoted_line);
     if (result != WORLD_COMMAND_DENIED && !cli_table_find(call->definition->name)->is_read_only &&
         !wants_help(call))
-        log_info("control command executed" LOG_ID("a command was given"),
-                 "uid=%u command=\"%s\" result=%s", (unsigned)call->uid, quoted_line,
-                 world_command_result_name((enum world_command_result)result));
+        log_info("control command executed", "uid=%u command=\"%s\" result=%s", (unsigned)call->uid,
+                 quoted_line, world_command_result_name((enum world_command_result)result));
 }
 
 static void close_output(struct command_call *call)

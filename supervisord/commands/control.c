@@ -104,9 +104,8 @@ static int set_socket_permissions(const char *resolved_path, gid_t group, struct
      * can connect.
      */
     if (group != INVALID_GID && chown(resolved_path, (uid_t)-1, group) < 0)
-        log_warning("cannot change the group of the control socket" LOG_ID(
-                        "the control socket cannot be given to its group"),
-                    "group=%s error=\"%s\"", COMMAND_USER_UNIX_GROUP, strerror(errno));
+        log_warning("cannot change the group of the control socket", "group=%s error=\"%s\"",
+                    COMMAND_USER_UNIX_GROUP, strerror(errno));
     if (chmod(resolved_path, 0660) < 0)
         return err_set_from_errno(err, "cannot set the mode of the control socket %s",
                                   resolved_path);
@@ -250,9 +249,8 @@ static void refuse_client(struct control_server *control, int fd, struct monotim
     (void)send(fd, message, sizeof(message) - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     close(fd);
     log_limited(LOG_LEVEL_WARNING, &control->refusal_log_limit, NS_PER_S, now,
-                "connection refused: the control socket has too many connections" LOG_ID(
-                    "the control socket has too many connections"),
-                "most=%d", CONTROL_CLIENTS_MAX);
+                "connection refused: the control socket has too many connections", "most=%d",
+                CONTROL_CLIENTS_MAX);
 }
 
 /*

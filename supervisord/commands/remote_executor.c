@@ -63,11 +63,9 @@ static void log_command(const struct remote_executor *executor,
 {
     char quoted_line[256];
 
-    log_info(
-        "received a control command from another node" LOG_ID("a command came from another node"),
-        "node=%s uid=%u command=\"%s\"",
-        executor->context->core->world.nodes[request->node]->settings.name, (unsigned)request->uid,
-        log_quote(line, quoted_line, sizeof(quoted_line)));
+    log_info("received a control command from another node", "node=%s uid=%u command=\"%s\"",
+             executor->context->core->world.nodes[request->node]->settings.name,
+             (unsigned)request->uid, log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
 static struct remote_command_slot *find_free_slot(struct remote_executor *executor)

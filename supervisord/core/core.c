@@ -75,8 +75,8 @@ static void log_warnings(char *text)
 
     while ((line = strsep(&rest, "\n")))
         if (line[0] != '\0')
-            log_warning("configuration warning" LOG_ID("the configuration is allowed but unwise"),
-                        "text=\"%s\"", log_quote(line, quoted_line, sizeof(quoted_line)));
+            log_warning("configuration warning", "text=\"%s\"",
+                        log_quote(line, quoted_line, sizeof(quoted_line)));
 }
 
 /*

@@ -142,8 +142,7 @@ void vip_ping_update(struct core *core)
     core->vip_ping_targets_hash = targets.hash;
     vip_ping_stop(core);
     if (targets.count > 0 && start_probes(core, &targets, &err) < 0)
-        log_warning("cannot ping the VIPs" LOG_ID("cannot ping the virtual addresses"),
-                    "reason=\"%s\"", err.text);
+        log_warning("cannot ping the VIPs", "reason=\"%s\"", err.text);
 }
 
 void vip_ping_stop(struct core *core)

@@ -22,11 +22,11 @@ static const struct log_format {
     [WORLD_EVENT_RELOAD] = {"configuration", "configuration"},
     [WORLD_EVENT_ELIGIBILITY_DECISION] = {"decision", "vrouter"},
     [WORLD_EVENT_NODE] = {"node", "peer"},
-    [WORLD_EVENT_OPERATOR_OVERRIDE] = {"operator command" LOG_ID("an operator spoke"), "object"},
+    [WORLD_EVENT_OPERATOR_OVERRIDE] = {"operator command", "object"},
     [WORLD_EVENT_CIRCUIT_BREAKER] = {"circuit breaker", "storage"},
     [WORLD_EVENT_CONFIG_BUNDLE] = {"bundle", "registry"},
     [WORLD_EVENT_GC] = {"garbage collection", "registry"},
-    [WORLD_EVENT_LB_PORT] = {"load-balanced port" LOG_ID("shared port"), "peer"},
+    [WORLD_EVENT_LB_PORT] = {"load-balanced port", "peer"},
 };
 
 /*

@@ -56,9 +56,11 @@ def write(path, head, lines):
 
 
 def write_events(path, tree):
+    """Only those that the catalog or the manual shows."""
     events = journal.Events(tree)
+    documents = "".join(each.read_text() for each in (tree / "etc/journal/regha.catalog", *tree.glob("man/*.md")))
     lines = sorted(f"{event} {' '.join(sorted(fields & events.rows.get(event, fields))) or '-'}  # {events.texts[event]}"
-                   for event, fields in {**events.rows, **events.named}.items())
+                   for event, fields in {**events.rows, **events.named}.items() if event in documents)
     write(path, "MESSAGE_ID, the fields that each such event has, and what it was called first.", lines)
 
 

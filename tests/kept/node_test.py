@@ -68,7 +68,7 @@ def journal(nodes):
         if missing:
             yield f"{entry.get('MESSAGE')}: has no {missing}"
     known = kept.keys() & {entry["MESSAGE_ID"] for entry in entries}
-    if len(known) < 10 or not any("REGHA_NODE" in entry for entry in entries):
+    if not known or not any("REGHA_NODE" in entry for entry in entries):
         yield f"only {len(entries)} events came"
 
 

@@ -327,9 +327,8 @@ static void update_filter(struct vrrp_conflict_monitor *monitor, struct monotime
     free(addresses);
     if (monitor->is_filter_outdated)
         log_limited(LOG_LEVEL_WARNING, &monitor->failure_log_limit, FAILURE_LOG_INTERVAL_NS, now,
-                    "cannot monitor the VIPs for address conflicts, retrying" LOG_ID(
-                        "whether other hosts have an address of ours is not watched, trying again"),
-                    "addresses=%zu", count);
+                    "cannot monitor the VIPs for address conflicts, retrying", "addresses=%zu",
+                    count);
 }
 
 void vrrp_conflicts_check(struct vrrp_conflict_monitor *monitor, struct monotime now)

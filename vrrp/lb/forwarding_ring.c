@@ -80,10 +80,9 @@ static void terminate_orphan_connection(struct vrrp_forwarding_ring *ring,
         return;
     port->state.reset_connection_count++;
     log_limited(LOG_LEVEL_INFO, &ring->orphan_log_limit, NS_PER_S, now,
-                "closing a load-balanced connection that no node owns" LOG_ID(
-                    "a connection that no node has is ended"),
-                "client=%s port=%u by=%s", address_format_host(&segment->from, client_text),
-                segment->to_port, reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST");
+                "closing a load-balanced connection that no node owns", "client=%s port=%u by=%s",
+                address_format_host(&segment->from, client_text), segment->to_port,
+                reply.flags & TCP_SEGMENT_FIN ? "FIN" : "RST");
 }
 
 /*
@@ -195,8 +194,7 @@ static void open_sockets(struct vrrp_forwarding_ring *ring, struct monotime now)
     close_sockets(ring);
     if (log_limit_allows(&ring->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
         log_err(
-            "cannot test the forwarding path to the other nodes; they get no load-balanced connections" LOG_ID(
-                "the way to other nodes cannot be tested, they get no connections"),
+            "cannot test the forwarding path to the other nodes; they get no load-balanced connections",
             "error=\"%s\"", strerror(-result));
 }
 

@@ -85,14 +85,12 @@ static void log_status(const struct net_status *status, const struct net_status 
     if (status->is_converged &&
         (!previous_status->is_converged ||
          previous_status->should_own_addresses != status->should_own_addresses))
-        log_info(
-            status->should_own_addresses
-                ? "the VIPs are assigned to this node" LOG_ID("the addresses are held")
-                : "the VIPs are not assigned to this node" LOG_ID("the addresses are not here"),
-            "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
-            status->interface, status->address_count);
+        log_info(status->should_own_addresses ? "the VIPs are assigned to this node"
+                                              : "the VIPs are not assigned to this node",
+                 "router=%s vrid=%u interface=%s addresses=%u", status->name, status->vrid,
+                 status->interface, status->address_count);
     if (status->error != 0 && status->error != previous_status->error)
-        log_err("cannot add or remove the VIPs" LOG_ID("the addresses are not as wanted"),
+        log_err("cannot add or remove the VIPs",
                 "router=%s vrid=%u interface=%s hold=%d error=\"%s\"", status->name, status->vrid,
                 status->interface, status->should_own_addresses, strerror(status->error));
 }
@@ -124,8 +122,8 @@ static void send_link_status(const struct net_status_reporter *reporter,
 
     if (interface->is_status_sent && memcmp(&link, &interface->last_sent_status, sizeof(link)) == 0)
         return;
-    log_info("interface state changed" LOG_ID("an interface is as follows"),
-             "interface=%s index=%u up=%d address=%s", link.interface, link.ifindex, link.is_up,
+    log_info("interface state changed", "interface=%s index=%u up=%d address=%s", link.interface,
+             link.ifindex, link.is_up,
              link.ipv4.family != 0 ? address_format(&link.ipv4, text) : "none");
     interface->last_sent_status = link;
     interface->is_status_sent = true;
@@ -177,8 +175,7 @@ static void log_address_without_regha_tag(struct net_status_reporter *reporter,
                           &suppressed_count))
         return;
     log_err(
-        "a VIP lost the attributes that regha set: another program also manages it, or the kernel is too old" LOG_ID(
-            "this kernel is too old to hold virtual addresses"),
+        "a VIP lost the attributes that regha set: another program also manages it, or the kernel is too old",
         "address=%s release=%s needs=4.18", address_format(&change->address, text),
         system_info.release);
 }
@@ -197,8 +194,7 @@ static void log_address_change(struct net_status_reporter *reporter,
     (void)address_format(&change->address, text);
     if (outcome == NET_ADDRESS_CHANGE_FAILED)
         log_limited(LOG_LEVEL_ERR, &reporter->failure_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                    "the kernel rejected a change to a VIP" LOG_ID(
-                        "the kernel refused to change an address"),
+                    "the kernel rejected a change to a VIP",
                     "address=%s index=%u change=%s error=\"%s\"", text, change->ifindex,
                     change->kind == NET_CHANGE_REMOVE_ADDRESS ? "remove" : "add", strerror(error));
     if (outcome == NET_ADDRESS_READDED_AFTER_LOSS)
@@ -208,8 +204,7 @@ static void log_address_change(struct net_status_reporter *reporter,
                     "address=%s index=%u", text, change->ifindex);
     if (outcome == NET_ADDRESS_LEFTOVER_REMOVED)
         log_limited(LOG_LEVEL_INFO, &reporter->leftover_log_limit, CHANGE_LOG_INTERVAL_NS, now,
-                    "removed a stale VIP" LOG_ID("a leftover address was removed"),
-                    "address=%s index=%u", text, change->ifindex);
+                    "removed a stale VIP", "address=%s index=%u", text, change->ifindex);
 }
 
 /*
@@ -305,9 +300,8 @@ static void handle_address_event(void *owner, const struct net_observed_address 
     if (!net_state_reserve_address_slot(&addresses->state) &&
         log_limit_allows(&addresses->memory_log_limit, LOG_INTERVAL_NS, addresses->now,
                          &suppressed_count))
-        log_err("out of memory, some IP addresses are not monitored" LOG_ID(
-                    "no memory for the kernel's addresses, some are not seen"),
-                "known=%zu", addresses->state.observed_addresses.count);
+        log_err("out of memory, some IP addresses are not monitored", "known=%zu",
+                addresses->state.observed_addresses.count);
     /* This fails only without memory, which was logged above. */
     (void)net_observed_upsert_address(&addresses->state.observed_addresses, &entry);
 }
@@ -326,9 +320,7 @@ static void handle_link_event(void *owner, const struct net_link_info *link, boo
     const int needs_announce =
         net_link_upsert(&addresses->state.links, link, addresses->dump_generation);
     if (needs_announce < 0)
-        log_err("out of memory, an interface is not monitored" LOG_ID(
-                    "no memory for another interface, it is not seen"),
-                "interface=%s", link->name);
+        log_err("out of memory, an interface is not monitored", "interface=%s", link->name);
     if (needs_announce > 0)
         net_announce_restart_on_interface(&addresses->state, link->name, addresses->now);
 }
@@ -455,9 +447,8 @@ static bool apply_address_changes(struct net_address_manager *addresses,
         if (sent_count < 0) {
             log_limited(LOG_LEVEL_ERR, &addresses->reporter.send_error_log_limit,
                         CHANGE_LOG_INTERVAL_NS, addresses->now,
-                        "cannot send a netlink request, retrying" LOG_ID(
-                            "the kernel cannot be asked, trying again"),
-                        "error=\"%s\"", strerror(-sent_count));
+                        "cannot send a netlink request, retrying", "error=\"%s\"",
+                        strerror(-sent_count));
             return false;
         }
         i += (size_t)sent_count;
@@ -482,9 +473,7 @@ static bool check_netlink_replies(struct net_address_manager *addresses)
     if (monotime_since(addresses->awaiting_replies_since, addresses->now) <
         NETLINK_REPLY_TIMEOUT_NS)
         return false;
-    log_warning("netlink replies were lost, rereading all addresses" LOG_ID(
-                    "the kernel's answers were lost, everything is read again"),
-                "outstanding=%zu",
+    log_warning("netlink replies were lost, rereading all addresses", "outstanding=%zu",
                 net_address_requester_pending_count(addresses->netlink_requester));
     net_address_requester_discard_pending(addresses->netlink_requester);
     net_observer_resync(addresses->netlink_observer, addresses->now);

@@ -119,9 +119,8 @@ static void log_rejected_desired_states(struct net_ipc_server *server,
     char quoted_reason[ERR_TEXT_BYTES];
 
     log_limited(LOG_LEVEL_ERR, &server->rejection_log_limit, NS_PER_S, now,
-                "rejected new network settings, keeping the previous ones" LOG_ID(
-                    "goals were refused, the former ones stay"),
-                "user=%u reason=\"%s\"", (unsigned)channel_peer_get_uid(peer),
+                "rejected new network settings, keeping the previous ones", "user=%u reason=\"%s\"",
+                (unsigned)channel_peer_get_uid(peer),
                 log_quote(reason, quoted_reason, sizeof(quoted_reason)));
 }
 
@@ -304,10 +303,8 @@ static void handle_report_timer(struct loop_timer *timer, struct monotime now)
     struct process_stats state;
 
     if (is_keepalive_overdue && !server->is_keepalive_overdue)
-        log_warning(
-            "regha-vrrp is not responding; the VIPs are no longer renewed and will expire" LOG_ID(
-                "regha-vrrp stands still, the addresses end"),
-            "");
+        log_warning("regha-vrrp is not responding; the VIPs are no longer renewed and will expire",
+                    "");
     server->is_keepalive_overdue = is_keepalive_overdue;
     process_read_stats(server->loop, &state);
     channel_broadcast(server->channel, &process_stats_layout, &state);
@@ -329,8 +326,7 @@ static void remove_stale_rules(struct loop_timer *timer, struct monotime now)
 
     if (query_socket == NULL) {
         log_warning(
-            "cannot remove stale nftables rules that a previous regha-net process may have left" LOG_ID(
-                "nobody looks for what a former regha-net has left"),
+            "cannot remove stale nftables rules that a previous regha-net process may have left",
             "reason=\"%s\"", err.text);
         return;
     }
@@ -414,8 +410,7 @@ void net_ipc_server_stop(struct net_ipc_server *server, struct monotime now)
     net_syn_hold_remove_table(&server->syn_hold, now);
     net_lb_set_desired_states(server->load_balancer, &(struct net_lb_desired_states){0}, now);
     if (unremoved_count > 0)
-        log_err("cannot remove some VIPs; they remain until their lifetime expires" LOG_ID(
-                    "addresses could not be removed, they end with their lifetime"),
+        log_err("cannot remove some VIPs; they remain until their lifetime expires",
                 "addresses=%zu", unremoved_count);
 }
 

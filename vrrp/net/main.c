@@ -46,8 +46,7 @@ static void handle_signal(void *owner, int signal, struct monotime now)
 {
     struct program *program = owner;
 
-    log_info("shutting down and removing the VIPs" LOG_ID("stopping, the addresses go"),
-             "signal=%d", signal);
+    log_info("shutting down and removing the VIPs", "signal=%d", signal);
     systemd_notify_stopping(&program->systemd_notifier);
     net_ipc_server_stop(program->ipc_server, now);
     loop_stop(program->loop, EXIT_SUCCESS);

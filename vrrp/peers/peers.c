@@ -188,10 +188,8 @@ static void report_machine_pause(struct vrrp_routers *routers, const char *node,
     if (monotime_since(routers->context.last_stall_at, now) < DUPLICATE_PAUSE_REPORT_WINDOW_NS)
         return;
     routers->context.last_stall_at = now;
-    log_warning(
-        "this machine was paused and its clock stopped, as in a VM suspend or migration" LOG_ID(
-            "this machine stood still, and its clock with it"),
-        "at_least_ms=%lld seen_by=%s", (long long)(clock_paused_ns / NS_PER_MS), node);
+    log_warning("this machine was paused and its clock stopped, as in a VM suspend or migration",
+                "at_least_ms=%lld seen_by=%s", (long long)(clock_paused_ns / NS_PER_MS), node);
     for (struct vrrp_router *router = routers->first_router; router; router = router->next)
         vrrp_router_mark_status_dirty(router);
 }
@@ -289,11 +287,9 @@ static void log_reachability_change(const struct vrrp_peers *peers, size_t node_
     if (peers->nodes[node_index].reported_liveness.is_reachable)
         log_info("a node is reachable", "node=%s", name);
     else if (peers->nodes[node_index].peer.is_shutting_down)
-        log_info("a node is shutting down" LOG_ID("a node is leaving"), "node=%s", name);
+        log_info("a node is shutting down", "node=%s", name);
     else
-        log_warning(
-            "a node is unreachable: its heartbeats have stopped" LOG_ID("a node has fallen silent"),
-            "node=%s", name);
+        log_warning("a node is unreachable: its heartbeats have stopped", "node=%s", name);
 }
 
 /*
@@ -360,7 +356,7 @@ static void reject_heartbeat(struct vrrp_peers *peers, size_t node_index,
 
     node->peer.rejected_counts[drop_reason]++;
     log_limited(LOG_LEVEL_WARNING, &node->reject_log_limit, LOG_INTERVAL_NS, now,
-                "heartbeat rejected" LOG_ID("peer frame rejected"), "reason=%s source=%s",
+                "heartbeat rejected", "reason=%s source=%s",
                 vrrp_message_heartbeat_drop_name(drop_reason), address_format_host(source, text));
 }
 
@@ -577,9 +573,8 @@ static void open_socket(struct vrrp_peers *peers, struct monotime now)
 
     if (fd < 0) {
         if (log_limit_allows(&peers->failure_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-            log_warning("cannot open the UDP socket for heartbeats" LOG_ID(
-                            "peer frames cannot be exchanged"),
-                        "port=%u error=\"%s\"", peers->desired_state.port, strerror(-fd));
+            log_warning("cannot open the UDP socket for heartbeats", "port=%u error=\"%s\"",
+                        peers->desired_state.port, strerror(-fd));
         return;
     }
     peers->io = (struct loop_io){

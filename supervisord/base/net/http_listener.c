@@ -166,7 +166,7 @@ log_microhttpd_message(void *owner, const char *format, va_list args)
 
     (void)owner;
     strbuf_vformat_message(text, sizeof(text), format, args);
-    log_debug("message from libmicrohttpd" LOG_ID("the HTTP library says"), "text=\"%s\"",
+    log_debug("message from libmicrohttpd", "text=\"%s\"",
               log_quote(text, quoted_text, sizeof(quoted_text)));
 }
 

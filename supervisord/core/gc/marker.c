@@ -87,9 +87,7 @@ void gc_marker_init(struct gc_marker *marker, struct loop *loop, const char *dir
         file_free(&file);
     }
     if (r < 0 && r != -ENOENT)
-        log_warning("ignoring the unreadable state file of gc" LOG_ID(
-                        "the note of a close for gc cannot be read, and is ignored"),
-                    "path=%s", path);
+        log_warning("ignoring the unreadable state file of gc", "path=%s", path);
     marker->request_to_persist = marker->request_on_disk;
     marker->must_write_again = marker->request_on_disk.id != 0;
 }

@@ -87,8 +87,8 @@ void vip_probe_start(struct core *core, struct world_router *router)
     vip_probe_stop(router);
     if (create_vip_probes(core, router, &err) == 0)
         return;
-    log_warning("cannot verify a handover" LOG_ID("a hand-over cannot be verified"),
-                "vrouter=%s reason=\"%s\"", router->settings.params.name, err.text);
+    log_warning("cannot verify a handover", "vrouter=%s reason=\"%s\"",
+                router->settings.params.name, err.text);
     vip_probe_stop(router);
 }
 

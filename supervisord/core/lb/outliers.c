@@ -137,8 +137,7 @@ static void report_verdict_change(struct core *core, const struct world_lb_port 
                 is_ejected ? lb_outlier_cause_text(outlier->verdict.cause) : "");
     if (is_ejected && node->is_local && outlier->verdict.cause == LB_OUTLIER_NO_SYN_ACK)
         log_warning(
-            "connections to a load-balanced port get no answer; a firewall may be dropping them" LOG_ID(
-                "connections to a shared port are not answered, a firewall may drop them"),
+            "connections to a load-balanced port get no answer; a firewall may be dropping them",
             "vrouter=%s port=%u rest_seconds=%lld", lb_port->settings.router,
             lb_port->settings.port, (long long)(outlier->backoff_ns / NS_PER_S));
 }
@@ -152,8 +151,7 @@ static void suspend_port(struct core *core, struct world_lb_port *lb_port,
     /* regha-net sends no status for a port that it has removed. */
     lb_port->status.state = NET_LB_WAITING_FOR_NODES;
     core->needs_reconcile = true;
-    log_warning("load balancing of a port is suspended on this node" LOG_ID(
-                    "load balancing of a shared port is suspended on this node"),
+    log_warning("load balancing of a port is suspended on this node",
                 "vrouter=%s port=%u retry_seconds=%lld reason=\"%s\"", lb_port->settings.router,
                 lb_port->settings.port, (long long)(lb_port->suspension.duration_ns / NS_PER_S),
                 lb_outlier_suspension_text(cause));

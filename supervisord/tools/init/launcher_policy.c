@@ -75,9 +75,8 @@ static void finish_generation_if_done(struct init_launcher_policy_generator *gen
     loop_timer_cancel(generator->loop, &generator->timeout_timer);
     const int status = save_policy_if_successful(generator, &err);
     if (status != 0)
-        log_err("cannot write the local policy for regha-launcher" LOG_ID(
-                    "the launcher's local policy was not written"),
-                "reason=\"%s\" status=%d", err.text, status);
+        log_err("cannot write the local policy for regha-launcher", "reason=\"%s\" status=%d",
+                err.text, status);
     generator->on_done(generator->owner, status, now);
 }
 
@@ -103,9 +102,7 @@ static void handle_timeout(struct loop_timer *timer, struct monotime now)
     struct init_launcher_policy_generator *generator = timer->owner;
 
     if (generator->spawn_errno == 0)
-        log_warning("reghad --policy timed out and is being killed" LOG_ID(
-                        "reghad --policy takes too long and is killed"),
-                    "pid=%d", (int)generator->pid);
+        log_warning("reghad --policy timed out and is being killed", "pid=%d", (int)generator->pid);
     if (generator->pid != 0)
         (void)kill(generator->pid, SIGKILL);
     if (generator->stdout_io.watch != NULL)

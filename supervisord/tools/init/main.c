@@ -225,14 +225,10 @@ static int write_launcher_policy(struct options *options)
     loop_free(loop);
     /* Under regha-init, a reload also needs current copies of the secrets. */
     if (status == 0 && access(INIT_CREDENTIAL_DIR, F_OK) == 0 && init_credential_copy_all(&err) < 0)
-        log_err(
-            "cannot pass all secret files to reghad" LOG_ID("not all secrets are handed to reghad"),
-            "reason=\"%s\"", err.text);
+        log_err("cannot pass all secret files to reghad", "reason=\"%s\"", err.text);
     if (status >= 0)
         return status;
-    log_err("cannot write the local policy for regha-launcher" LOG_ID(
-                "the launcher's local policy was not written"),
-            "reason=\"%s\"", err.text);
+    log_err("cannot write the local policy for regha-launcher", "reason=\"%s\"", err.text);
     return EXIT_FAILURE;
 }
 

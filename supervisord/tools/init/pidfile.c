@@ -29,14 +29,10 @@ static void kill_leftover_process(pid_t pid, int64_t start_ticks)
 
     if (fd < 0 || process_read_start_time_ticks(pid) != start_ticks)
         return;
-    log_warning("killing a program left over from a previous regha-init" LOG_ID(
-                    "a program of a former regha-init still runs and is killed"),
-                "pid=%d", (int)pid);
+    log_warning("killing a program left over from a previous regha-init", "pid=%d", (int)pid);
     if (process_send_signal(fd, pid, start_ticks, SIGKILL) < 0 ||
         poll(&exit_poll, 1, KILL_TIMEOUT_MS) != 1)
-        log_err("cannot kill a program left over from a previous regha-init" LOG_ID(
-                    "a program of a former regha-init does not end"),
-                "pid=%d", (int)pid);
+        log_err("cannot kill a program left over from a previous regha-init", "pid=%d", (int)pid);
 }
 
 static void kill_listed_processes(const char *list)
@@ -78,6 +74,6 @@ void init_pidfile_write(int fd, const char *path, const pid_t *pids, size_t coun
             strbuf_format(&buf, "%d %" PRId64 "\n", (int)pids[i],
                           process_read_start_time_ticks(pids[i]));
     if (ftruncate(fd, 0) < 0 || pwrite(fd, list, buf.length, 0) < 0)
-        log_warning("cannot write the list of running programs" LOG_ID("cannot note what runs"),
-                    "path=%s reason=\"%s\"", path, strerror(errno));
+        log_warning("cannot write the list of running programs", "path=%s reason=\"%s\"", path,
+                    strerror(errno));
 }

@@ -23,9 +23,7 @@ static void set_oom_score(const struct init_program *program)
     CLEANUP(cleanup_close)
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0 || dprintf(fd, "%d", program->oom_score_adjust) < 0)
-        log_debug("cannot set the OOM score of a program" LOG_ID(
-                      "cannot protect a program from the kernel's want of memory"),
-                  "program=%s", program->name);
+        log_debug("cannot set the OOM score of a program", "program=%s", program->name);
 }
 
 static void handle_restart_timer(struct loop_timer *timer, struct monotime now)
@@ -40,14 +38,11 @@ static void schedule_restart(struct init_program *program, struct monotime now)
 
     loop_timer_init(&program->restart_timer, program->name, handle_restart_timer, program);
     if (restart_delay_ns > 0)
-        log_info("delaying the restart of a program" LOG_ID("a program waits for its next start"),
-                 "program=%s wait_ms=%lld", program->name,
+        log_info("delaying the restart of a program", "program=%s wait_ms=%lld", program->name,
                  (long long)(restart_delay_ns / NS_PER_MS));
     if (loop_timer_set(program->loop, &program->restart_timer,
                        monotime_add(now, restart_delay_ns)) < 0)
-        log_err("cannot restart a program: out of memory" LOG_ID(
-                    "a program is not started again, for memory is short"),
-                "program=%s", program->name);
+        log_err("cannot restart a program: out of memory", "program=%s", program->name);
 }
 
 void init_program_start(struct init_program *program, struct monotime now)
@@ -60,8 +55,8 @@ void init_program_start(struct init_program *program, struct monotime now)
     program->started_at = now;
     if (r < 0) {
         program->pid = 0;
-        log_err("cannot start a program" LOG_ID("a program cannot be started"),
-                "program=%s path=%s reason=\"%s\"", program->name, program->path, strerror(-r));
+        log_err("cannot start a program", "program=%s path=%s reason=\"%s\"", program->name,
+                program->path, strerror(-r));
         schedule_restart(program, now);
         return;
     }
@@ -85,9 +80,8 @@ static void log_exit(const struct init_program *program, int wait_status, bool i
         log_write(level, "a program was killed", "program=%s pid=%d signal=%d", program->name,
                   (int)program->pid, WTERMSIG(wait_status));
     else
-        log_write(level, "a program exited" LOG_ID("a program ended"),
-                  "program=%s pid=%d status=%d", program->name, (int)program->pid,
-                  WEXITSTATUS(wait_status));
+        log_write(level, "a program exited", "program=%s pid=%d status=%d", program->name,
+                  (int)program->pid, WEXITSTATUS(wait_status));
 }
 
 void init_program_handle_exit(struct init_program *program, int wait_status, bool is_stopping,

@@ -128,8 +128,7 @@ static void advance_stop_phase(struct init_supervisor *supervisor, struct monoti
         return;
     }
     loop_timer_cancel(supervisor->loop, &supervisor->stop_timer);
-    log_info("all programs have stopped" LOG_ID("everything is stopped"), "status=%d",
-             supervisor->exit_status);
+    log_info("all programs have stopped", "status=%d", supervisor->exit_status);
     loop_stop(supervisor->loop, supervisor->exit_status);
 }
 
@@ -138,10 +137,8 @@ static void kill_stopping_programs(struct init_supervisor *supervisor)
     for (size_t i = 0; i < INIT_PROGRAM_COUNT; i++)
         if (supervisor->programs[i].stop_phase == supervisor->stop_phase &&
             supervisor->programs[i].pid != 0)
-            log_warning("a program did not stop in time and is being killed" LOG_ID(
-                            "a program does not stop in time and is killed"),
-                        "program=%s pid=%d", supervisor->programs[i].name,
-                        (int)supervisor->programs[i].pid);
+            log_warning("a program did not stop in time and is being killed", "program=%s pid=%d",
+                        supervisor->programs[i].name, (int)supervisor->programs[i].pid);
     supervisor->has_sent_sigkill = true;
     signal_stopping_programs(supervisor, SIGKILL);
 }
@@ -218,8 +215,7 @@ static void refresh_credentials(struct init_supervisor *supervisor)
         return;
     supervisor->programs[REGHAD_PROGRAM_INDEX].extra_env = variable;
     if (init_credential_copy_all(&err) < 0)
-        log_err("reghad did not get all secrets" LOG_ID("not all secrets are handed to reghad"),
-                "reason=\"%s\"", err.text);
+        log_err("reghad did not get all secrets", "reason=\"%s\"", err.text);
 }
 
 static void start_programs(struct init_supervisor *supervisor, struct monotime now)
@@ -308,7 +304,7 @@ static void handle_child_exit(struct init_supervisor *supervisor, pid_t pid, int
     if (!init_admin_handle_child_exit(&supervisor->admin, pid, wait_status, now) &&
         !init_launcher_policy_handle_child_exit(&supervisor->policy_generator, pid, wait_status,
                                                 now))
-        log_debug("an orphaned process exited" LOG_ID("an orphan ended"), "pid=%d", (int)pid);
+        log_debug("an orphaned process exited", "pid=%d", (int)pid);
 }
 
 static void reap_children(struct init_supervisor *supervisor, struct monotime now)

@@ -120,8 +120,7 @@ static void send_batch(struct batch *batch)
     if (error != 0)
         log_limited(LOG_LEVEL_WARNING, &batch->announcer->failure_log_limit, LOG_INTERVAL_NS,
                     batch->now,
-                    "cannot send a gratuitous ARP or unsolicited Neighbor Advertisement" LOG_ID(
-                        "an announcement could not be sent"),
+                    "cannot send a gratuitous ARP or unsolicited Neighbor Advertisement",
                     "error=\"%s\"", strerror(error));
 }
 

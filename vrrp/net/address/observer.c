@@ -226,9 +226,8 @@ void net_observer_resync(struct net_observer *observer, struct monotime now)
         return;
 
     log_limited(LOG_LEVEL_WARNING, &observer->failure_log_limit, NS_PER_S, now,
-                "cannot list the IP addresses of this host, retrying" LOG_ID(
-                    "the kernel's addresses could not be listed, trying again"),
-                "error=\"%s\"", strerror(-r));
+                "cannot list the IP addresses of this host, retrying", "error=\"%s\"",
+                strerror(-r));
     /* If the timer cannot be set (-ENOMEM), the next netlink event triggers another attempt. */
     (void)loop_timer_set(observer->loop, &observer->retry_timer,
                          monotime_add(now, DUMP_RETRY_DELAY_NS));
@@ -249,9 +248,7 @@ bool net_observer_read_events(struct net_observer *observer, struct monotime now
         events_lost |= count == -ENOBUFS;
     }
     if (events_lost) {
-        log_warning("netlink events were lost, rereading interfaces and addresses" LOG_ID(
-                        "events of the kernel were lost, everything is read again"),
-                    "");
+        log_warning("netlink events were lost, rereading interfaces and addresses", "");
         net_observer_resync(observer, now);
     }
     return had_events;

@@ -109,9 +109,8 @@ int net_address_requester_open(struct loop *loop, const struct net_address_reque
     }
     const int removed_count = net_route_remove_placeholder_routes();
     if (removed_count > 0)
-        log_info("removed stale routes left by a previous regha-net process" LOG_ID(
-                     "routes that a former regha-net left are removed"),
-                 "count=%d", removed_count);
+        log_info("removed stale routes left by a previous regha-net process", "count=%d",
+                 removed_count);
     *ret_requester = requester;
     return 0;
 }

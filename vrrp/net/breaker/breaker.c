@@ -98,8 +98,7 @@ static void log_peer_unblocked(const struct net_breaker_peer *peer)
 {
     char address_text[ADDRESS_TEXT_BYTES];
 
-    log_warning("circuit breaker closed: connections to a storage server are allowed again" LOG_ID(
-                    "a storage peer is cut no longer"),
+    log_warning("circuit breaker closed: connections to a storage server are allowed again",
                 "address=%s port=%u", address_format_host(&peer->address, address_text),
                 peer->port);
 }
@@ -135,8 +134,7 @@ static int check_socket_destroy_support(struct net_breaker *breaker)
         return r;
     if (!breaker->has_logged_no_sock_destroy)
         log_warning(
-            "this kernel cannot destroy sockets: connections to a blocked storage server are reset only when they next send data" LOG_ID(
-                "this kernel cannot end connections of its own: one to a cut peer is reset when it next sends something"),
+            "this kernel cannot destroy sockets: connections to a blocked storage server are reset only when they next send data",
             "missing=CONFIG_INET_DIAG_DESTROY");
     breaker->has_logged_no_sock_destroy = true;
     return 0;
@@ -205,13 +203,11 @@ static void reset_forwarded_connections(struct net_breaker *breaker,
         net_challenge_ack_send_spoofed_syn_acks(&breaker->raw_sockets, connections, count, &error);
     if (error != 0)
         log_warning(
-            "cannot reset some forwarded connections to a blocked storage server; they stay open until their TCP keepalive" LOG_ID(
-                "some forwarded connections wait for their own keepalive"),
+            "cannot reset some forwarded connections to a blocked storage server; they stay open until their TCP keepalive",
             "address=%s connections=%zu sent=%zu error=\"%s\"",
             address_format_host(&peer->address, address_text), count, sent_count, strerror(error));
     else if (count > 0)
-        log_info("resetting forwarded connections to a blocked storage server" LOG_ID(
-                     "forwarded connections are made to speak"),
+        log_info("resetting forwarded connections to a blocked storage server",
                  "address=%s connections=%zu", address_format_host(&peer->address, address_text),
                  count);
 }
@@ -429,10 +425,8 @@ static void handle_table_lost(void *owner, struct monotime now)
     /* Ignore the return value, which is always true in this callback. */
     (void)net_nft_check_and_clear_table_loss(breaker->nft, &was_removed);
     if (was_removed)
-        log_warning(
-            "another program removed the circuit breaker's nftables rules, restoring them" LOG_ID(
-                "somebody removed the circuit breaker's rules, they are put back"),
-            "");
+        log_warning("another program removed the circuit breaker's nftables rules, restoring them",
+                    "");
     breaker->has_table = false;
     install_rules(breaker, now);
     report_status(breaker, now);
@@ -444,10 +438,8 @@ static int open_nft(struct net_breaker *breaker)
         .family = NFPROTO_INET,
         .table = NET_BREAKER_NFT_TABLE_NAME,
         .rejection_log_message =
-            "cannot load the circuit breaker's nftables rules; no storage server is blocked" LOG_ID(
-                "the circuit breaker's rules were refused, nothing is cut"),
-        .open_failure_log_message =
-            "cannot set up the circuit breaker" LOG_ID("the circuit breaker does not work"),
+            "cannot load the circuit breaker's nftables rules; no storage server is blocked",
+        .open_failure_log_message = "cannot set up the circuit breaker",
         .owner = breaker,
         .on_table_lost = handle_table_lost,
     };
@@ -552,9 +544,7 @@ void net_breaker_remove_stale_table(struct net_breaker *breaker, struct nl_sock 
     if (breaker->nft != NULL ||
         net_nft_query_table_exists(query_socket, NFPROTO_INET, NET_BREAKER_NFT_TABLE_NAME) != 1)
         return;
-    log_info("removed stale circuit breaker rules left by a previous regha-net process" LOG_ID(
-                 "rules of the circuit breaker that a former regha-net has left are removed"),
-             "");
+    log_info("removed stale circuit breaker rules left by a previous regha-net process", "");
     if (open_nft(breaker) == 0)
         net_breaker_remove_table(breaker, now);
 }

@@ -166,13 +166,11 @@ static bool trigger_connection_resets(struct net_stale_clients *clients)
     const size_t connection_count = clients->connections[0].count + clients->connections[1].count;
     if (r < 0)
         log_warning(
-            "cannot reset local connections to a VIP that moved; they stay open until their TCP keepalive" LOG_ID(
-                "clients of an address that moved wait for their own keepalive"),
+            "cannot reset local connections to a VIP that moved; they stay open until their TCP keepalive",
             "error=\"%s\"", strerror(-r));
     else if (connection_count > 0 && clients->reset_attempt_count == 0)
-        log_info("resetting local connections to a VIP that moved" LOG_ID(
-                     "clients of an address that moved are told"),
-                 "connections=%zu", connection_count);
+        log_info("resetting local connections to a VIP that moved", "connections=%zu",
+                 connection_count);
     clients->reset_attempt_count++;
     /* Errors are ignored: without a route to the clients nothing more can be done. */
     for (size_t i = 0; i < ARRAY_SIZE(clients->connections); i++)

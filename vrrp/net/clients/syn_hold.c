@@ -34,10 +34,8 @@ static const struct net_nft_params nft_params = {
     .family = NFPROTO_INET,
     .table = NFT_TABLE_NAME,
     .rejection_log_message =
-        "cannot load the nftables rules for a switchover; requests in flight may be interrupted" LOG_ID(
-            "the rules of a hand-over were refused, what is under way may be cut"),
-    .open_failure_log_message = "cannot hold back new connections during a switchover" LOG_ID(
-        "connections cannot wait for a hand-over"),
+        "cannot load the nftables rules for a switchover; requests in flight may be interrupted",
+    .open_failure_log_message = "cannot hold back new connections during a switchover",
 };
 
 char *net_syn_hold_format_rules(const struct net_syn_hold_desired_state *desired_state)
@@ -84,10 +82,7 @@ static void handle_expiry_timer(struct loop_timer *timer, struct monotime now)
 {
     struct net_syn_hold *syn_hold = timer->owner;
 
-    log_warning(
-        "no update from reghad during a switchover, accepting new connections again" LOG_ID(
-            "reghad said no more of connections that wait for a hand-over, they are let in"),
-        "");
+    log_warning("no update from reghad during a switchover, accepting new connections again", "");
     net_syn_hold_remove_table(syn_hold, now);
 }
 
@@ -155,9 +150,7 @@ void net_syn_hold_remove_stale_table(struct net_syn_hold *syn_hold, struct nl_so
     if (syn_hold->nft != NULL ||
         net_nft_query_table_exists(query_socket, NFPROTO_INET, NFT_TABLE_NAME) != 1)
         return;
-    log_info("removed stale switchover rules left by a previous regha-net process" LOG_ID(
-                 "rules of a hand-over that a former regha-net has left are removed"),
-             "");
+    log_info("removed stale switchover rules left by a previous regha-net process", "");
     if (net_nft_ensure_open(syn_hold->loop, &nft_params, &syn_hold->nft) == 0)
         net_syn_hold_remove_table(syn_hold, now);
 }

@@ -321,9 +321,8 @@ static void install_or_remove_table(struct net_self_fencing *fencing, char *tabl
         handle_table_rejected(fencing, was_table_lost, now);
     }
     if (was_installed != (fencing->table_text != NULL))
-        log_info(fencing->table_text != NULL
-                     ? "self-fencing is enabled" LOG_ID("the guard is in force")
-                     : "self-fencing is disabled" LOG_ID("the guard is not in force"),
+        log_info(fencing->table_text != NULL ? "self-fencing is enabled"
+                                             : "self-fencing is disabled",
                  "");
 }
 
@@ -410,9 +409,8 @@ static bool is_intact_after_lost_events(struct net_self_fencing *fencing, struct
 
     if (is_intact &&
         log_limit_allows(&fencing->lost_events_log_limit, LOG_INTERVAL_NS, now, &suppressed_count))
-        log_info("nftables events were lost; the self-fencing rules are intact" LOG_ID(
-                     "news of the packet filter were lost, the guard's rules are all there"),
-                 "suppressed=%llu", (unsigned long long)suppressed_count);
+        log_info("nftables events were lost; the self-fencing rules are intact", "suppressed=%llu",
+                 (unsigned long long)suppressed_count);
     return is_intact;
 }
 

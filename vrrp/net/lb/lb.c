@@ -280,9 +280,8 @@ static void install_routes(struct net_load_balancer *lb, const struct net_lb_por
                                                              net_lb_rules_hash(&table->rules));
 
     if (r < 0 && port->route_errno != -r)
-        log_err("cannot add the routes for a load-balanced port" LOG_ID(
-                    "the routes for a shared port were refused"),
-                "port=%u error=\"%s\"", desired_state->port, strerror(-r));
+        log_err("cannot add the routes for a load-balanced port", "port=%u error=\"%s\"",
+                desired_state->port, strerror(-r));
     port->route_errno = -r;
 }
 
@@ -556,9 +555,8 @@ static void prompt_clients_to_reconnect(struct net_load_balancer *lb,
     if (sent_count > 0)
         lb->next_spoofed_syn_ack_at = monotime_add(now, SPOOFED_SYN_ACK_INTERVAL_NS);
     if (port->syn_ack_attempts_left-- == SPOOFED_SYN_ACK_ATTEMPTS && sent_count > 0)
-        log_info("prompting the clients of a lost node to reconnect" LOG_ID(
-                     "clients of a node that has left are challenged"),
-                 "port=%u connections=%zu", binding->desired_state.port, sent_count);
+        log_info("prompting the clients of a lost node to reconnect", "port=%u connections=%zu",
+                 binding->desired_state.port, sent_count);
 }
 
 static void handle_spoofed_syn_ack_timer(struct loop_timer *timer, struct monotime now)

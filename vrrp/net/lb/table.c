@@ -40,19 +40,16 @@ void net_lb_table_close(struct net_lb_table *table)
 static int open_nft(struct net_lb_table *table)
 {
     static const char *const rejection_messages[NET_LB_TABLE_KIND_COUNT] = {
-        "cannot load the nftables ingress rules for load balancing, using the slower prerouting hook" LOG_ID(
-            "the ingress rules for shared ports were refused, packets take a slower way"),
-        "cannot create an nftables table with the owner flag; a ruleset flush will interrupt load-balanced connections" LOG_ID(
-            "an owned table was refused, a flush of the ruleset cuts shared connections"),
-        "cannot load the nftables rules for load balancing" LOG_ID(
-            "the rules for shared ports were refused"),
+        "cannot load the nftables ingress rules for load balancing, using the slower prerouting hook",
+        "cannot create an nftables table with the owner flag; a ruleset flush will interrupt load-balanced connections",
+        "cannot load the nftables rules for load balancing",
     };
     const struct net_nft_params params = {
         .family = nft_family(table),
         .table = net_lb_rules_table_name(&table->rules),
         .has_owner_flag = table->rules.kind != NET_LB_TABLE_PERSISTENT,
         .rejection_log_message = rejection_messages[table->rules.kind],
-        .open_failure_log_message = "cannot set up load balancing" LOG_ID("ports cannot be shared"),
+        .open_failure_log_message = "cannot set up load balancing",
         .owner = table->owner,
         .on_table_lost = table->on_table_lost,
     };
@@ -131,9 +128,7 @@ static void check_for_table_loss(struct net_lb_table *table)
     if (table->nft == NULL || !net_nft_check_and_clear_table_loss(table->nft, &was_removal_seen) ||
         table->installed_hash == 0 || (!was_removal_seen && table_exists(table)))
         return;
-    log_info("another program removed the nftables rules for load balancing, restoring them" LOG_ID(
-                 "another program removed the rules for shared ports, they are restored"),
-             "");
+    log_info("another program removed the nftables rules for load balancing, restoring them", "");
     table->installed_hash = 0;
 }
 

@@ -189,9 +189,8 @@ static void load_sysctls(struct net_macvlan_manager *manager)
         0)
         return;
     if (!net_saved_sysctls_parse(&manager->saved_sysctls, manager->boot_id, file.bytes))
-        log_info("ignoring sysctl values that were saved before the last reboot" LOG_ID(
-                     "what sysctls were is of another boot, and is forgotten"),
-                 "file=%s", manager->params.saved_sysctls_path);
+        log_info("ignoring sysctl values that were saved before the last reboot", "file=%s",
+                 manager->params.saved_sysctls_path);
     file_free(&file);
 }
 
@@ -249,8 +248,7 @@ static int set_parent_arp_sysctls(struct net_macvlan_manager *manager,
     if (r < 0)
         return err_set(err, -r, "cannot set arp_ignore and arp_announce of %s: %s", link->name,
                        strerror(-r));
-    log_info("set the ARP sysctls of an interface for virtual MAC addresses" LOG_ID(
-                 "an interface is prepared for virtual MAC addresses"),
+    log_info("set the ARP sysctls of an interface for virtual MAC addresses",
              "interface=%s arp_ignore=%u arp_announce=%u before=%u,%u", link->name,
              required_sysctls.arp_ignore, required_sysctls.arp_announce, link->sysctls.arp_ignore,
              link->sysctls.arp_announce);
@@ -277,8 +275,7 @@ static int restore_interface_sysctls(struct net_macvlan_manager *manager,
         if (r < 0 && r != -ENODEV)
             return err_set(err, -r, "cannot restore the sysctls of %s: %s", entry->link.name,
                            strerror(-r));
-        log_info("restored the ARP sysctls of an interface" LOG_ID(
-                     "the sysctls of an interface are as they were"),
+        log_info("restored the ARP sysctls of an interface",
                  "interface=%s arp_ignore=%u arp_announce=%u", entry->link.name,
                  restored_sysctls.arp_ignore, restored_sysctls.arp_announce);
     }
@@ -301,8 +298,7 @@ static bool write_sysctl(struct net_macvlan_manager *manager, const char *device
     if (fd >= 0 && write(fd, value, strlen(value)) >= 0)
         return true;
     log_limited(LOG_LEVEL_WARNING, &manager->sysctl_failure_log_limit, NS_PER_S, manager->now,
-                "cannot set a sysctl of the macvlan device for a virtual MAC address" LOG_ID(
-                    "a sysctl of the virtual MAC address's device cannot be set"),
+                "cannot set a sysctl of the macvlan device for a virtual MAC address",
                 "sysctl=%s error=\"%s\"", path, strerror(errno));
     return false;
 }
@@ -390,8 +386,7 @@ static int create_device(struct net_macvlan_manager *manager,
     if (r < 0)
         return err_set(err, -r, "cannot create %s on %s: %s", device.name, parent->name,
                        strerror(-r));
-    log_info("created the macvlan device for a virtual MAC address" LOG_ID(
-                 "a device for a virtual MAC address is made"),
+    log_info("created the macvlan device for a virtual MAC address",
              "device=%s interface=%s vrouter=%s vrid=%u", device.name, parent->name,
              desired_state->name, desired_state->vrid);
     return 0;
@@ -447,9 +442,7 @@ static int remove_device(struct net_macvlan_manager *manager, const struct net_l
 
     if (r < 0 && r != -ENODEV)
         return err_set(err, -r, "cannot remove %s: %s", link->name, strerror(-r));
-    log_info("removed the macvlan device for a virtual MAC address" LOG_ID(
-                 "the device of a virtual MAC address is removed"),
-             "device=%s", link->name);
+    log_info("removed the macvlan device for a virtual MAC address", "device=%s", link->name);
     return 0;
 }
 
@@ -519,9 +512,7 @@ static struct monotime log_and_get_retry_time(struct net_macvlan_manager *manage
                                               const struct err *err)
 {
     log_limited(LOG_LEVEL_ERR, &manager->failure_log_limit, NS_PER_S, manager->now,
-                "cannot configure a virtual MAC address, retrying" LOG_ID(
-                    "a virtual MAC address is not as wanted, trying again"),
-                "reason=\"%s\"", err->text);
+                "cannot configure a virtual MAC address, retrying", "reason=\"%s\"", err->text);
     return monotime_add(manager->now, RETRY_DELAY_NS);
 }
 
@@ -585,7 +576,6 @@ void net_macvlan_remove_all(struct net_macvlan_manager *manager)
 
     if (remove_unused_devices(manager, manager->params.state, true, &err) < 0 ||
         restore_unused_parent_sysctls(manager, manager->params.state, true, &err) < 0)
-        log_err("cannot clean up the devices or sysctls of virtual MAC addresses" LOG_ID(
-                    "what virtual MAC addresses need is left behind"),
-                "reason=\"%s\"", err.text);
+        log_err("cannot clean up the devices or sysctls of virtual MAC addresses", "reason=\"%s\"",
+                err.text);
 }
