@@ -260,6 +260,20 @@ def test_edit_does_not_open_a_cache_by_accident(cluster, upstream):
     cache(node, "remove", "hub", "--confirm")
 
 
+def test_cache_admits_only_the_networks_of_the_registry(cluster, plain_upstream):
+    node, conf = cluster.nodes[0], path_of(cluster.nodes[0], REGHA_CONF)
+    original = conf.read_text()
+    edit(node, REGHA_CONF, "config = ", 'allowed_networks = ( "198.51.100.0/24" ); config = ')
+    run(node, "apply")
+    for options, is_admitted in ((), False), (("--open",), True):
+        url = cache(node, "add", "hub", f"http://{CLIENT}:6080", *options)["url"]
+        node.ctl("-t", "60s", "wait", "60s", "ready", "hub", seconds=COMMAND_S)
+        assert (cluster.client.run("curl", "-skm", "3", f"{url}/v2/", check=False).stdout == "{}") == is_admitted
+        cache(node, "remove", "hub", "--confirm")
+    conf.write_text(original)
+    run(node, "apply")
+
+
 @pytest.mark.long
 def test_cache_uses_a_proxy_and_gets_a_later_certificate(cluster, plain_upstream):
     node = cluster.nodes[0]

@@ -145,12 +145,16 @@ static int add_users(struct admin_target *cache, struct users *users, struct err
 static int report(const struct admin_target *cache, const struct users *users, struct err *err)
 {
     const struct admin_call *call = cache->change->call;
+    const struct allowed_networks *networks = &cache->registry->allowed_networks;
     struct json_object *passwords = call->json ? json_object_new_object() : NULL;
-    char url[REGISTRY_UPSTREAM_ORIGIN_BYTES];
+    char url[REGISTRY_UPSTREAM_ORIGIN_BYTES], text[ALLOWED_NETWORKS_TEXT_BYTES];
 
     admin_cache_clients_format_url(cache, url);
     fprintf(call->out, "Cache \"%s\" serves %s at %s. Clients and nodes must reach TCP port %u.\n",
             cache->registry->params.name, cache->info.upstream.origin, url, cache->info.port);
+    if (networks->is_set)
+        fprintf(call->out, "It admits only the nodes%s%s (allowed_networks).\n",
+                networks->count > 0 ? " and " : "", allowed_networks_format(networks, text));
     for (size_t i = 0; i < users->count; i++)
         if (passwords)
             json_object_object_add(passwords, users->names[i],
@@ -282,10 +286,8 @@ int admin_cache_add_run(struct admin_call *call, struct err *err)
         r = check_registries(&first, &request, err);
     if (r == 0)
         r = choose_port(first.change, &request.port, err);
-    if (r == 0 && first.registry->allowed_networks.is_set && !request.networks.is_set)
-        fputs(
-            "Warning: the registry's allowed_networks do not apply to the cache; see --allow-from\n",
-            call->out);
+    if (r == 0 && !request.networks.is_set && !request.is_open)
+        request.networks = first.registry->allowed_networks;
     if (r == 0)
         r = create(&first, &request, err);
     admin_target_close(&first);
