@@ -8,9 +8,11 @@
 #include "supervisord/core/handover/handover.h"
 #include "supervisord/core/lb/ports.h"
 #include "supervisord/core/operator.h"
+#include "supervisord/world/spare_nodes.h"
 
 #define OPERATOR_STATE_SAVE_TIMEOUT_NS       (3 * NS_PER_S)
 #define STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS (15 * NS_PER_S)
+#define STORAGE_WARM_UP_TIMEOUT_NS           (60 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS              (30 * NS_PER_S)
 
 /*
@@ -302,15 +304,34 @@ static int poll_storage_maintenance_query(struct command_call *call)
     return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, 0);
 }
 
-int command_node_enter_maintenance(struct command_call *call)
+static int start_storage_maintenance_query(struct command_call *call)
 {
     struct core *core = call->context->core;
 
-    if (cli_line_has(&call->line, "--force"))
-        return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, CORE_OPERATOR_MODE_FORCED);
     if (!can_peers_take_over_all_routers(call))
         return WORLD_COMMAND_PRECONDITION_UNMET;
     maintenance_query_start(&core->maintenance_query, &core->world, call->now);
     return command_call_set_pending(call, poll_storage_maintenance_query,
                                     STORAGE_MAINTENANCE_QUERY_TIMEOUT_NS, "querying the storage");
+}
+
+/* Without this node, a server that is warming up would deny the objects that it has missed. */
+static int poll_storage_warm_up(struct command_call *call)
+{
+    if (!world_spare_nodes_is_warming_up(&call->context->core->world, NULL))
+        return start_storage_maintenance_query(call);
+    if (!monotime_is_deadline_reached(call->pending_state.deadline, call->now))
+        return COMMAND_RESULT_PENDING;
+    return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
+                               "another storage server keeps restarting; --force overrides this");
+}
+
+int command_node_enter_maintenance(struct command_call *call)
+{
+    if (cli_line_has(&call->line, "--force"))
+        return start_draining_node(call, OPERATOR_MODE_MAINTENANCE, CORE_OPERATOR_MODE_FORCED);
+    if (!world_spare_nodes_is_warming_up(&call->context->core->world, NULL))
+        return start_storage_maintenance_query(call);
+    return command_call_set_pending(call, poll_storage_warm_up, STORAGE_WARM_UP_TIMEOUT_NS,
+                                    "waiting for a storage server that has just returned");
 }

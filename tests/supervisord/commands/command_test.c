@@ -688,6 +688,25 @@ static void test_failed_drain_restores_previous_mode(void **state)
     expect("drain --once", WORLD_COMMAND_DONE, "this node is already in mode \"maintenance\"\n");
 }
 
+static void test_maint_waits_while_a_storage_peer_warms_up(void **state)
+{
+    (void)state;
+    core_fixture_make_peers_eligible();
+    world->breakers.peer_count = 1;
+    world->breakers.peers[0].is_warming_up = true;
+    expect("maint", COMMAND_RESULT_PENDING, "");
+    call.pending_state.deadline = fixture->now;
+    expect(NULL, WORLD_COMMAND_PRECONDITION_UNMET,
+           "another storage server keeps restarting; --force overrides this\n");
+
+    expect("maint", COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    assert_int_equal(world->storage_maintenance_check.kind, STORAGE_MAINTENANCE_NOT_CHECKED);
+    world->breakers.peers[0].is_warming_up = false;
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    assert_int_not_equal(world->storage_maintenance_check.kind, STORAGE_MAINTENANCE_NOT_CHECKED);
+}
+
 static void test_maint_checks_minio_quorum_first(void **state)
 {
     struct storage_maintenance_check *minio_reply = &world->storage_maintenance_check;
@@ -1084,6 +1103,7 @@ int main(void)
         TEST(test_commands_are_counted_by_result),
         TEST(test_drain_waits_for_handover_and_exit),
         TEST(test_failed_drain_restores_previous_mode),
+        TEST(test_maint_waits_while_a_storage_peer_warms_up),
         TEST(test_maint_checks_minio_quorum_first),
         TEST(test_maint_proceeds_without_minio),
         TEST(test_ready_pause_and_resume_set_overrides),
