@@ -10,6 +10,7 @@ from boot.system.history import CORRUPT, USER_EXISTS, Event
 from boot.system.model import RETAINED_PREFIX
 from oci import digest, make_image, make_index
 from registry_client import REQUEST_ERRORS, ContentError, HungUp, StatusError
+from waiting import wait_for
 
 PROBE_KEY, PROBE_TIMEOUT_S = "base/probe:1", 3
 PASSWORD = "password-of-every-user"
@@ -195,6 +196,7 @@ class Clients:
                 read = self.pull(key)
                 if not read.error:
                     break
+                wait_for("the end of an outage", lambda: not self.pull(PROBE_KEY).error, 90, 1)
             read.name = "final"
         for repository in self.large_repositories:
             self.list_tags(repository)

@@ -86,6 +86,7 @@ class Minio:
 
     def wait_until_redundant(self):
         self.cluster.wait_for_all_drives(HEALING_TIMEOUT_S)
+        self.cluster.wait_redundant()
 
     def boot_spare(self):
         return self.cluster.boot_spare()
