@@ -81,6 +81,7 @@ struct probe_check_options {
     bool may_redirect;         /* Blobs may come from another server, so a manifest proves less. */
     bool has_plain_redirect;   /* config.yml requests redirects from HTTPS to plain HTTP. */
     bool is_read_only;
+    bool hides_image;        /* No text names the image, unless it is PROBE_CHECK_IMAGE. */
     bool uploads_with_login; /* Without `upload_token`, upload with the pull's password or none. */
     /* Upload more than the 1 MiB that nginx accepts by default, and try a push's other methods. */
     bool tests_proxy_rules;

@@ -505,10 +505,13 @@ static void evaluate_pull_error(struct probe_transaction *t,
         skip(t, get_step(t), PROBE_CHECK_CAUSE_NO_LOGIN, "the pull needs a login");
     } else if (get_status(response) == 404 && t->phase == PROBE_PHASE_MANIFEST &&
                probe_reply_get_registry_error(response->reply, code)) {
+        const char *image = t->target.image_reference;
+        const bool is_hidden = t->options.hides_image && strcmp(image, PROBE_CHECK_IMAGE) != 0;
+
         step->state = t->options.requires_image ? PROBE_CHECK_FAILS : PROBE_CHECK_NOT_VERIFIED;
         step->cause = PROBE_CHECK_CAUSE_NO_IMAGE;
         snprintf(step->text, sizeof(step->text), "the registry has no image %s",
-                 t->target.image_reference);
+                 is_hidden ? "of the configured name" : image);
     } else {
         fail_with_response(t, get_step(t), response);
     }

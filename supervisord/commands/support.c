@@ -62,7 +62,7 @@ static void write_support_dump(const struct command_call *call, FILE *out)
     }
     /* The JSON status also contains the fields that the text tables omit. */
     fputs("== status\n", out);
-    (void)show_write_status_json(world, call->now, out);
+    (void)show_write_status_json(&(struct show_request){.world = world, .now = call->now}, out);
     fputs("== metrics\n", out);
     metrics_read_fd_usage(&input);
     metrics_write(&input, false, out);

@@ -167,6 +167,7 @@ static int write_table(const struct show_request *request, enum show_topic topic
 {
     struct field_context ctx = {.world = request->world,
                                 .now = request->now,
+                                .hides_names = request->hides_names,
                                 .error_counts_at_last_clear = request->error_counts_at_last_clear};
     int result = 0;
 
@@ -217,7 +218,7 @@ int show_write_html(const struct show_request *request, enum show_topic topic, F
     return write_table(request, topic, FIELD_TABLE_FORMAT_HTML, out, &err) < 0 ? -ENOMEM : 0;
 }
 
-int show_write_status_json(const struct world *world, struct monotime now, FILE *out)
+int show_write_status_json(const struct show_request *request, FILE *out)
 {
     static const struct {
         const char *key;
@@ -237,12 +238,11 @@ int show_write_status_json(const struct world *world, struct monotime now, FILE 
         {"shares", SHOW_TOPIC_LB_PORTS},
         {"cluster", SHOW_TOPIC_CLUSTER},
     };
-    const struct show_request request = {.world = world, .now = now};
     struct err err;
 
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
         fprintf(out, "%s\"%s\":", i == 0 ? "{" : ",\n", sections[i].key);
-        if (show_write_topic(&request, sections[i].topic, true, out, &err) < 0)
+        if (show_write_topic(request, sections[i].topic, true, out, &err) < 0)
             return -ENOMEM;
     }
     fputs("}\n", out);

@@ -47,6 +47,7 @@ struct show_request {
     struct monotime now;
     const char *argument;    /* Argument of the command, or NULL. */
     const char *screen_size; /* Of `show health --screen`, or NULL. */
+    bool hides_names;        /* See health/privacy.h. */
     bool may_show_secrets;   /* `show config` includes values that may contain a secret. */
     /*
      * Error counts saved by `clear counters`, which `show errors` subtracts; NULL if the counters
@@ -70,6 +71,6 @@ const char *show_topic_title(enum show_topic topic);
 int show_write_html(const struct show_request *request, enum show_topic topic, FILE *out);
 
 /* Writes the combined JSON object for /api/v1/status. Returns 0 or -ENOMEM. */
-int show_write_status_json(const struct world *world, struct monotime now, FILE *out);
+int show_write_status_json(const struct show_request *request, FILE *out);
 
 #endif

@@ -885,6 +885,9 @@ static const struct config_key metrics_config_keys[] = {
      CONFIG_KEY_CHOICES(metrics_compat_names), CONFIG_KEY_DEFAULT("none"),
      CONFIG_KEY_HELP(
          "the additional metrics that are exported for compatibility with existing dashboards")},
+    {"names", CONFIG_KEY_BOOL(settings_metrics, shows_names), CONFIG_KEY_DEFAULT("false"),
+     CONFIG_KEY_HELP(
+         "whether the metrics and the status page name repositories, tags, users and clients")},
     {.name = NULL},
 };
 

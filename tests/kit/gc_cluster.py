@@ -29,7 +29,7 @@ class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
         self.registry.default_mode = "active-active"
 
     def configure(self, more=""):
-        super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ')
+        super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ', extra="metrics = { names = true; };\n")
         path = self.nodes[0].etc / registry.PATH.removeprefix("/etc/")
         text = path.read_text() if ON_GARAGE else registry.configuration(self.endpoint)
         text = text.replace("  delete:", CACHE + "  delete:")

@@ -96,6 +96,7 @@ static const struct row {
     {{USER}, LOGIN "401", "+++++!??", "manifest: HTTP 401"},
     {{USER}, LOGIN MISSING, "+++++???", "no image a:1"},
     {{USER, .options.requires_image = true}, LOGIN MISSING, "+++++!??", "no image a:1"},
+    {{USER, .options.hides_image = true}, LOGIN MISSING, "+++++???", "no image of the configured"},
     {{USER}, LOGIN "404", "+++++!??", "HTTP 404"},
     {{USER}, LOGIN "200", "+++++!??", "unusable"},
     {{USER}, LOGIN "200|index\n200|image\n200", "+++++++?", "/manifests/sha256:1"},

@@ -40,6 +40,8 @@ static void write_repository_samples(const struct metric *metric, struct metric_
 {
     const struct world_gc *gc = &((const struct world_registry *)ctx->object)->gc;
 
+    if (!ctx->world->settings->metrics.shows_names)
+        return;
     for (size_t i = 0; i < gc->largest_repository_count; i++)
         metric_write_integer_with_label(metric, labels, "repository",
                                         gc->largest_repositories[i].name,
@@ -131,7 +133,7 @@ static const struct field gc_fields[] = {
     {FIELD_GAUGE_METRIC("regha_repository_bytes", "repository",
                         .write_samples = write_size_samples),
      .help = "Size of each of the 20 largest repositories, as of the last garbage collection or "
-             "reghactl usage on this node."},
+             "reghactl usage on this node. All metrics of repositories need metrics.names."},
     {FIELD_GAUGE_METRIC("regha_repository_exclusive_bytes", "repository",
                         .write_samples = write_exclusive_size_samples),
      .help = "Size of the blobs that only this repository uses."},

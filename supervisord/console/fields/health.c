@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/health.h"
 #include "supervisord/console/fields/fields.h"
+#include "supervisord/console/health/privacy.h"
 
 static void visit_health_issue(void *owner, const struct health_issue *issue)
 {
-    field_visit_object(owner, issue, 0);
+    struct field_iterator *iterator = owner;
+    const struct health_issue shown =
+        iterator->ctx.hides_names ? health_privacy_remove_names(issue) : *issue;
+
+    field_visit_object(iterator, &shown, 0);
 }
 
 static void visit_all_health_issues(struct field_iterator *iterator)

@@ -95,6 +95,10 @@ static int64_t get_previous_state_duration_ns(const struct field_context *ctx)
 
 FIELD_DEFINE_ENUM_NAME_FN(get_event_kind_name, world_event_kind_name, world_event_kind)
 
+/* A collection's summary or error can name images. */
+FIELD_DEFINE_TEXT_WRITER(write_cause, world_event,
+                         ctx->hides_names && object->kind == WORLD_EVENT_GC ? "" : object->text)
+
 static const struct field state_change_fields[] = {
     {"time", "TIME", FIELD_FROM_MEMBER(WALL_TIME, world_event, wall_ns),
      .help = "Time of the change."},
@@ -107,7 +111,7 @@ static const struct field state_change_fields[] = {
     {"to", "TO", FIELD_FROM_MEMBER(STRING, world_event, to_state), .help = "The new state."},
     {"former_seconds", "AFTER", FIELD_FROM_GETTER(DURATION, get_previous_state_duration_ns),
      .help = "Duration of the previous state."},
-    {"cause", "CAUSE", FIELD_FROM_MEMBER(OPTIONAL_STRING, world_event, text),
+    {"cause", "CAUSE", FIELD_FROM_TEXT_WRITER(OPTIONAL_STRING, write_cause),
      .help = "Cause of the change."},
     {.help = NULL},
 };

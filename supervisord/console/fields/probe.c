@@ -79,7 +79,7 @@ static void write_read_test_object_name(const struct field_context *ctx, FILE *o
 
     if (params->type == PROBE_TYPE_S3)
         fprintf(out, "%s/%s", params->bucket.name, params->bucket.read_key);
-    else
+    else if (!ctx->hides_names)
         fputs(params->image_reference, out);
 }
 

@@ -31,6 +31,7 @@ struct field_context {
     const struct world *world;
     struct monotime now;
     const char *name_filter; /* Name of the single object to show; NULL shows all. */
+    bool hides_names;        /* See health/privacy.h. */
     uint64_t max_events;     /* Maximum number of events to show. */
     /*
      * Error counts saved by `clear counters`, to be subtracted; NULL if the counters were never

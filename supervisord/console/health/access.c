@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/access.h"
 
+#include "supervisord/console/health/privacy.h"
 #include "supervisord/world/access.h"
 
 #define SHORT_REFERENCE_LENGTH 19 /* "sha256:" and twelve digits. */
@@ -48,10 +49,11 @@ static void describe(const struct access_streak *streak, enum access_alarm alarm
 
     display_format_duration(monotime_since(streak->first_error_at, streak->last_error_at),
                             duration);
-    strbuf_format(&text, "%s (%s: status %u from the %s, %llu times in %s); latest: ",
-                  get_predicate(alarm), access_route_step_name(latest->route.step), latest->status,
-                  access_record_source_name(latest->source),
-                  (unsigned long long)streak->error_count, duration);
+    strbuf_format(
+        &text, "%s (%s: status %u from the %s, %llu times in %s)" HEALTH_PRIVACY_EXAMPLE_SEPARATOR,
+        get_predicate(alarm), access_route_step_name(latest->route.step), latest->status,
+        access_record_source_name(latest->source), (unsigned long long)streak->error_count,
+        duration);
     add_example(&text, latest);
 }
 

@@ -12,6 +12,7 @@
 #include "supervisord/console/health/minio.h"
 #include "supervisord/console/health/outline.h"
 #include "supervisord/console/health/peer_issues.h"
+#include "supervisord/console/health/privacy.h"
 #include "supervisord/console/health/proxy.h"
 #include "supervisord/console/health/recommended.h"
 #include "supervisord/console/health/registry.h"
@@ -786,6 +787,7 @@ const char *health_status_name(enum health_level worst_level)
 
 struct writer {
     FILE *out;
+    bool hides_names;
     enum health_level worst_level;
 };
 
@@ -797,18 +799,28 @@ static void write_issue_line(void *owner, const struct health_issue *issue)
         writer->worst_level = issue->level;
     if (!writer->out)
         return;
-    if (issue->is_consequence)
-        fprintf(writer->out, "  %s: %s [%s]\n", health_level_name(issue->level), issue->message,
-                issue->code_name);
+    const struct health_issue line =
+        writer->hides_names ? health_privacy_remove_names(issue) : *issue;
+
+    if (line.is_consequence)
+        fprintf(writer->out, "  %s: %s [%s]\n", health_level_name(line.level), line.message,
+                line.code_name);
     else
-        fprintf(writer->out, "%s: %s [%s]; look at: %s\n", health_level_name(issue->level),
-                issue->message, issue->code_name, issue->hint);
+        fprintf(writer->out, "%s: %s [%s]; look at: %s\n", health_level_name(line.level),
+                line.message, line.code_name, line.hint);
 }
 
 int health_write_issues(const struct world *world, struct monotime now, FILE *out)
 {
-    struct writer writer = {out, HEALTH_NOTICE};
+    struct writer writer = {.out = out};
 
     health_for_each_line(world, now, write_issue_line, &writer);
     return (int)writer.worst_level;
+}
+
+void health_write_public_issues(const struct world *world, struct monotime now, FILE *out)
+{
+    struct writer writer = {.out = out, .hides_names = !world->settings->metrics.shows_names};
+
+    health_for_each_line(world, now, write_issue_line, &writer);
 }

@@ -40,6 +40,9 @@ void health_for_each_line(const struct world *world, struct monotime now,
  */
 int health_write_issues(const struct world *world, struct monotime now, FILE *out);
 
+/* Writes the same lines for a reader without a login; see health/privacy.h. */
+void health_write_public_issues(const struct world *world, struct monotime now, FILE *out);
+
 /* Returns the health without the problems of peers; see health_report_set_peer_object(). */
 enum health_level health_evaluate_own(const struct world *world, struct monotime now);
 

@@ -40,10 +40,19 @@ static unsigned handle_metrics_endpoint(struct reply *reply)
     return metrics_write(&input, use_openmetrics, reply->out) < 0 ? 500 : 200;
 }
 
+static struct show_request make_show_request(const struct reply *reply)
+{
+    return (struct show_request){.world = reply->world,
+                                 .now = reply->now,
+                                 .hides_names = !reply->world->settings->metrics.shows_names};
+}
+
 static unsigned handle_status_page(struct reply *reply)
 {
+    const struct show_request request = make_show_request(reply);
+
     reply->content_type = CONTENT_TYPE_HTML;
-    return status_page_write(reply->world, reply->now, reply->wall_ns, reply->out) < 0 ? 500 : 200;
+    return status_page_write(&request, reply->wall_ns, reply->out) < 0 ? 500 : 200;
 }
 
 static unsigned handle_status_page_script(struct reply *reply)
@@ -55,8 +64,10 @@ static unsigned handle_status_page_script(struct reply *reply)
 
 static unsigned handle_status_json_endpoint(struct reply *reply)
 {
+    const struct show_request request = make_show_request(reply);
+
     reply->content_type = CONTENT_TYPE_JSON;
-    return show_write_status_json(reply->world, reply->now, reply->out) < 0 ? 500 : 200;
+    return show_write_status_json(&request, reply->out) < 0 ? 500 : 200;
 }
 
 static unsigned write_health_check_response(struct reply *reply, bool is_ok, const char *state)
@@ -130,7 +141,7 @@ static unsigned handle_liveness_endpoint(struct reply *reply)
 
 static unsigned handle_health_endpoint(struct reply *reply)
 {
-    (void)health_write_issues(reply->world, reply->now, reply->out);
+    health_write_public_issues(reply->world, reply->now, reply->out);
     return health_evaluate_own(reply->world, reply->now) == HEALTH_DOWN ? 503 : 200;
 }
 

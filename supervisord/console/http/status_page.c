@@ -10,7 +10,7 @@
 #include "supervisord/console/format/html.h"
 #include "supervisord/console/health/access.h"
 #include "supervisord/console/health/health.h"
-#include "supervisord/console/show.h"
+#include "supervisord/console/health/privacy.h"
 #include "supervisord/world/access.h"
 #include "supervisord/world/readiness.h"
 #include "supervisord/world/service.h"
@@ -278,13 +278,15 @@ static void write_upkeep(const struct world *world, const struct world_registry 
 /* A list of either the problems or the notes. */
 struct issue_list {
     FILE *out;
-    bool lists_notes;
+    bool lists_notes, hides_names;
     size_t count;
 };
 
 static void write_issue(void *owner, const struct health_issue *issue)
 {
     struct issue_list *list = owner;
+    const struct health_issue shown =
+        list->hides_names ? health_privacy_remove_names(issue) : *issue;
     const char *level = health_level_name(issue->level);
 
     if ((issue->level == HEALTH_NOTICE) != list->lists_notes)
@@ -292,7 +294,7 @@ static void write_issue(void *owner, const struct health_issue *issue)
     fprintf(list->out, "%s<li%s><b class=\"%s\">%s:</b> ", list->count++ == 0 ? "<ul>\n" : "",
             issue->is_consequence ? " class=\"consequence\"" : "",
             html_get_css_class_for_state(level), level);
-    html_write_escaped(issue->message, list->out);
+    html_write_escaped(shown.message, list->out);
     fputs(" [", list->out);
     html_write_escaped(issue->code_name, list->out);
     if (issue->is_consequence) {
@@ -300,13 +302,13 @@ static void write_issue(void *owner, const struct health_issue *issue)
         return;
     }
     fputs("]<span class=\"dim\">Look at: ", list->out);
-    html_write_escaped(issue->hint, list->out);
+    html_write_escaped(shown.hint, list->out);
     fputs("</span></li>\n", list->out);
 }
 
 static size_t write_issues(const struct show_request *request, bool lists_notes, FILE *out)
 {
-    struct issue_list list = {out, lists_notes, 0};
+    struct issue_list list = {out, lists_notes, request->hides_names, 0};
 
     health_for_each_line(request->world, request->now, write_issue, &list);
     fputs(list.count > 0 ? "</ul>\n" : "", out);
@@ -320,11 +322,14 @@ static void write_count(const char *title, uint32_t count, const char *css_class
 }
 
 /* The notes are repeated here, because their own list is folded. */
-static void write_clients(const struct world *world, const struct world_registry *registry,
-                          struct monotime now, FILE *out)
+static void write_clients(const struct show_request *request, const struct world_registry *registry,
+                          FILE *out)
 {
+    const struct world *world = request->world;
+    const struct monotime now = request->now;
     const struct peer_status_access access = world_access_summarize_cluster(world, registry, now);
-    struct issue_list notes = {.out = out, .lists_notes = true};
+    struct issue_list notes = {
+        .out = out, .lists_notes = true, .hides_names = request->hides_names};
     struct health_report report = {.world = world,
                                    .now = now,
                                    .level = HEALTH_NOTICE,
@@ -403,9 +408,10 @@ static void write_footer(const struct show_request *request, int64_t wall_ns, FI
         display_format_duration(monotime_since(request->world->started_at, request->now), uptime));
 }
 
-int status_page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out)
+int status_page_write(const struct show_request *request, int64_t wall_ns, FILE *out)
 {
-    const struct show_request request = {.world = world, .now = now};
+    const struct world *world = request->world;
+    const struct monotime now = request->now;
     const enum health_level level = (enum health_level)health_write_issues(world, now, NULL);
 
     write_head(world, level, out);
@@ -415,22 +421,22 @@ int status_page_write(const struct world *world, struct monotime now, int64_t wa
     write_services(world, now, out);
     write_verdict(world, level, out);
     fputs("<section id=\"cluster\" class=\"live\" aria-label=\"Nodes\">\n", out);
-    int r = show_write_html(&request, SHOW_TOPIC_CLUSTER, out);
+    int r = show_write_html(request, SHOW_TOPIC_CLUSTER, out);
     if (r < 0)
         return r;
     fputs("</section>\n<section id=\"problems\" class=\"live\" aria-label=\"Problems\">", out);
-    (void)write_issues(&request, false, out);
+    (void)write_issues(request, false, out);
     fputs("</section>\n<section id=\"clients\" class=\"live\" aria-label=\"Clients\">", out);
     for (size_t i = 0; i < world->registry_count; i++)
-        write_clients(world, world->registries[i], now, out);
+        write_clients(request, world->registries[i], out);
     fputs("</section>\n<section id=\"upkeep\" class=\"live\" aria-label=\"Upkeep\">", out);
     for (size_t i = 0; i < world->registry_count; i++)
         write_upkeep(world, world->registries[i], wall_ns, out);
     fputs("</section>\n", out);
-    r = write_details(&request, out);
+    r = write_details(request, out);
     if (r < 0)
         return r;
-    write_footer(&request, wall_ns, out);
+    write_footer(request, wall_ns, out);
     fputs("</main>\n</body>\n</html>\n", out);
     return 0;
 }

@@ -11,12 +11,12 @@
 
 #include <stdio.h>
 
-#include "supervisord/world/world.h"
+#include "supervisord/console/show.h"
 
 #define STATUS_PAGE_SCRIPT_PATH "/status.js"
 
 /* `wall_ns` is the CLOCK_REALTIME time shown in the footer. Returns 0 or -ENOMEM. */
-int status_page_write(const struct world *world, struct monotime now, int64_t wall_ns, FILE *out);
+int status_page_write(const struct show_request *request, int64_t wall_ns, FILE *out);
 
 void status_page_write_script(FILE *out);
 

@@ -209,6 +209,7 @@ static void start_run(struct runner *runner, const struct world_registry *regist
         issuer_token_read_key_id(key, params.own_key_id);
     params.upload_token = token;
     params.certificate = bundle_client_check_find_file(agreement, info->certificate_path);
+    params.options.hides_image = !core->world.settings->metrics.shows_names;
     params.options.tests_proxy_rules =
         token && settings->is_behind_proxy &&
         check_verdict_has_untested_rules(&registry->check, runner->run.access_hash);

@@ -295,6 +295,7 @@ struct settings_metrics {
     int port; /* 0 disables the listener. */
     /* Whose metrics are also exported for compatibility: 0 is "none", 1 is "keepalived". */
     unsigned compat_mode;
+    bool shows_names;
 };
 
 struct settings {

@@ -41,7 +41,10 @@ static bool shows(enum view view, const char *text)
     else if (view == SCREEN)
         health_screen_write(&fixture.world, fixture.now, (struct health_screen_size){120, 40}, out);
     else if (view == PAGE)
-        assert_int_equal(status_page_write(&fixture.world, fixture.now, 0, out), 0);
+        assert_int_equal(
+            status_page_write(&(struct show_request){.world = &fixture.world, .now = fixture.now},
+                              0, out),
+            0);
     else
         assert_int_equal(metrics_write(&input, false, out), 0);
     fclose(out);

@@ -150,6 +150,47 @@ static void test_ready_and_health_status_codes(void **state)
     free(response.body);
 }
 
+static size_t count_pages_with(const char *text)
+{
+    static const char *const paths[] = {"/", "/health", "/api/v1/status", "/metrics"};
+    size_t count = 0;
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        struct http_page_response response = request_page("GET", paths[i], NULL);
+
+        count += strstr(response.body, text) != NULL;
+        free(response.body);
+    }
+    return count;
+}
+
+static void test_shows_names_only_on_request(void **state)
+{
+    static const char *const names[] = {"alice", "secret/tag", "secret/backup", "secret/large",
+                                        "secret/expired"};
+    struct world_registry *registry = &fixture.registries[0];
+
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    world_fixture_add_client_errors(&fixture, 500, "alice");
+    registry->gc.broken_tags =
+        (struct gc_broken_tags){true, 1, "secret/tag:1", "secret/tag@sha256:0a"};
+    registry->gc.largest_repositories[0] = (struct gc_repository_usage){.name = "secret/large"};
+    registry->gc.largest_repository_count = 1;
+    registry->backup_failure = (struct err){"cannot read secret/backup"};
+    (void)world_event_add(&fixture.world,
+                          &(struct world_event){.kind = WORLD_EVENT_GC,
+                                                .to_state = "failed",
+                                                .text = "secret/expired:1 would be removed"});
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        assert_int_equal(count_pages_with(names[i]), 0);
+    assert_int_equal(count_pages_with("status 500 from the registry"), 3);
+
+    fixture.settings.metrics.shows_names = true;
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+        assert_int_not_equal(count_pages_with(names[i]), 0);
+}
+
 static void test_status_page_matches_golden_file(void **state)
 {
     struct http_page_response response;
@@ -258,6 +299,7 @@ int main(void)
         cmocka_unit_test(test_content_type_follows_path_and_accept),
         cmocka_unit_test(test_active_and_backup_reflect_vrrp_state),
         cmocka_unit_test(test_ready_and_health_status_codes),
+        cmocka_unit_test(test_shows_names_only_on_request),
         cmocka_unit_test(test_status_page_matches_golden_file),
         cmocka_unit_test(test_status_page_shows_whether_pulls_and_pushes_work),
         cmocka_unit_test(test_escapes_html),

@@ -19,6 +19,7 @@ static void reset_fixture(void)
 {
     world_fixture_init(&fixture);
     fixture.settings.metrics.compat_mode = 1;
+    fixture.settings.metrics.shows_names = true;
     input = (struct metrics_input){&fixture.world, fixture.now, 25, 1024};
 }
 

@@ -261,7 +261,9 @@ static void test_status_json_matches_golden_file(void **state)
 
     (void)state;
     world_fixture_init(&fixture);
-    assert_int_equal(show_write_status_json(&fixture.world, fixture.now, out), 0);
+    const struct show_request request = {.world = &fixture.world, .now = fixture.now};
+
+    assert_int_equal(show_write_status_json(&request, out), 0);
     fclose(out);
     golden_check("status.json", text);
     parsed = json_tokener_parse(text);

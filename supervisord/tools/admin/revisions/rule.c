@@ -15,7 +15,7 @@ static const struct row {
     enum admin_rule rule;
     const char *names;
 } rows[] = {
-    {"", ADMIN_RULE_KEEP, "nodes hook_user control.socket metrics.port"},
+    {"", ADMIN_RULE_KEEP, "nodes hook_user control.socket metrics.port metrics.names"},
     {"", ADMIN_RULE_RESTORE,
      "on_transition hook_timeout metrics.compat guard.enabled guard.timeout"},
     {"cluster.", ADMIN_RULE_KEEP, "name key_files port"},
