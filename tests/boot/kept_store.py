@@ -131,7 +131,7 @@ def prepare_rebuild(cluster: RecommendedCluster, target: pathlib.Path) -> None:
     """All machines were lost. n1 has the configuration from the backup again, and no other node has joined."""
     push(cluster.create(), target)
     first = cluster.nodes["n1"]
-    first.shell(f"mkdir {BACKUP}")
+    first.shell(f"mkdir {BACKUP}; mount --bind {BACKUP} {BACKUP}")
     key = json.loads(first.run("reghactl", "-j", "backup", "init", BACKUP, seconds=COMMAND_TIMEOUT_S))["recovery_key"]
     (target / "recovery-key").write_text(f"{key}\n")
     first.shell("reghactl backup")

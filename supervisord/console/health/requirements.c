@@ -2,6 +2,7 @@
 #include "supervisord/console/health/requirements.h"
 
 #include "supervisord/cluster/mount_gap.h"
+#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/model/requirements.h"
 
 /* Returns NULL if the node is unreachable. */
@@ -26,15 +27,37 @@ static const char *find_node_with_mount(const struct health_report *report,
     return NULL;
 }
 
-static void compare_mounts(struct health_report *report, const char *name, unsigned root_mounts)
+static bool has_scheduled_backup(const struct world *world)
+{
+    for (size_t i = 0; i < world->registry_count; i++) {
+        const struct settings_backup *backup = &world->registries[i]->settings.backup;
+
+        if (backup->location[0] != '\0' && backup->interval_ns > 0 && !backup->is_drill)
+            return true;
+    }
+    return false;
+}
+
+/* A second site only reads the backup, so its own copy may be anywhere. */
+static bool writes_snapshots(const struct world *world)
+{
+    return has_scheduled_backup(world) &&
+           !cluster_state_is(&world->registries[0]->settings, CLI_STATE_SECOND_SITE);
+}
+
+static void report_root_mounts(struct health_report *report, const char *name, unsigned root_mounts)
 {
     for (enum requirement_mount mount = 0; mount < REQUIREMENT_MOUNT_COUNT; mount++) {
-        const char *other = root_mounts & 1U << mount ? find_node_with_mount(report, mount) : NULL;
+        const bool is_unsafe = mount == REQUIREMENT_MOUNT_BACKUP && writes_snapshots(report->world);
+        const char *other = find_node_with_mount(report, mount);
 
-        if (!other)
+        if (!(root_mounts & 1U << mount) || (!other && !is_unsafe))
             continue;
-        health_report_set_hint_detail(report, "mount a file system as on %s", other);
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_REQUIREMENT_UNMET,
+        health_report_set_hint_detail(report, "mount a file system %s%s",
+                                      other ? "as on " : "from outside the cluster",
+                                      other ? other : "");
+        health_report_add_issue(report, is_unsafe ? HEALTH_DEGRADED : HEALTH_NOTICE,
+                                HEALTH_CODE_REQUIREMENT_UNMET,
                                 "node %s: the directory for %s is on the root file system", name,
                                 requirements_get_mount_purpose(mount));
     }
@@ -59,13 +82,7 @@ static bool will_next_backup_fail(const struct health_report *report)
         if (result && !world->nodes[i]->settings.is_witness && !lacks_backup_mount(result))
             return false;
     }
-    for (size_t i = 0; i < world->registry_count; i++) {
-        const struct settings_backup *backup = &world->registries[i]->settings.backup;
-
-        if (backup->location[0] != '\0' && backup->interval_ns > 0 && !backup->is_drill)
-            return true;
-    }
-    return false;
+    return has_scheduled_backup(world);
 }
 
 static void report_gaps(struct health_report *report, const char *name,
@@ -104,6 +121,6 @@ void health_requirements_report_issues(struct health_report *report)
             continue;
         health_report_set_current_object(report, "node", node->settings.name);
         report_gaps(report, node->settings.name, result);
-        compare_mounts(report, node->settings.name, result->root_mounts);
+        report_root_mounts(report, node->settings.name, result->root_mounts);
     }
 }

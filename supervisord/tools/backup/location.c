@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/file.h"
 #include "base/net/url.h"
+#include "base/os/mount.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/policy/backup/file_format.h"
@@ -176,4 +177,21 @@ void backup_location_explain_saved_images(const char *path, struct err *err)
         explain_file(path, err);
     else if (S_ISDIR(status.st_mode))
         explain_directory(path, err);
+}
+
+int backup_location_check_mounted(const struct backup_location *location, struct err *err)
+{
+    struct mount mount;
+
+    if (!backup_location_is_directory(location))
+        return 0;
+    const int r = mount_find_by_path(location->storage.directory, &mount);
+    if (r < 0)
+        return err_set(err, -r, "cannot find the mount of %s: %s", location->name, strerror(-r));
+    if (strcmp(mount.entry.mount_point, "/") != 0)
+        return 0;
+    return err_set(err, EPERM,
+                   "%s is on this node's root file system, and would be lost with the node; mount "
+                   "a file system from outside the cluster there",
+                   location->name);
 }

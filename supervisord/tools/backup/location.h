@@ -43,4 +43,7 @@ bool backup_location_is_directory(const struct backup_location *location);
  */
 void backup_location_explain_saved_images(const char *path, struct err *err);
 
+/* Fails for a directory on the root file system. A bind mount on itself counts as a mount. */
+int backup_location_check_mounted(const struct backup_location *location, struct err *err);
+
 #endif

@@ -500,14 +500,17 @@ class Guards(Case):
         admin("backup")
         self.refuses("--keep-key", "backup", "init", self.location, status=6)
         for location, *words in ((self.location, "--keep-key"), (other,)):
-            self.assertNotIn("root file system", admin("backup", "init", location, *words)["output"])
+            admin("backup", "init", location, *words)
             admin("backup")
             admin("backup", "check", "--key-stdin", stdin=key)
         pathlib.Path("/etc/regha/backup/registry.key").unlink()
         self.refuses("no key to keep", "backup", "init", other, "--keep-key", status=6)
 
-    def test_directory_without_a_mount_gets_a_warning(self):
-        self.assertIn("root file system", admin("backup", "init", "/opt", "--dry-run")["output"])
+    def test_directory_without_a_mount_is_refused(self):
+        self.refuses("root file system", "backup", "init", "/opt", "--dry-run", status=6)
+        shell("mount --bind /opt /opt")
+        self.addCleanup(shell, "umount /opt")
+        admin("backup", "init", "/opt", "--dry-run")
 
     def test_locks(self):
         brief = {"status": 5, "environment": {"REGHACTL_TIMEOUT": "10ms"}}

@@ -7,6 +7,7 @@
 
 #include "base/macro.h"
 #include "supervisord/console/health/health.h"
+#include "supervisord/settings/model/requirements.h"
 #include "supervisord/world/service.h"
 #include "supervisord/world/vip_health.h"
 #include "tests/supervisord/world_fixture.h"
@@ -895,6 +896,18 @@ static void test_backup_mount_degrades_if_no_node_has_it(void **state)
     expect_issue(0, "[requirement-unmet]");
 }
 
+static void test_backup_on_a_root_file_system_degrades(void **state)
+{
+    (void)state;
+    world_fixture_init_healthy(&fixture);
+    fixture.registries[0].settings.backup =
+        (struct settings_backup){.location = "/b", .interval_ns = NS_PER_HOUR};
+    fixture.world.requirements.root_mounts = 1U << REQUIREMENT_MOUNT_BACKUP;
+    expect_issue(1, "the directory for the backup is on the root file system");
+    fixture.world.requirements.root_mounts = 1U << REQUIREMENT_MOUNT_IMAGES;
+    assert_int_equal(health_write_issues(&fixture.world, fixture.now, NULL), 0);
+}
+
 /* Split brain: if two nodes hold one address, the health is down regardless of anything else. */
 static void test_reports_split_brain(void **state)
 {
@@ -1139,6 +1152,7 @@ int main(void)
         cmocka_unit_test(test_registry_override_hint_does_not_repeat_the_override),
         cmocka_unit_test(test_reports_clock_skew),
         cmocka_unit_test(test_backup_mount_degrades_if_no_node_has_it),
+        cmocka_unit_test(test_backup_on_a_root_file_system_degrades),
         cmocka_unit_test(test_previous_ca_degrades_months_before_its_expiry),
         cmocka_unit_test(test_skipped_retention_degrades_while_gc_is_scheduled),
         cmocka_unit_test(test_clock_skew_that_can_fail_logins_is_the_first_problem),

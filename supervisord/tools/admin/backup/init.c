@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include <sodium.h>
 
@@ -120,20 +119,6 @@ static void print_recovery_key(struct admin_backup_task *task, const char *key)
             key);
 }
 
-static void warn_if_not_mounted(const struct backup_location *backup)
-{
-    struct stat root_stat, backup_stat;
-
-    if (backup_location_is_directory(backup) && stat("/", &root_stat) == 0 &&
-        stat(backup->storage.directory, &backup_stat) == 0 &&
-        root_stat.st_dev == backup_stat.st_dev)
-        fprintf(
-            stderr,
-            "Warning: %s is on this node's root file system, and would be lost with the node.\n"
-            "Mount a file system from outside the cluster there, and run reghactl backup init again.\n",
-            backup->name);
-}
-
 /* check_takeover() reports a wrong key. */
 static int load_saved_settings(struct admin_backup_task *task, const char *recovery_key)
 {
@@ -211,11 +196,13 @@ int admin_backup_init_run(struct admin_backup_task *task)
         r = select_key(task, recovery_key);
     if (r == 0)
         r = admin_backup_space_check_separate(&task->store, &task->backup, task->err);
+    /* After a disaster, a copy of the backup may have no other place. Health reports it. */
+    if (r == 0 && !task->reads_key)
+        r = backup_location_check_mounted(&task->backup, task->err);
     if (r == 0)
         r = admin_backup_task_run(task, "backup", claim_location);
     if (r < 0)
         return r;
-    warn_if_not_mounted(&task->backup);
     r = admin_target_run(task->call, task->registry_name, commit_settings, task, task->err);
     /* After a timeout the change may still take effect. */
     if ((r == 0 || r == -ETIMEDOUT) && !task->call->is_dry_run)

@@ -10,18 +10,22 @@
 #include "supervisord/tools/backup/location.h"
 #include "supervisord/tools/setup/system/terminal/prompt.h"
 
+static int parse_location(const char *path, struct backup_location *ret_location, struct err *err)
+{
+    if (path[0] != '/')
+        return err_set(err, EINVAL, "%s is not an absolute path", path);
+    return backup_location_from_path(path, ret_location, err);
+}
+
 int setup_backup_check_location(const char *path, struct err *err)
 {
     struct backup_location location;
+    const int r = parse_location(path, &location, err);
 
-    if (path[0] != '/')
-        return err_set(err, EINVAL, "%s is not an absolute path", path);
-    const int r = backup_location_from_path(path, &location, err);
     explicit_bzero(&location, sizeof(location));
     return r;
 }
 
-/* `backup init` checks this too, but only after the confirmation. */
 static int check_separate_disk(const struct setup_choices *choices, struct err *err)
 {
     struct stat backup, store;
@@ -40,6 +44,20 @@ static int check_separate_disk(const struct setup_choices *choices, struct err *
     return err_set(err, EPERM, "%s is on the same disk as the images", choices->backup_location);
 }
 
+/* `backup init` makes these checks too, but only after the confirmation. */
+static int check_new_location(const struct setup_choices *choices, struct err *err)
+{
+    struct backup_location location;
+    int r = parse_location(choices->backup_location, &location, err);
+
+    if (r == 0)
+        r = check_separate_disk(choices, err);
+    if (r == 0)
+        r = backup_location_check_mounted(&location, err);
+    explicit_bzero(&location, sizeof(location));
+    return r;
+}
+
 int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *choices,
                      struct err *err)
 {
@@ -52,8 +70,7 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *
         if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",
                               location, sizeof(choices->backup_location), err) < 0)
             return -ECANCELED;
-        if (location[0] == '\0' || (setup_backup_check_location(location, err) == 0 &&
-                                    check_separate_disk(choices, err) == 0))
+        if (location[0] == '\0' || check_new_location(choices, err) == 0)
             return 0;
         printf("  %s\n", err->text);
         location[0] = '\0';
