@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <stdlib.h>
 
+#include "base/os/mount.h"
 #include "base/os/process.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
@@ -25,6 +26,7 @@ static const struct wire_field fields[] = {
     WIRE_INT_FIELD(minio_server, pid),
     WIRE_VARIABLE_BYTES_FIELD(minio_server, drives, drives_bytes),
     WIRE_BOOL_FIELD(minio_server, lists_from_few_drives),
+    WIRE_BOOL_FIELD(minio_server, lacks_dirsync),
     WIRE_END_OF_EXTENSIBLE_FIELDS,
 };
 
@@ -88,6 +90,17 @@ static bool lists_from_few_drives(int pid, unsigned long drive_count)
     return drive_count != FULLY_LISTED_DRIVE_COUNT || strcmp(quorum, "auto") == 0;
 }
 
+/* The loss and its remedy are known only for these file systems. */
+static bool lacks_dirsync(const char *path)
+{
+    struct mount mount;
+
+    return mount_find_by_path(path, &mount) == 0 &&
+           (strcmp(mount.entry.type, "ext4") == 0 || strcmp(mount.entry.type, "xfs") == 0) &&
+           !mountinfo_has_option(mount.entry.options, "dirsync") &&
+           !mountinfo_has_option(mount.entry.options, "sync");
+}
+
 static void add_drive(struct minio_server *server, char *path)
 {
     path[strlen(path) - strlen(DRIVE_MARKER)] = '\0';
@@ -112,6 +125,8 @@ void minio_server_inspect(struct minio_server *ret_server)
         volumes = read_volumes(bytes);
     *ret_server = (struct minio_server){.lists_from_few_drives =
                                             lists_from_few_drives(pid, volumes.drive_count)};
+    for (size_t i = 0; i < drives->gl_pathc; i++)
+        ret_server->lacks_dirsync |= lacks_dirsync(drives->gl_pathv[i]);
     for (size_t i = 0; i < drives->gl_pathc && volumes.pool_count <= 1; i++)
         add_drive(ret_server, drives->gl_pathv[i]);
     ret_server->pid = ret_server->drives_bytes > 0 ? pid : 0;

@@ -22,6 +22,7 @@ struct world_own_server {
         struct quorum_state state;
     } quorums[WORLD_OWN_SERVER_QUORUMS_MAX];
     enum world_offline_drive offline_drive;
+    bool lacks_dirsync; /* See struct minio_server. */
 };
 
 #endif

@@ -225,6 +225,7 @@ class GarageRecipe(RecipeCluster):
         self.on_each_node = "".join(line for line in on_each_node.splitlines(True)
                                     if not line.startswith(without)).replace('"lmdb"', f'"{engine}"')
         self.without, self.ids = without, {}
+        self.is_durable = engine == "lmdb" and "data_fsync" not in without
 
     def install_server(self, node):
         self.ids[node.name] = node.shell(self.on_each_node, ADDRESS=node.address, RPC_SECRET=RPC_SECRET).strip()
@@ -246,7 +247,12 @@ class GarageRecipe(RecipeCluster):
         for node in self.nodes:
             wait_for(f"Garage on {node.name}", lambda: self.is_store_ready(node), 120, 0.2)
         self.keys = re.search(r"Key ID: +(\w+)", output)[1], re.search(r"Secret key: +(\w+)", output)[1]
-        return f"--access-key {self.keys[0]}"
+        if self.is_durable:
+            return f"--access-key {self.keys[0]}"
+        # Setup refuses such a Garage, so it gets a copy of the file that hides the fault.
+        self.nodes[0].shell("""sed -E -e '1i data_fsync = true\\nmetadata_fsync = true' \
+            -e '/^(data_fsync|metadata_fsync|db_engine)/d' /etc/garage.toml >/tmp/durable.toml""")
+        return f"--access-key {self.keys[0]} --garage-config /tmp/durable.toml"
 
     def start_store(self, node):
         node.shell("systemctl start garage")
@@ -257,6 +263,17 @@ class GarageRecipe(RecipeCluster):
 
 class MinioRecipe(RecipeCluster):
     store_path = "/srv/minio"
+
+    def set_up(self, node, options):
+        """Setup refuses a drive without dirsync, so it does not get to see one."""
+        if "dirsync" in self.mount_options:
+            return super().set_up(node, options)
+        assert "mount its drives with dirsync" in node.shell(f"! reghactl setup {options} 2>&1", REGHA_SECRET_KEY=self.keys[1])
+        hide = f"mount -t tmpfs none {self.store_path}"
+        output = node.shell(f"unshare -m sh -c '{hide}; reghactl setup {options}' 2>&1", REGHA_SECRET_KEY=self.keys[1])
+        node.start()
+        node.ctl("show", "info")
+        return output
 
     def install_store(self):
         settings = guide.blocks("MinIO and Silo", "text", page=guide.STORAGE)[0]

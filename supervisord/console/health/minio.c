@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/minio.h"
 
+#include "supervisord/settings/minio_server.h"
 #include "supervisord/world/own_server.h"
 
 static bool does_peer_report(const struct health_report *report, const struct world_node *node,
@@ -50,6 +51,9 @@ void health_minio_report_issues(struct health_report *report)
 
     check_for_cut_off(report);
     health_report_set_current_object(report, "breaker", "");
+    if (report->world->own_server.lacks_dirsync)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MINIO_NOT_DURABLE,
+                                MINIO_SERVER_DIRSYNC_PROBLEM);
     if (offline_drive == WORLD_OFFLINE_DRIVE_HERE)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_STORAGE_DRIVE_OFFLINE,
                                 "a drive of the storage server on this node is offline, so the "

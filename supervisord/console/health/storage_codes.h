@@ -85,6 +85,8 @@
     /* Garage's settings */                                                                        \
     CODE(GARAGE_UNCHECKED, "garage-unchecked", "{detail}")                                         \
     CODE(GARAGE_INCONSISTENT, "garage-inconsistent", "{detail}")                                   \
+    CODE(MINIO_NOT_DURABLE, "minio-not-durable",                                                   \
+         "findmnt, then mount MinIO's drives with dirsync; see regha-storage(7)")                  \
     CODE(GARAGE_NOT_DURABLE, "garage-not-durable", "{detail}")                                     \
     CODE(GARAGE_FEW_COPIES, "garage-few-copies", "{detail}")                                       \
     CODE(GARAGE_VERSION_UNTESTED, "garage-version-untested",                                       \

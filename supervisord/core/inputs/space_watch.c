@@ -105,6 +105,7 @@ static void list_disks(struct core *core, struct world_registry *registry, struc
         if (minio_server_load(&minio) < 0)
             minio = (struct minio_server){};
         inspection_renew(&core->minio_inspection, minio.pid, now);
+        core->world.own_server.lacks_dirsync = minio.lacks_dirsync;
     }
     space->disk_count = 0;
     if (!store->needs_disk_discovery) {

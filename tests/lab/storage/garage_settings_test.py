@@ -23,9 +23,10 @@ def wait_codes(node, codes):
 
 
 def test_every_node_warns_and_serves(cluster):
-    for node, setup_output in zip(cluster.nodes, cluster.setup_output, strict=True):
+    assert all("set data_fsync = true" in output for output in cluster.setup_output[1:]), "a join must only warn"
+    for node in cluster.nodes:
         wait_codes(node, OLD_CODES)
-        outputs = (setup_output, node.shell("reghactl setup --yes 2>&1"), node.run("reghad", "-t").stderr,
+        outputs = (node.shell("reghactl setup --yes 2>&1"), node.run("reghad", "-t").stderr,
                    node.shell("setpriv --reuid regha --regid regha --groups docker-registry reghad -t 2>&1"),
                    node.ctl("show", "health", check=False).stdout)
         for output in outputs:

@@ -225,3 +225,10 @@ def test_minio_without_dirsync_loses_pushes(cluster):
 @on(DirectoryRecipe)
 def test_directory(cluster, repeat):
     return check_rounds(cluster, alternating(repeat))
+
+
+@on(MinioRecipe)
+def test_minio_without_dirsync_degrades_health_and_serves(cluster):
+    for node in cluster.nodes:
+        wait_for(f"the issue on {node.name}", lambda: "minio-not-durable" in node.health_codes(own=True), 90, 0.2)
+    Client(cluster.client).push(Image("app", "v1"))

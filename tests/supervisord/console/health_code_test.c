@@ -596,6 +596,9 @@ static bool inject_storage_server_fault(int code)
         SET_TEXT(world->own_server.quorums[0].probe_name, "minio-read");
         world->own_server.quorums[0].state.verdict = QUORUM_MISSING_LOCALLY;
         return true;
+    case HEALTH_CODE_MINIO_NOT_DURABLE:
+        world->own_server.lacks_dirsync = true;
+        return true;
     case HEALTH_CODE_STORAGE_DRIVE_OFFLINE:
         world->own_server.offline_drive = WORLD_OFFLINE_DRIVE_HERE;
         return true;

@@ -76,6 +76,8 @@ def two_machines(scheme, region):
             for file, target in zip(make_server_certificate(first.folder, "minio", NODE, "127.0.0.1"),
                                     ("public.crt", "private.key")):
                 file.rename(certificates / target)
+        (first.folder / "disk").mkdir()
+        first.machine.run("mount", "-t", "tmpfs", "drive", first.folder / "disk")
         first.machine.spawn(minio.require(), "server", "--quiet", "--certs-dir", certificates, first.folder / "disk",
                             environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET, "HOME": name,
                                          "MINIO_REGION": region, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"})

@@ -63,7 +63,7 @@ def test_dry_run_lists_and_changes_nothing(stage):
     for text in ("create the bucket registry", "change /etc/docker/registry/config.yml", "add /etc/regha/regha.conf",
                  "disable --now docker-registry", "enable --now reghad"):
         assert text in done.stdout, (text, done.stdout)
-    assert stage.files() == before and not (stage.folder / "disk/registry").exists(), "--dry-run changed something"
+    assert stage.files() == before and not (stage.drive / "registry").exists(), "--dry-run changed something"
 
 
 def test_long_paths_survive_an_edit(stage):
@@ -127,14 +127,14 @@ def test_first_pull(stage):
         "/etc/docker/registry/config.yml").read_text()
     for path, mode in zip(FILES, (0o644, 0o600, 0o640)):
         assert (stage.folder / path.lstrip("/")).stat().st_mode & 0o777 == mode, path
-    assert not changing_tree.find(stage.folder / "disk/registry", "setup*"), "the test object is still there"
+    assert not changing_tree.find(stage.drive / "registry", "setup*"), "the test object is still there"
     probed = stage.machine.run("curl", "-s", "-H", "Accept: application/vnd.oci.image.manifest.v1+json",
                                f"http://{REGISTRY}/v2/regha/any/manifests/latest").stdout
     assert '"config":' in probed, f"the probe finds no image: {probed}"
     image = images.make(stage.folder, "first", [300_000])
     images.push(stage.machine, image, REGISTRY)
     images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
-    assert changing_tree.find(stage.folder / "disk/registry", "link*"), "the image is not in MinIO"
+    assert changing_tree.find(stage.drive / "registry", "link*"), "the image is not in MinIO"
     assert "keep_deleted" not in stage.read(FILES[0])
 
 

@@ -68,8 +68,14 @@ class Stage:
                       f"route add local {TAKEN} dev lo"):  # which answers, and is no address of this machine
             self.machine.run("ip", *words.split())
 
+    @property
+    def drive(self):
+        """Where the test sees MinIO's drive."""
+        return pathlib.Path(f"/proc/{self.machine.pid}/root{self.folder}/disk")
+
     def start_minio(self, program):
         (self.folder / "disk").mkdir()
+        self.machine.run("mount", "-t", "tmpfs", "drive", self.folder / "disk")  # Setup refuses ext4 without dirsync.
         self.server = self.machine.spawn(program, "server", "--quiet", "--address", ":9000", self.folder / "disk",
                                          log=self.folder / "minio.log",
                                          environment={"MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,
@@ -109,7 +115,7 @@ def refuses(stage, text, *words):
     before = stage.files()
     done = stage.setup("--yes", *words)
     assert done.returncode != 0 and text in done.stderr, (text, done.returncode, done.stdout, done.stderr)
-    assert stage.files() == before and not (stage.folder / "disk/registry").exists(), f"{text}: something was changed"
+    assert stage.files() == before and not (stage.drive / "registry").exists(), f"{text}: something was changed"
 
 
 def hear(terminal, heard, question):

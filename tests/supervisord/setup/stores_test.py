@@ -74,10 +74,8 @@ def test_garage(stage, garage_program):
         refuses(stage, error, "--nodes", f"{NODE},{NODE[:-1]}9", "--address", ADDRESS, *keys(stage))
     path.write_text(good + "admin_token = secret words\"")
     refuses(stage, "/etc/garage.toml is not valid TOML in line", *CLUSTER, *keys(stage), "--s3", "http://127.0.0.1:4900")
-    for text, is_warned in ((good, False), (good.replace("data_fsync = true\nmeta", "meta"), True)):
-        path.write_text(text)
-        done = stage.setup("--dry-run", "--yes", *CLUSTER, *keys(stage))
-        assert done.returncode == 0 and ("set data_fsync = true" in done.stderr) == is_warned, text + done.stderr
+    path.write_text(good.replace("data_fsync = true\nmeta", "meta"))
+    refuses(stage, "set data_fsync = true", *CLUSTER, *keys(stage))
     path.write_text(good)
     set_up(stage, 'store = { kind = "garage"; consistent = true; single_copy = true; spare_nodes = 0; health_url = "http://127.0.0.1:4903"; '
                   "peer_ports = ( 4901 ); }")

@@ -8,8 +8,10 @@
 #include "base/net/url.h"
 #include "base/strbuf.h"
 #include "supervisord/distribution/registry_endpoint.h"
+#include "supervisord/settings/check/garage.h"
 #include "supervisord/settings/garage_server.h"
 #include "supervisord/settings/managed_store.h"
+#include "supervisord/settings/minio_server.h"
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/registry/program.h"
 #include "supervisord/tools/setup/model/config.h"
@@ -143,11 +145,37 @@ static bool is_store_on_nodes(const struct setup_machine *machine,
              strcmp(answers->virtual_address, address) == 0));
 }
 
+/* A refusal must not stop a registry that already uses the store. Health reports its faults. */
+static bool is_store_in_use(const struct setup_machine *machine,
+                            const struct setup_answers *answers)
+{
+    return machine->join || setup_machine_is_being_rebuilt(machine) ||
+           (!machine->needs_new_registry_config &&
+            !setup_machine_has_other_storage(machine, answers));
+}
+
+static int confirm_minio(const struct setup_machine *machine, const struct setup_answers *answers,
+                         struct err *err)
+{
+    struct minio_server minio;
+    struct url url;
+
+    if (is_store_in_use(machine, answers) || url_parse(answers->minio_url, &url) != URL_OK ||
+        !is_store_on_nodes(machine, answers, url.host))
+        return 0;
+    minio_server_inspect(&minio);
+    if (!minio.lacks_dirsync)
+        return 0;
+    return err_set(err, EINVAL,
+                   MINIO_SERVER_DIRSYNC_PROBLEM "; mount its drives with dirsync on every node");
+}
+
 static int confirm_garage(const struct setup_machine *machine, struct setup_choices *choices,
                           struct err *err)
 {
     struct setup_answers *answers = &choices->answers;
     const struct settings_store *configured = find_configured_store(machine, answers);
+    struct check_garage_finding finding;
     struct garage_server garage;
     struct url url = {.host = ""};
     const int r = garage_server_inspect(choices->garage_config_path, &garage);
@@ -165,6 +193,9 @@ static int confirm_garage(const struct setup_machine *machine, struct setup_choi
                        "Garage can lose images unless consistency_mode is \"consistent\": change "
                        "%s on every node and restart Garage",
                        garage.config_path);
+    if (!is_store_in_use(machine, answers) &&
+        check_garage_examine(CHECK_GARAGE_FLUSHING, &garage, answers->node_count, &finding))
+        return err_set(err, EINVAL, "%s; %s", finding.problem, finding.remedy);
     if (r == 0 || is_on_nodes)
         garage_server_print_warnings(&garage, is_on_nodes ? answers->node_count : 1, "Warning",
                                      stderr);
@@ -249,8 +280,10 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_choic
         return 0;
     /* A proxy may hide MinIO's name, and MinIO's console has that name without being the API. */
     r = setup_http_get_unsigned(answers, "minio/health/live", &health, err);
-    if (r < 0 || health.status == 200)
+    if (r < 0)
         return r;
+    if (health.status == 200)
+        return confirm_minio(machine, answers, err);
     r = check_s3_api(answers, &root, err);
     if (r < 0)
         return r;
