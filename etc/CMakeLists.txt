@@ -11,9 +11,7 @@ set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.ser
 # Where the programs are is known when they are installed: cmake --install --prefix.
 configure_file(install_units.cmake install_units.cmake @ONLY)
 install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install_units.cmake)
-install(PROGRAMS after-install certbot-request garage-package garage-unit install-and-join join-nodes DESTINATION lib/regha)
-install(DIRECTORY garage-patches DESTINATION lib/regha PATTERN README.md EXCLUDE PATTERN apply EXCLUDE)
-install(PROGRAMS garage-patches/apply DESTINATION lib/regha/garage-patches)
+install(PROGRAMS after-install certbot-request garage-unit install-and-join join-nodes DESTINATION lib/regha)
 install(FILES systemd/garage.service.in DESTINATION lib/regha)
 install(FILES nginx/nginx.conf DESTINATION lib/regha)
 install(PROGRAMS nginx/nginx proxy-control DESTINATION lib/regha)

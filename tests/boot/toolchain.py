@@ -11,7 +11,6 @@ from processes import run
 
 PATH = "/opt/regha-toolchain/bin"
 HOST_CA_BUNDLE = "/etc/ssl/host.crt"  # for a host behind a proxy with its own CA
-# Only the installation sees micromamba, because etc/build-packages would choose another Garage with it.
 INSTALL = """root=$1 source=$2 micromamba=$3; shift 3
 mount -t proc proc "$root/proc"
 mount -t tmpfs tmpfs "$root/mnt"

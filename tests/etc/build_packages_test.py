@@ -17,6 +17,7 @@ from paths import ROOT
 pytestmark = pytest.mark.plain
 
 SCRIPT = ROOT / "etc/build-packages"
+GARAGE = {"garage_9_all.deb", "garage_9.tar.gz"}
 STAND_INS = {
     "apt-get": "exit 100",
     "dpkg-checkbuilddeps": "",
@@ -25,9 +26,8 @@ STAND_INS = {
     "self-contained/outdated.py": '[ -f "$1" ] && [ ! -e outdated ]',
     "dpkg-buildpackage": "version=$(cat version)$REGHA_BUILD_REVISION &&"
     " touch ../regha_$version.deb ../regha-dbgsym_$version.deb",
-    "garage-package": """case $1 in --choose) echo default ;; --build-depends) ;;
-        --version) echo 9 ;; --warn) echo "loss with $2" >&2 ;;
-        *crate) touch "garage_${1#--}.deb" "garage_${1#--}.tar.gz" ;; *) touch "garage_${1#--}.deb" ;; esac""",
+    "garage-package": """case $1 in --version) echo 9 ;; --build-depends) ;;
+        --crate) touch garage_9_all.deb garage_9.tar.gz ;; *) exit 2 ;; esac""",
     "distribution-package": """version=$(cat "${0%/*}/../pin")
         case $1 in --version) echo "$version" ;; --build-depends) ;;
         *) echo "options: $*" >&2; [ -n "$version" ] && touch "regha-distribution_${version}_all.deb" ;; esac""",
@@ -60,23 +60,26 @@ class BuildPackages(unittest.TestCase):
         return {str(path.relative_to(self.tree)) for path in self.tree.rglob("*_*.*")}
 
     def test_second_build_moves_regha_aside_and_keeps_garage(self):
-        self.assertEqual(self.build(), {"regha_1.deb", "garage_default.deb"})
+        self.assertEqual(self.build(), {"regha_1.deb", *GARAGE})
         (self.tree / "version").write_text("2")
-        self.assertEqual(self.build(), {"regha_2.deb", "garage_default.deb", "old-packages/regha_1.deb"})
+        self.assertEqual(self.build(), {"regha_2.deb", *GARAGE, "old-packages/regha_1.deb"})
 
     def test_old_compiler_is_refused_before_garage_is_built(self):
         (self.tree / "old-compiler").touch()
         self.assertEqual(self.build(status=1), set())
 
-    def test_named_source_replaces_garage(self):
-        (self.tree / "garage_own.deb").touch()
-        expected = {"regha_1.deb", "garage_crate.deb", "garage_crate.tar.gz", "old-packages/garage_own.deb"}
-        self.assertEqual(self.build("--garage", "crate"), expected)
+    def test_outdated_garage_is_replaced_with_its_source_archive(self):
+        outdated = {"garage_8_all.deb", "garage_8.tar.gz"}
+        for name in outdated:
+            (self.tree / name).touch()
+        self.assertEqual(self.build(), {"regha_1.deb", *GARAGE, *(f"old-packages/{name}" for name in outdated)})
 
-    def test_source_archive_moves_aside_with_its_package(self):
-        self.build("--garage", "plain-crate")
-        expected = {"garage_prebuilt.deb", *(f"old-packages/garage_plain-crate.{kind}" for kind in ("deb", "tar.gz"))}
-        self.assertEqual({name for name in self.build("--garage", "prebuilt") if "garage" in name}, expected)
+    def test_outdated_garage_is_never_bundled(self):
+        (self.tree / "garage_8_all.deb").touch()
+        self.build("--self-contained", "--garage", "none", status=1)
+        self.assertIn("needs Garage 9", self.errors)
+        self.build("--garage", "none")
+        self.assertIn("keeping garage_8_all.deb", self.errors)
 
     def test_failed_build_keeps_the_previous_package(self):
         self.assertEqual(self.build("--garage", "none"), {"regha_1.deb"})
@@ -114,18 +117,10 @@ class BuildPackages(unittest.TestCase):
         self.assertIn("regha_12.deb", self.build("--revision", "2"))
         self.assertIn("warning: the package may lack security fixes", self.errors)
 
-    def test_kept_garage_is_named_unless_it_is_current(self):
-        (self.tree / "garage_8_all.deb").touch()
-        self.build()
-        self.assertRegex(self.errors, "keeping garage_8_all.deb; .* builds 9\nloss with 8\n")
-        (self.tree / "garage_8_all.deb").rename(self.tree / "garage_9_all.deb")
-        self.build()
-        self.assertNotIn("keeping", self.errors)
-
     def test_release_bundles_no_existing_package(self):
         (self.tree / "pin").write_text("3")
-        self.build("--self-contained", "--garage", "prebuilt")
-        self.assertLess({"garage_crate.deb", "old-packages/regha-distribution_3_all.deb"}, self.build("--release"))
+        self.build("--self-contained")
+        self.assertLess({"old-packages/garage_9_all.deb", "old-packages/regha-distribution_3_all.deb"}, self.build("--release"))
         for option in ("--garage", "--distribution"):
             self.build("--release", option, "none", status=1)
             self.assertIn("cannot bundle an existing", self.errors)
@@ -149,4 +144,4 @@ class BuildPackages(unittest.TestCase):
         self.assertEqual(self.build("--garage", "none", "--manual"), {"regha_1.deb", "manual_1.tar.gz"})
 
     def test_unknown_source_is_refused(self):
-        self.assertEqual(self.build("--garage", "newest", status=2), set())
+        self.assertEqual(self.build("--garage", "prebuilt", status=2), set())

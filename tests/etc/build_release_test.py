@@ -85,8 +85,8 @@ class BuildRelease(unittest.TestCase):
         before = self.files()
         self.assertIn("cannot build the packages", self.build("--garage", "broken", status=1))
         self.assertEqual(self.files(), before)
-        self.assertIn("lacks its source code", self.build("--garage", "prebuilt"))
-        self.assertEqual(self.files() - before, {"garage_prebuilt.deb", "garage_prebuilt.tar.gz", "DO-NOT-PUBLISH"})
+        self.build("--garage", "other")
+        self.assertEqual(self.files() - before, {"garage_other.deb", "garage_other.tar.gz"})
         self.assertNotIn("garage_crate.deb", self.files())
 
     def test_mirror_without_sources_gives_files_for_own_use(self):

@@ -8,7 +8,6 @@ import functools
 import hashlib
 import http.server
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -48,7 +47,6 @@ MAIN = r"""fn main() {
     println!("{}", other::FILE);
 }"""
 LIBRARY = 'pub const TEXT: &[&str] = &[\n"a",\n"b",\n"c",\n];\n'
-LOSS = "can destroy the manifest"
 
 
 def sha256(text):
@@ -123,16 +121,16 @@ class GaragePackage(unittest.TestCase):
             (self.inputs / name).chmod(0o755)
         self.machine = {"ARCHITECTURE": "amd64", "RUST": "1.100.0", "HOME": self.inputs}
 
-    def run_script(self, *arguments, terminal=None):
+    def run_script(self, *arguments):
         environment = {"PATH": f"{self.inputs}:/usr/bin:/bin", "HAS_RUN": self.has_run, **self.machine}
         return subprocess.run(
             [self.script, *arguments],
             cwd=self.output,
             env=environment,
             umask=0o077,
-            stdin=terminal,
+            stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
-            stderr=terminal or subprocess.PIPE,
+            stderr=subprocess.PIPE,
             text=True,
             check=False,
         )
@@ -195,7 +193,7 @@ class GaragePackage(unittest.TestCase):
 
     def test_failed_download_names_its_source(self):
         self.program.unlink()
-        self.assert_refused([], "micromamba cannot fetch garage=")
+        self.assert_refused(["--prebuilt"], "micromamba cannot fetch garage=")
         self.assert_refused(["--crate"], "cargo cannot download the crate")
 
     def test_machine_without_micromamba_gets_the_crate(self):
@@ -245,7 +243,6 @@ class GaragePackage(unittest.TestCase):
         """Returns the first line that the packaged program prints, and the copyright file."""
         done = self.run_script(source)
         self.assertEqual(done.stdout, f"garage_{version}_amd64.deb\n", done.stderr)
-        self.assertEqual(LOSS in done.stderr, source != "--crate")
         package, root = self.output / done.stdout.strip(), self.inputs / "root"
         self.assertEqual(set(self.output.iterdir()), {package, self.output / f"garage_{version}.tar.gz"})
         self.assertEqual(subprocess.check_output(["dpkg-deb", "-f", package, "Version"], text=True), version + "\n")
@@ -310,13 +307,6 @@ class GaragePackage(unittest.TestCase):
             results.append({path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in self.output.iterdir()})
         self.assertEqual(*results)
 
-    def test_only_a_garage_without_the_fix_gets_the_warning(self):
-        for version in ("2.2.0", "2.5.0", "2.5.0+regha3", "2.6.0"):
-            self.assertIn(LOSS, self.run_script("--warn", version).stderr)
-        for version in ("2.5.0+regha4", "2.5.0+regha4.1", "2.6.0+regha10"):
-            self.assertEqual(self.run_script("--warn", version).stderr, "")
-        self.assertIn(LOSS, self.run_script(self.program, sha256(GARAGE)).stderr)
-
     def test_plain_crate_is_not_patched(self):
         self.use_mirror(make_patch(LIBRARY, "d2 1\n"))
         line, notice = self.build("--plain-crate", "2.5.0")
@@ -337,23 +327,11 @@ class GaragePackage(unittest.TestCase):
             write_files(self.inputs, {"garage-patches/0.edits": patch})
             self.assert_refused(["--crate"], message)
 
-    def test_unattended_build_warns_unless_it_names_the_source(self):
-        self.assert_refused([], f"(?s)full disk.*{LOSS}.*warning: using prebuilt.*/conda/bin/garage")
-        for option in ("--prebuilt", "--build-depends"):
-            self.assertNotIn("warning", self.run_script(option).stderr)
-
-    def test_terminal_gets_a_question(self):
-        for typed, expected in ((b"\n", (0, "crate\n")), (b"y\n prebuilt\n", (0, "prebuilt\n")), (b"\x04", (1, ""))):
-            keyboard, terminal = os.openpty()
-            self.addCleanup(os.close, keyboard)
-            self.addCleanup(os.close, terminal)
-            os.write(keyboard, typed)
-            done = self.run_script("--choose", terminal=terminal)
-            self.assertEqual((done.returncode, done.stdout), expected)
-
-    def test_arm64_gets_the_crate(self):
-        self.machine["ARCHITECTURE"] = "arm64"
+    def test_default_is_the_crate_also_with_micromamba(self):
         self.assert_refused([], "wrong checksum: the crate")
+
+    def test_arm64_has_no_prebuilt_garage(self):
+        self.machine["ARCHITECTURE"] = "arm64"
         self.assert_refused(["--prebuilt"], "no prebuilt Garage is pinned for arm64")
 
     def test_debians_rust_is_needed_only_without_a_recent_one(self):

@@ -23,7 +23,7 @@ def build_release(tree, commit, umask, **variables):
     run("git", "checkout", "--quiet", commit, cwd=tree, umask=umask)
     environment = {name: value for name, value in os.environ.items() if not CACHE_VARIABLE.search(name)}
     environment |= {"GOCACHE": str(tree / "build-go"), **variables}
-    command = ("etc/build-packages", "--self-contained", "--garage", "crate", "--manual")
+    command = ("etc/build-packages", "--self-contained", "--manual")
     run(*command, cwd=tree, env=environment, umask=umask, seconds=BUILD_LIMIT_S)
     files = (tree / name for name in run("git", "ls-files", "--others", "--directory", cwd=tree).split())
     return {file.name: hashlib.sha256(file.read_bytes()).hexdigest() for file in files if file.is_file()}
