@@ -207,6 +207,26 @@ class OfflineCluster:
         assert before <= blocks() and (store / "meta/db.lmdb/data.mdb").exists()
         assert not any(os.path.lexists(node.root / path) for path in ("usr/lib/regha", "usr/bin/garage"))
 
+    def test_uninstall_leaves_only_the_images(self, cluster):
+        def shell(script):
+            return node.run("sh", "-ec", f"export HOME=/root; exec 2>&1\n{script}", seconds=300)
+
+        node = cluster.nodes[0]
+        files = "/etc/regha/cluster.key /etc/garage.toml /etc/docker/registry/config.yml"
+        secrets = re.findall(r"\b[0-9a-f]{64}\b", shell(f"cat {files}"))
+        secrets += shell("sed -sn 2p /etc/docker/registry/*.key").split()
+        assert len(secrets) >= 5
+
+        (procedure,) = guide.blocks("UNINSTALL", page=guide.PAGE.with_name("regha-operate.7.md"))
+        output = shell(procedure.replace("apt purge regha", self.purge_command))
+        assert any((node.root / re.search(r"its data to /(\S+)", output)[1]).glob("data/*/*/*"))
+        assert not re.search("regha|registry|garage", shell("cat /proc/[0-9]*/comm 2>/dev/null || true"))
+        assert not re.search("regha|garage", shell("systemctl list-unit-files; find /etc/systemd"))
+        assert "regha" not in run("nsenter", "-t", str(node.leader), "-n", "nft", "list", "ruleset")
+        node.write("/mnt/secrets", "\n".join(secrets))
+        found = shell("grep -rlFf /mnt/secrets -D skip /etc /home /root /run /tmp /var || true").split()
+        assert [path for path in found if not path.startswith(f"{DIRECTORY}/reset-")] == []
+
 
 class TestBookworm(OfflineCluster):
     release = "bookworm"

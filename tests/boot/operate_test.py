@@ -402,9 +402,9 @@ def test_change_the_address_of_a_node(production):
 @pytest.mark.long
 def test_uninstall_the_active_node(production):
     node = production.active()
-    node.type(inline("UNINSTALL", "apt remove"))
+    node.type(inline("Remove only the package", "apt remove"))
     assert production.active() is not node and node.path(REGHA_CONF).exists()
-    node.type(inline("UNINSTALL", "apt purge"))
+    node.type(inline("Remove only the package", "apt purge"))
     assert node.path(CLUSTER_KEY).exists() and not node.path(REGHA_CONF).exists()
     assert node.show("garage", "SubState") == "running"
     production.check_docker()
