@@ -13,7 +13,8 @@
 # A run with a newer package upgrades one node at a time, the Active node last, and stops unless the cluster can
 # lose a node. That check is omitted with fewer than three hosts, or with `--skip-tags redundancy`, which suits a
 # cluster that is unfinished or already degraded. The playbook does not move the VIP away, so the upgrade of a busy
-# Active node can cause a failover.
+# Active node can cause a failover. Finally `reghactl node restart` starts the new registry and Garage on each node,
+# unless you skip that tag.
 - name: Inspect the hosts
   hosts: regha
   gather_facts: false
@@ -137,10 +138,10 @@
       register: garage_file
       when: regha_garage_package is defined
 
-    # A running server keeps its version until you restart it; see regha-operate(7).
     - name: Install Garage
       ansible.builtin.apt:
         deb: /var/cache/garage.deb
+      register: garage_package
       when: regha_garage_package is defined and not (ansible_check_mode and garage_file is changed)
 
     - name: Copy Distribution's package
@@ -155,6 +156,7 @@
     - name: Install Distribution 3
       ansible.builtin.apt:
         deb: /var/cache/regha-distribution.deb
+      register: distribution_package
       when: regha_distribution_package is defined and not (ansible_check_mode and distribution_file is changed)
 
     # A host that has no configuration yet will get that of the first node.
@@ -274,3 +276,24 @@
       ansible.builtin.fail:
         msg: "{{ user.stderr }}"
       when: user.rc | default(0) != 0
+
+    - name: Find out whether an earlier run has left former programs running
+      ansible.builtin.command: reghactl -j show health
+      register: health
+      changed_when: false
+      failed_when: false
+
+    # The registries and Garage run their former programs until this restart.
+    - name: Restart the upgraded nodes
+      ansible.builtin.command:
+        argv: "{{ ['reghactl', 'node', 'restart'] + upgraded_hosts }}"
+      vars:
+        members: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('membership.stat.exists') | list }}"
+        upgraded_hosts: >-
+          {{ (members | selectattr('new_package.changed') | list
+              + members | selectattr('garage_package.changed') | list
+              + members | selectattr('distribution_package.changed') | list
+              + members | selectattr('health.stdout', 'search', '"restart-needed"') | list)
+             | map(attribute='inventory_hostname') | unique | list }}
+      when: inventory_hostname == first_node and not ansible_check_mode and upgraded_hosts != []
+      tags: redundancy

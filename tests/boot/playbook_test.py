@@ -109,8 +109,10 @@ def test_newer_package_upgrades_node_by_node(open_cluster, former, package, tmp_
         assert all(run_playbook(cluster, tmp_path, "--check", **inventory))
         assert cluster.on_all(running_version) == versions
 
+        servers = cluster.on_all(lambda node: node.pid("garage"))
         with under_load(cluster) as traffic:
             assert all(run_playbook(cluster, tmp_path, **inventory))
+        assert all(node.pid("garage") != pid for node, pid in zip(cluster.members, servers, strict=True))
         assert set(cluster.on_all(running_version)) == {run("dpkg-deb", "--field", package, "Version").strip()}
         for earlier, later in ((n2, n3), (n3, n1)):
             assert earlier.path("/var/lib/dpkg/status").stat().st_ctime < later.path("/usr/sbin/reghad").stat().st_ctime
@@ -133,7 +135,7 @@ def test_native_package_gets_a_registry(open_cluster, package, tmp_path):
         assert_serves(cluster)
 
         option = f"--extra-vars=regha_distribution_package={registry.package()}"
-        assert run_playbook(cluster, tmp_path, option, package=package) == [2, 2, 2]
+        assert run_playbook(cluster, tmp_path, option, package=package) == [3, 2, 2]
         cluster.on_all(lambda node: node.shell("test -x /usr/lib/regha/registry; pgrep --exact docker-registry"))
 
 
