@@ -20,6 +20,19 @@ SERVER_ADDRESS = "10.0.0.50"
 UPSTREAM_CONFIG = "{version: 0.1, storage: {inmemory: {}}, http: {addr: ':5000'}}"
 
 pytestmark = pytest.mark.long
+CACHE_YML = """\
+version: 0.1
+storage: {filesystem: {rootdirectory: /var/lib/docker-registry/cache}, delete: {enabled: true}}
+proxy: {remoteurl: "http://UPSTREAM"}
+http:
+  addr: :5003
+  draintimeout: 1h
+  tls: {certificate: /etc/docker/registry/tls.crt, key: /etc/docker/registry/tls.key}
+"""
+CACHE_ENTRY = """\
+{ name = "cache"; config = "/etc/docker/registry/cache.yml"; mode = "active-active";
+  command = ( "/usr/lib/regha/registry", "serve", "{bundle}/registry.yml" ); }
+"""
 
 
 def recipe(heading, language, page=guide.PAGE):
@@ -150,12 +163,10 @@ class TestWildcard(AllClients):
         node, upstream = cluster.members[0], f"{SERVER_ADDRESS}:5000"
         server.write("/run/upstream.yml", UPSTREAM_CONFIG)
         server.start_daemon("docker-registry serve /run/upstream.yml", f"curl -f {upstream}/v2/")
-        config, entry = recipe("Beside private images", "text", guide.LEGACY)
-        node.write("/etc/docker/registry/cache.yml", config.replace("https://registry-1.docker.io", f"http://{upstream}"))
+        node.write("/etc/docker/registry/cache.yml", CACHE_YML.replace("UPSTREAM", upstream))
         text = node.read(REGHA_CONF).replace("vrid =", 'requires = ("registry-read"); requires_derived = false; vrid =')
-        node.write(REGHA_CONF, re.sub(r"(?ms)^(registries = \(.*?\})\s*\);", rf"\1, {entry} );", text))
-        (preparation,) = recipe("Beside private images", "sh", guide.LEGACY)
-        cluster.on_all(lambda member: member.shell(preparation))
+        node.write(REGHA_CONF, re.sub(r"(?ms)^(registries = \(.*?\})\s*\);", rf"\1, {CACHE_ENTRY} );", text))
+        cluster.on_all(lambda member: member.shell("install -d -o docker-registry /var/lib/docker-registry/cache"))
         node.shell("reghactl apply")
         cluster.wait_healthy()
         pull = f"crane copy $BASE {upstream}/library/app; docker pull images.example.org:5003/library/app"

@@ -6,7 +6,6 @@ import textwrap
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "man/regha-install.7.md"
 STORAGE = PAGE.with_name("regha-storage.7.md")
-LEGACY = PAGE.with_name("regha-legacy.7.md")
 
 
 def blocks(heading, language="sh", network="192.0.2.", page=PAGE):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The recipes of the guides for a mirror and for a move between stores, run as printed."""
+"""A mirror from hand-written files, and the guide's recipe for a move between stores, run as printed."""
 import os
 import signal
 
@@ -16,6 +16,27 @@ from waiting import wait_for
 
 REGISTRY = f"{VIP}:5000"
 CONFIG_YML, REGHA_CONF = "/etc/docker/registry/config.yml", "/etc/regha/regha.conf"
+CACHE_YML = f"""\
+version: 0.1
+storage:
+  filesystem:
+    rootdirectory: /var/lib/docker-registry
+  delete:
+    enabled: true
+proxy:
+  remoteurl: http://{CLIENT}:5000
+http:
+  addr: :5000
+  draintimeout: 1h
+  http2:
+    disabled: true
+"""
+CACHE_CONF = """\
+nodes = ( { name = "n1"; address = "192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; } );
+virtual_routers = ( { vrid = 51; addresses = ( "192.0.2.100" ); } );
+registries = ( { config = "/etc/docker/registry/config.yml"; mode = "active-active";
+                 command = ( "/usr/lib/regha/registry", "serve", "{bundle}/registry.yml" ); } );
+"""
 
 pytestmark = pytest.mark.long
 
@@ -45,11 +66,9 @@ def test_mirror():
         lab.client.spawn("/usr/bin/docker-registry", "serve", lab.shared / "upstream.yml")
         wait_for("the upstream", lambda: nodes[0].http("GET", 5000, "/v2/", host=CLIENT), 30)
         images.push(lab.client, image, f"{CLIENT}:5000")
-        config, regha = guide.blocks("Without shared storage", "text", page=guide.LEGACY)
-        require("https://registry-1.docker.io" in config, "the guide names another upstream")
-        nodes[0].write(CONFIG_YML, config.replace("https://registry-1.docker.io", f"http://{CLIENT}:5000"))
-        nodes[0].write(REGHA_CONF, regha)
-        shell(nodes[0], guide.blocks("Without shared storage", page=guide.LEGACY)[0] + "cp /run/regha/join /media/join")
+        nodes[0].write(CONFIG_YML, CACHE_YML)
+        nodes[0].write(REGHA_CONF, CACHE_CONF)
+        shell(nodes[0], "reghactl setup --yes; cp /run/regha/join /media/join")
         shell(nodes[1], "reghactl setup --yes --join /media/join")
         for node in nodes:
             shell(node, "install -d -o docker-registry /var/lib/docker-registry")  # as Debian's package does
