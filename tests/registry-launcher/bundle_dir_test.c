@@ -6,6 +6,7 @@
  */
 #include "registry-launcher/bundle/dir.h"
 
+#include <fcntl.h>
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -273,7 +274,6 @@ static void each_change_of_users_has_a_later_time(void **state)
     struct fixture *fixture = *state;
     const struct sample first = make_sample_with_users("a: 1", "a:1"),
                         second = make_sample_with_users("a: 1", "b:2");
-    struct stat st;
 
     fixture->users_item = 1;
     (void)switch_to(fixture, &first, &first);
@@ -281,11 +281,28 @@ static void each_change_of_users_has_a_later_time(void **state)
     assert_true(switch_to(fixture, &second, &first));
     const time_t second_s = expect_users(fixture, &first, "b:2");
     assert_true(second_s > first_s);
-    assert_false(file_exists(fixture, first.digest, "bundle", &st)); /* For older launchers. */
     assert_true(switch_to(fixture, &second, &first));
     assert_int_equal(expect_users(fixture, &first, "b:2"), second_s);
     assert_true(switch_to(fixture, &first, &first));
     assert_true(expect_users(fixture, &first, "a:1") > second_s);
+}
+
+/* The launcher of 0.7.0 renamed the file when it replaced the users. */
+static void reads_directory_that_0_7_0_modified(void **state)
+{
+    struct fixture *fixture = *state;
+    const struct sample sample = make_sample("a: 1");
+    char dir[REGISTRY_BUNDLE_DIR_PATH_BYTES];
+    struct registry_bundle_dir_command_line program;
+    struct err err;
+
+    (void)install(fixture, &sample, sample.length_bytes, sample.digest, "");
+    assert_int_equal(registry_bundle_dir_build_path(fixture->dir, NAME, sample.digest, dir), 0);
+    CLEANUP(cleanup_close) int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    assert_int_equal(renameat(dir_fd, "bundle", dir_fd, "bundle.modified"), 0);
+    assert_int_equal(registry_bundle_dir_load_command_line(dir, sample.digest, &program, &err), 0);
+    assert_string_equal(program.argv[0], "/usr/bin/registry");
+    registry_bundle_dir_free_command_line(&program);
 }
 
 static void draining_process_gets_the_users_too(void **state)
@@ -347,6 +364,7 @@ int main(void)
         FIXTURE_TEST(rewrites_damaged_bundle),
         FIXTURE_TEST(removes_unused_bundles),
         FIXTURE_TEST(each_change_of_users_has_a_later_time),
+        FIXTURE_TEST(reads_directory_that_0_7_0_modified),
         FIXTURE_TEST(draining_process_gets_the_users_too),
         FIXTURE_TEST(users_stay_if_malformed_or_unconfirmed),
         cmocka_unit_test(validates_helper_reply),

@@ -283,7 +283,7 @@ static void handle_received(void *owner, struct channel_message *state, struct m
         print_hook(state->value);
     else if (state->layout == &registry_message_exec_probe_status_layout)
         print_exec(state->value);
-    else
+    else if (state->layout == &process_stats_layout)
         printf("process\tpid=%lld\tstalls=%llu\tworst=%s\tworst_ns=%lld\n",
                (long long)((const struct process_stats *)state->value)->pid,
                (unsigned long long)((const struct process_stats *)state->value)->loop_stall_count,
@@ -309,6 +309,7 @@ int main(void)
 {
     static const struct wire_layout *const states[] = {&process_stats_layout,
                                                        &registry_message_status_layout,
+                                                       &registry_message_drain_status_layout,
                                                        &registry_message_bundle_layout,
                                                        &registry_message_hook_status_layout,
                                                        &registry_message_exec_probe_status_layout,
