@@ -120,7 +120,8 @@ class BuildPackages(unittest.TestCase):
     def test_release_bundles_no_existing_package(self):
         (self.tree / "pin").write_text("3")
         self.build("--self-contained")
-        self.assertLess({"old-packages/garage_9_all.deb", "old-packages/regha-distribution_3_all.deb"}, self.build("--release"))
+        set_aside = {"old-packages/garage_9_all.deb", "old-packages/regha-distribution_3_all.deb"}
+        self.assertLess(set_aside, self.build("--release"))
         for option in ("--garage", "--distribution"):
             self.build("--release", option, "none", status=1)
             self.assertIn("cannot bundle an existing", self.errors)

@@ -129,8 +129,7 @@ class GaragePackage(unittest.TestCase):
             env=environment,
             umask=0o077,
             stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
+            capture_output=True,
             text=True,
             check=False,
         )

@@ -268,7 +268,8 @@ class MinioRecipe(RecipeCluster):
         """Setup refuses a drive without dirsync, so it does not get to see one."""
         if "dirsync" in self.mount_options:
             return super().set_up(node, options)
-        assert "mount its drives with dirsync" in node.shell(f"! reghactl setup {options} 2>&1", REGHA_SECRET_KEY=self.keys[1])
+        refusal = node.shell(f"! reghactl setup {options} 2>&1", REGHA_SECRET_KEY=self.keys[1])
+        assert "mount its drives with dirsync" in refusal
         hide = f"mount -t tmpfs none {self.store_path}"
         output = node.shell(f"unshare -m sh -c '{hide}; reghactl setup {options}' 2>&1", REGHA_SECRET_KEY=self.keys[1])
         node.start()
