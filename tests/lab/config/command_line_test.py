@@ -58,6 +58,7 @@ def test_verbose_traces_without_secrets(cluster):
     node.run("mkdir", "/media/backup")
     key = json.loads(ctl(cluster, "backup", "init", "/media/backup", "--json").stdout)["recovery_key"]
     assert "trace " not in ctl(cluster, "backup", "--confirm").stderr
+    cluster.push(*cluster.make_images({"traced": [1000]}))  # The backup runs a program to parse its manifest.
     trace = ctl(cluster, "backup", "--confirm", "--verbose").stderr
     assert re.search(r"Z GET \S+prefix=\S+: status 200", trace) and "Z write " in trace and "Z run " in trace, trace
     ctl(cluster, "gc", "--grace=1h", "--dry-run", "--verbose")
