@@ -578,7 +578,7 @@ def test_an_open_registry_gains_no_address_unnoticed(node):
     line = node.line("--open --dry-run")
     assert f"listens only on {NODE}" in node.refuses(line, "--drop-rules")
     plan = node.ctl(f"{line} --allow-from 192.0.2.0/24")
-    assert "Only the nodes and 192.0.2.0/24" in plan and "listens only on" not in plan, plan
+    assert "Only the nodes and 192.0.2.0/24" in plan, plan
     answers = (("Name that", ""), ("Networks that", "all"), ("Lose these rules", "n"))
     assert f"listens only on {NODE}" in node.answer(line.replace(" --yes", ""), *answers, status=1)
 

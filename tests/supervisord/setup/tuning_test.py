@@ -58,6 +58,10 @@ class Node(Stage):
         shutil.rmtree(self.folder / "etc/regha")
 
 
+class DurableGarage(real.Garage):
+    durable = True  # Setup refuses any other.
+
+
 @pytest.fixture(scope="module")
 def node(build):
     with open_stage(Node) as node, node.machine.inside_network():
@@ -67,7 +71,7 @@ def node(build):
 
 @pytest.fixture(scope="module")
 def store(node, garage_program):
-    with real.Garage(garage_program) as server:
+    with DurableGarage(garage_program) as server:
         yield server
 
 
