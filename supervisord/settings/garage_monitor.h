@@ -58,7 +58,7 @@ struct garage_monitor_report {
     uint32_t sequence;         /* As flushed to the disk; 0 is unknown. */
     uint8_t scan_percent;      /* The progress while `progress.scan` is set. */
     struct monotime scan_finished_at; /* Of the last check of all blocks; 0 is never. */
-    bool is_patched;                  /* The server had etc/garage-patches at the last count. */
+    bool is_patched;                  /* Valid if `object_count` is not 0. */
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);

@@ -29,6 +29,11 @@
     MANAGED_STORE_PREBUILT_VERSION " and " MANAGED_STORE_CRATE_VERSION
 /* In the version of a Garage that etc/garage-package has patched. A number follows. */
 #define MANAGED_STORE_PATCHED_SUFFIX "+regha"
+/* With an earlier level, a cancelled push can destroy a manifest, and a server can lag unnoticed. */
+#define MANAGED_STORE_SAFE_PATCH_LEVEL 4
+#define MANAGED_STORE_SAFE_VERSION     "2.5.0+regha4"
+/* Tests create this file, so that they can use a Garage that they need not compile. */
+#define MANAGED_STORE_TEST_MARKER "/usr/local/lib/regha/accept-unpatched-garage"
 
 #define MANAGED_STORE_USER       "garage"
 #define MANAGED_STORE_UNIT       "garage.service"

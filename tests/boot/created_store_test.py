@@ -180,6 +180,17 @@ def test_untested_version_is_named(cluster):
     assert "is Garage 2.9" not in node.shell("reghactl show health")
 
 
+@pytest.mark.skipif("garage.may_be_unpatched()", reason="needs REGHA_GARAGE=crate")
+def test_earlier_patch_level_degrades_health(cluster):
+    """Setup refuses no program for a store that exists."""
+    node = cluster.nodes["n3"]
+    node.path("/opt/garage").write_bytes(node.path("/usr/bin/garage").read_bytes().replace(b"+regha4", b"+regha3"))
+    node.shell("chmod 755 /opt/garage; reghactl setup --yes --garage /opt/garage")
+    wait_for("the issue", lambda: "garage-unpatched" in node.output("reghactl", "show", "health")[1], 180, 1)
+    node.shell("reghactl setup --yes --garage /usr/bin/garage")
+    cluster.wait_healthy()
+
+
 def check_copy(cluster, node, images):
     """The images can be pulled when `node` has the only copy of their blocks."""
     hidden = [path for other in cluster.members if other is not node for path in other.disk.path.glob("data/??")]
@@ -270,6 +281,8 @@ def change_garage(cluster, build, repository):
     package, images = garage_package(garage.require(build)), []
     version = run("dpkg-deb", "--field", package, "Version").strip()
     stuck = delete_long_tag(cluster)
+    for node in cluster.members:
+        node.write(garage.UNPATCHED_MARKER, "")
     with under_load(cluster):
         for node in sorted(cluster.members, key=lambda node: node is stuck):
             server = node.pid("garage")
@@ -279,6 +292,9 @@ def change_garage(cluster, build, repository):
             assert garage_version(node) == version
             images += push_images(cluster, f"{repository}/{node.node_name}")
     wait_for(f"Garage {version} on all nodes", lambda: running_garages(cluster) == {f"v{version}"}, 60, 1)
+    if build == "crate":
+        for node in cluster.members:
+            node.path(garage.UNPATCHED_MARKER).unlink()
     return images
 
 

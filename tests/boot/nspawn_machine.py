@@ -19,6 +19,7 @@ import signal
 import subprocess
 import tempfile
 
+import garage
 import kernel
 from base_machine import BaseMachine
 from paths import TESTS
@@ -204,6 +205,8 @@ class Machine(BaseMachine):
         self.root = self.folder / "root"
         layers = f"lowerdir={lower},upperdir={self.folder}/upper,workdir={self.folder}/work"
         self._mount("overlay", self.root, "-t", "overlay", "-o", layers)
+        if garage.may_be_unpatched():
+            self.write(garage.UNPATCHED_MARKER, "")
         self._make_network()
 
     def install(self, build):

@@ -41,6 +41,8 @@ sha2.opt-level = 3
 BUILDS = {"prebuilt": ("prebuilt", ""), "crate": ("crate", ""), "plain-crate": ("plain-crate", ""),
           "unoptimized": ("crate", UNOPTIMIZED_PROFILE), "former": ("crate", "")}
 FORMER_COMMIT = "66119ef2"  # the last release with earlier patches (+regha3), which make the build "former"
+# With this file, regha creates a store with any Garage, and reports no missing patches.
+UNPATCHED_MARKER = "/usr/local/lib/regha/accept-unpatched-garage"
 DURABLE = 'db_engine = "lmdb"\ndata_fsync = true\nmetadata_fsync = true\nmetadata_auto_snapshot_interval = "6h"'
 SKIPPED = 77  # the exit status that ctest counts as a skip
 
@@ -151,6 +153,11 @@ def survives_cancellation():
     """Whether the selected Garage keeps an object of 3 KiB or more if a second write of it is cancelled."""
     level = re.search(r"\+regha(\d+)", subprocess.check_output([find(), "--version"], text=True))
     return bool(level) and int(level[1]) >= 4
+
+
+def may_be_unpatched():
+    """Unlike survives_cancellation(), this fetches and compiles nothing."""
+    return os.environ.get("REGHA_GARAGE") != "crate"
 
 
 def acknowledges_failed_writes():

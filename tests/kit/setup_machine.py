@@ -146,6 +146,8 @@ class SetupMachine:
         (self.directory / "state").mkdir()
         self.machine.switch_on()
         self.shell(PREPARATION)
+        if garage.may_be_unpatched():
+            self.shell(f"touch {garage.UNPATCHED_MARKER}")
 
     def run(self, script: str) -> subprocess.CompletedProcess:
         words = "sh", "-ec", f"cd /mnt; {script}"

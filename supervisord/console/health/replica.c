@@ -9,10 +9,8 @@
 #define FAILED_STEPS_TO_REPORT 3
 /* Garage replaces a corrupt block by itself, but the disk deserves attention. */
 #define CORRUPTION_REPORT_NS (60 * NS_PER_MINUTE)
-/* About 10,000 images. For each upload, an unpatched Garage reads all later objects. */
-#define UNPATCHED_OBJECTS_MAX 250000U
 /* About 100,000 images, the largest store that was measured. */
-#define PATCHED_OBJECTS_MAX 2500000U
+#define OBJECTS_MAX 2500000U
 
 static const char *describe_reaction(const struct world_replica *replica)
 {
@@ -118,20 +116,6 @@ void health_replica_report_copy_issues(struct health_report *report)
     check_copies(report, replica);
 }
 
-static void check_object_count(const struct health_report *report,
-                               const struct garage_monitor_report *server)
-{
-    if (server->is_patched && server->object_count > PATCHED_OBJECTS_MAX)
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_OUTGROWN,
-                                "Garage holds more than the recommended %u objects",
-                                PATCHED_OBJECTS_MAX);
-    else if (!server->is_patched && server->object_count > UNPATCHED_OBJECTS_MAX)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_OUTGROWN,
-            "pushes are slow, because Garage holds more than the recommended %u objects",
-            UNPATCHED_OBJECTS_MAX);
-}
-
 void health_replica_report_server_issues(struct health_report *report)
 {
     const struct world_replica *replica = &report->world->replica;
@@ -146,7 +130,13 @@ void health_replica_report_server_issues(struct health_report *report)
                                 "regha was tested with Garage " MANAGED_STORE_TESTED_VERSIONS
                                 ", but the server is Garage %s",
                                 replica->report.untested_version);
-    check_object_count(report, &replica->report);
+    if (replica->report.object_count > 0 && !replica->report.is_patched)
+        health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_GARAGE_UNPATCHED,
+                                "a cancelled push can destroy a manifest, because Garage lacks "
+                                "the patches of " MANAGED_STORE_SAFE_VERSION);
+    if (replica->report.object_count > OBJECTS_MAX)
+        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_OUTGROWN,
+                                "Garage holds more than the recommended %u objects", OBJECTS_MAX);
     if (has_settings && garage->server.toml.rpc_timeout_ms == 0)
         health_report_add_issue(
             report, HEALTH_NOTICE, HEALTH_CODE_GARAGE_SETTINGS_OUTDATED,

@@ -89,6 +89,8 @@
          "findmnt, then mount MinIO's drives with dirsync; see regha-storage(7)")                  \
     CODE(GARAGE_NOT_DURABLE, "garage-not-durable", "{detail}")                                     \
     CODE(GARAGE_FEW_COPIES, "garage-few-copies", "{detail}")                                       \
+    CODE(GARAGE_UNPATCHED, "garage-unpatched",                                                     \
+         "garage --version, then upgrade the storage; see regha-operate(7)")                       \
     CODE(GARAGE_VERSION_UNTESTED, "garage-version-untested",                                       \
          "reghactl verify --deep after each change of the nodes, or upgrade regha")                \
     CODE(GARAGE_SETTINGS_OUTDATED, "garage-settings-outdated",                                     \

@@ -156,17 +156,6 @@ static void test_metrics_are_read_in_each_form(void **unused)
     assert_int_equal(admin_reader_get_metric(text, "c", ""), 0);
 }
 
-static void test_patched_server_is_recognized_by_its_build_info(void **unused)
-{
-    const char *patched = "garage_build_info{rustversion=\"1.95.0\",version=\"v2.5.0+regha1\"} 1\n";
-    const char *plain = "garage_build_info{rustversion=\"1.95.0\",version=\"v2.5.0\"} 1\n";
-
-    (void)unused;
-    assert_true(admin_reader_is_patched(patched));
-    assert_false(admin_reader_is_patched(plain));
-    assert_false(admin_reader_is_patched(""));
-}
-
 static bool may_be_stuck_beside_regha4(const char *version)
 {
     char text[160];
@@ -326,7 +315,6 @@ int main(void)
         cmocka_unit_test(test_a_throttled_worker_is_busy),
         cmocka_unit_test(test_an_interrupted_upload_is_no_image),
         cmocka_unit_test(test_metrics_are_read_in_each_form),
-        cmocka_unit_test(test_patched_server_is_recognized_by_its_build_info),
         cmocka_unit_test(test_one_server_before_regha4_may_be_stuck),
         cmocka_unit_test(test_a_busy_server_is_polled_rarely),
     };

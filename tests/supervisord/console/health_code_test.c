@@ -757,8 +757,12 @@ static bool inject_replica_fault(int code)
         SET_TEXT(replica->report.untested_version, "2.9.0");
         return true;
     case HEALTH_CODE_GARAGE_OUTGROWN:
+        replica->request.is_managed = replica->report.is_patched = true;
+        replica->report.object_count = 2500001;
+        return true;
+    case HEALTH_CODE_GARAGE_UNPATCHED:
         replica->request.is_managed = true;
-        replica->report.object_count = 250001;
+        replica->report.object_count = 1;
         return true;
     case HEALTH_CODE_GARAGE_SETTINGS_OUTDATED:
         replica->request.is_managed = world->garage.has_server = true;
@@ -927,19 +931,16 @@ static void test_full_node_is_degraded_only_while_clients_wait(void **state)
     assert_int_equal(find_issue(HEALTH_CODE_LB_MEMORY_FULL).level, HEALTH_NOTICE);
 }
 
-static void test_patched_garage_may_hold_more_objects(void **state)
+static void test_garage_is_not_unpatched_before_the_first_count(void **state)
 {
     uint64_t counts[HEALTH_CODE_COUNT];
 
     (void)state;
     init_healthy_cluster();
-    inject_fault(HEALTH_CODE_GARAGE_OUTGROWN);
-    world->replica.report.is_patched = true;
-    world->replica.report.object_count = 2500000;
+    inject_fault(HEALTH_CODE_GARAGE_UNPATCHED);
+    world->replica.report.object_count = 0;
     health_count_issues(world, fixture.now, counts);
-    assert_int_equal(counts[HEALTH_CODE_GARAGE_OUTGROWN], 0);
-    world->replica.report.object_count++;
-    assert_non_null(strstr(find_issue(HEALTH_CODE_GARAGE_OUTGROWN).message, "2500000"));
+    assert_int_equal(counts[HEALTH_CODE_GARAGE_UNPATCHED], 0);
 }
 
 static void test_every_code_survives_a_heartbeat(void **state)
@@ -1007,7 +1008,7 @@ int main(void)
         cmocka_unit_test(test_hints_become_sentences),
         cmocka_unit_test(test_hints_for_space_end_an_undo_period),
         cmocka_unit_test(test_full_node_is_degraded_only_while_clients_wait),
-        cmocka_unit_test(test_patched_garage_may_hold_more_objects),
+        cmocka_unit_test(test_garage_is_not_unpatched_before_the_first_count),
         cmocka_unit_test(test_every_code_survives_a_heartbeat),
         cmocka_unit_test(test_peer_issue_keeps_its_code_but_is_not_counted),
         cmocka_unit_test(test_issue_of_mixed_releases_is_listed_once_with_its_code),

@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+import garage
 from base_machine import ENVIRONMENT, PATH
 from kept import programs
 from paths import ROOT
@@ -56,6 +57,8 @@ class Node(Stage):
             mkdir /usr/local/lib/regha /run/backup
             cp {ROOT}/etc/garage-unit {ROOT}/etc/systemd/garage.service.in /usr/local/lib/regha
             cp {garage_program} /run/garage""")
+        if garage.may_be_unpatched():
+            self.run(f"touch {garage.UNPATCHED_MARKER}")
 
     def write(self, files):
         for path, text in files.items():
@@ -80,6 +83,18 @@ def test_images_stay_out_of_directories_that_a_purge_deletes(node):
     folder_setup = SETUP.partition("--create-store")[0] + "--folder /var/lib/regha"
     for command in (SETUP.replace("/var/lib/garage", "/var/lib/regha/garage"), folder_setup):
         assert "a purge of regha deletes" in node.run(f"PATH={node.folder}/sbin:$PATH {command} --yes", False).stderr
+
+
+@pytest.mark.parametrize("version", ["v2.5.0", "v2.5.0+regha3"])
+def test_no_store_is_created_with_an_unpatched_garage(node, version):
+    script = f'#!/bin/sh\n[ "$1" != --version ] || exec echo garage {version}\nexec /run/garage "$@"\n'
+    node.write({"sbin/garage": script})
+    (node.folder / "sbin/garage").chmod(0o755)
+    hide_marker = f"mount -t tmpfs none {os.path.dirname(garage.UNPATCHED_MARKER)}"
+    setup = SETUP.replace("/run/garage", f"{node.folder}/sbin/garage")
+    done = node.run(f"PATH={node.folder}/sbin:$PATH unshare -m sh -ec '{hide_marker}; {setup} --yes'", False)
+    assert done.returncode != 0 and "install Garage 2.5.0+regha4 or later" in done.stderr, done.stderr
+    node.run("test ! -e /var/lib/garage")
 
 
 def test_setup_offers_a_backup(node):

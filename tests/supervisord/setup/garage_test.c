@@ -135,6 +135,17 @@ static void test_versions_are_classified(void **unused)
     assert_false(admin_version_query("true", &version));
 }
 
+static void test_only_the_safe_patch_levels_count(void **unused)
+{
+    (void)unused;
+    assert_true(admin_version_names_patched_build("garage v2.5.0+regha4 [features: lmdb]"));
+    assert_true(admin_version_names_patched_build("build_info{version=\"v2.6.0+regha10\"} 1"));
+    assert_false(admin_version_names_patched_build("garage v2.5.0+regha3"));
+    assert_false(admin_version_names_patched_build("garage v2.5.0"));
+    assert_false(admin_version_names_patched_build(nullptr));
+    assert_false(admin_version_is_program_patched("true"));
+}
+
 static void test_the_admin_port_stays_on_loopback(void **unused)
 {
     (void)unused;
@@ -170,6 +181,7 @@ int main(void)
         cmocka_unit_test(test_only_a_new_file_is_tuned),
         cmocka_unit_test(test_errors_name_the_cause),
         cmocka_unit_test(test_versions_are_classified),
+        cmocka_unit_test(test_only_the_safe_patch_levels_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,8 @@ UNSHARE = ["unshare", "--map-root-user", "--net", "--mount", "--pid", "--kill-ch
 ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin"}
 CONF, VERSION_2, VERSION_3 = "/etc/regha/regha.conf", "/usr/bin/docker-registry", "/usr/lib/regha/registry"
 BUCKET = "--s3 http://127.0.0.1:9000 --access-key key --secret-file secret"
-PROGRAMS = {**STAND_INS, "garage": """echo '"version": "v2.5.0"'""", "apt-get": "", "regha-net": ""}
+GARAGE_STAND_IN = """echo '"version": "v2.5.0"' garage v2.5.0+regha4"""
+PROGRAMS = {**STAND_INS, "garage": GARAGE_STAND_IN, "apt-get": "", "regha-net": ""}
 HOST = f"""
 mount -t tmpfs local /usr/local
 cd /usr/local

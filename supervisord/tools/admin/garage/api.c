@@ -15,6 +15,7 @@
 #include "base/text/ascii.h"
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/garage/reader.h"
+#include "supervisord/tools/admin/garage/version.h"
 
 #define TIMEOUT_S        30L
 #define ANSWER_BYTES_MAX (16 * 1024 * 1024)
@@ -83,7 +84,7 @@ int admin_api_get_counts(const struct admin_api *api, struct admin_api_counts *r
     ret_counts->block_count = admin_reader_get_metric(text, "block_rc_size", "");
     ret_counts->corrupt_block_count = admin_reader_get_metric(text, "block_corruption_count", "");
     ret_counts->object_count = admin_reader_get_metric(text, "table_size", "table_name=\"object\"");
-    ret_counts->is_patched = admin_reader_is_patched(text);
+    ret_counts->is_patched = admin_version_names_patched_build(text); /* In build_info. */
     return 0;
 }
 
@@ -291,9 +292,9 @@ static int check_aborts_are_safe(const struct admin_api *api, struct err *err)
     const int r = admin_api_call(api, "GetClusterStatus", NULL, &status, err);
 
     if (r == 0 && admin_reader_may_have_stuck_server(status))
-        return err_set(
-            err, EPERM,
-            "Garage before 2.5.0+regha4 could abort a finished upload; upgrade the storage");
+        return err_set(err, EPERM,
+                       "Garage before " MANAGED_STORE_SAFE_VERSION
+                       " could abort a finished upload; upgrade the storage");
     return r;
 }
 

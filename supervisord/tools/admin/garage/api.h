@@ -44,7 +44,7 @@ struct admin_api_counts {
     uint32_t block_count;
     uint32_t corrupt_block_count; /* Since the server started. */
     uint32_t object_count;
-    bool is_patched; /* The server has etc/garage-patches. */
+    bool is_patched; /* The server is MANAGED_STORE_SAFE_VERSION or later. */
 };
 
 /* The counts are 0 if Garage was built without metrics. */

@@ -11,7 +11,7 @@
 #include "base/macro.h"
 #include "base/strbuf.h"
 #include "base/text/ascii.h"
-#include "supervisord/settings/managed_store.h"
+#include "supervisord/tools/admin/garage/version.h"
 
 /* Lines of a sync worker's status, from the patch "sync-report". */
 #define SYNC_ID_PREFIX     "Full sync: "
@@ -286,30 +286,15 @@ uint32_t admin_reader_get_metric(const char *text, const char *name, const char 
     return 0;
 }
 
-bool admin_reader_is_patched(const char *metrics)
-{
-    return admin_reader_get_metric(metrics, "build_info", MANAGED_STORE_PATCHED_SUFFIX) > 0;
-}
-
-/* Returns 0 for a build without regha's patches. */
-static unsigned long get_patch_level(struct json_object *server)
-{
-    const char *suffix =
-        strstr(admin_reader_get_text(server, "garageVersion"), MANAGED_STORE_PATCHED_SUFFIX);
-
-    return suffix ? strtoul(suffix + strlen(MANAGED_STORE_PATCHED_SUFFIX), NULL, 10) : 0;
-}
-
 bool admin_reader_may_have_stuck_server(struct json_object *status)
 {
-    const unsigned long first_level_with_sync_report = 4;
     struct json_object *servers = admin_reader_get(status, "nodes");
 
     for (size_t i = 0; i < admin_reader_count(servers); i++) {
         struct json_object *server = json_object_array_get_idx(servers, i);
 
         if (json_object_get_boolean(admin_reader_get(server, "isUp")) &&
-            get_patch_level(server) < first_level_with_sync_report)
+            !admin_version_names_patched_build(admin_reader_get_text(server, "garageVersion")))
             return true;
     }
     return false;

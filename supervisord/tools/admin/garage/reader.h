@@ -38,9 +38,6 @@ bool admin_reader_has_complete_version(struct json_object *answer, const char *v
  */
 uint32_t admin_reader_get_metric(const char *text, const char *name, const char *label);
 
-/* Whether these metrics are from a server that has etc/garage-patches. */
-bool admin_reader_is_patched(const char *metrics);
-
 /* Whether a server in the answer to GetClusterStatus can stay behind without regha noticing it. */
 bool admin_reader_may_have_stuck_server(struct json_object *status);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/garage/version.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "supervisord/settings/managed_store.h"
 
 #define VERSION_MEMBER "\"version\": \"v"
+#define OUTPUT_BYTES   4096
 
 bool admin_version_parse(const char *schema, struct admin_version *ret_version)
 {
@@ -35,14 +37,40 @@ bool admin_version_parse(const char *schema, struct admin_version *ret_version)
     return true;
 }
 
+/* Gets the start of the output. `ret_output` must be all zero. */
+static bool run_garage(const char *program, const char *argument, char ret_output[OUTPUT_BYTES])
+{
+    const char *const arguments[] = {program, argument, nullptr};
+    CLEANUP(cleanup_close) const int fd = memfd_create("output", MFD_CLOEXEC);
+
+    return fd >= 0 && process_run(arguments, fd, fd) == 0 &&
+           pread(fd, ret_output, OUTPUT_BYTES - 1, 0) >= 0;
+}
+
 bool admin_version_query(const char *program, struct admin_version *ret_version)
 {
-    const char *const arguments[] = {program, "admin-api-schema", NULL};
-    CLEANUP(cleanup_close) const int fd = memfd_create("schema", MFD_CLOEXEC);
-    char schema[4096] = "";
+    char schema[OUTPUT_BYTES] = {};
 
-    if (fd < 0 || process_run(arguments, fd, fd) != 0 ||
-        pread(fd, schema, sizeof(schema) - 1, 0) < 0)
-        return false;
-    return admin_version_parse(schema, ret_version);
+    return run_garage(program, "admin-api-schema", schema) &&
+           admin_version_parse(schema, ret_version);
+}
+
+bool admin_version_names_patched_build(const char *text)
+{
+    const char *suffix = text ? strstr(text, MANAGED_STORE_PATCHED_SUFFIX) : nullptr;
+
+    return suffix && strtoul(suffix + strlen(MANAGED_STORE_PATCHED_SUFFIX), nullptr, 10) >=
+                         MANAGED_STORE_SAFE_PATCH_LEVEL;
+}
+
+bool admin_version_is_program_patched(const char *program)
+{
+    char version[OUTPUT_BYTES] = {};
+
+    return run_garage(program, "--version", version) && admin_version_names_patched_build(version);
+}
+
+bool admin_version_is_unpatched_accepted(void)
+{
+    return access(MANAGED_STORE_TEST_MARKER, F_OK) == 0;
 }

@@ -26,4 +26,13 @@ bool admin_version_parse(const char *schema, struct admin_version *ret_version);
 /* Runs the program and waits for it. */
 bool admin_version_query(const char *program, struct admin_version *ret_version);
 
+/* Whether `text`, which may be NULL, contains MANAGED_STORE_SAFE_VERSION or a later patch level. */
+bool admin_version_names_patched_build(const char *text);
+
+/* Runs the program and waits for it. */
+bool admin_version_is_program_patched(const char *program);
+
+/* Whether MANAGED_STORE_TEST_MARKER exists. */
+bool admin_version_is_unpatched_accepted(void);
+
 #endif

@@ -141,7 +141,7 @@ static int count_errors(const struct admin_resync *resync, const struct admin_la
         return r;
     counts->corrupt_block_count = stored.corrupt_block_count;
     counts->object_count = stored.object_count;
-    counts->is_patched = stored.is_patched;
+    counts->is_patched = stored.is_patched || admin_version_is_unpatched_accepted();
     return admin_resync_count_missing(resync, role, counts->missing_block_count,
                                       &counts->missing_block_count, err);
 }

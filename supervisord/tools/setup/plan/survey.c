@@ -52,6 +52,7 @@ static int inspect_garage(struct setup_facts *facts, const struct admin_snapshot
         .settings = facts->settings,
         .requested = facts->choices->server,
         .is_for_move = setup_step_is_move(facts->step) || facts->choices->is_move_pending,
+        .is_founder = !facts->machine->join && !admin_shared_is_enabled(),
         .may_be_empty = facts->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&facts->garage, files, err);
     facts->lacks_layout = r == 0 && lacks_layout(&facts->garage);

@@ -307,6 +307,22 @@ static int inspect_directory(struct setup_garage_server *server, struct err *err
     return 0;
 }
 
+/* The servers of an existing store get a health issue instead, so that nodes can still be replaced. */
+static int check_patches(const struct setup_garage_server *server, struct err *err)
+{
+    const bool is_new_store =
+        server->creates_directories && (server->is_founder || server->files.record.version == 0);
+
+    if (!is_new_store || admin_version_is_program_patched(server->program) ||
+        admin_version_is_unpatched_accepted())
+        return 0;
+    return err_set(
+        err, ENOTSUP,
+        "%s can lose a manifest if a push is cancelled; install Garage " MANAGED_STORE_SAFE_VERSION
+        " or later (see regha-install(7))",
+        server->program);
+}
+
 int setup_garage_server_inspect(struct setup_garage_server *server,
                                 const struct admin_snapshot *files, struct err *err)
 {
@@ -328,6 +344,8 @@ int setup_garage_server_inspect(struct setup_garage_server *server,
         r = choose_program(server, unit, err);
     if (r == 0)
         r = inspect_directory(server, err);
+    if (r == 0)
+        r = check_patches(server, err);
     if (r == 0)
         r = choose_metadata_directory(server, files, err);
     if (r == 0)

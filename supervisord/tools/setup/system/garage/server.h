@@ -20,6 +20,7 @@ struct setup_garage_server {
     /* Set by the caller. */
     const struct settings *settings;
     struct setup_server_choices requested;
+    bool is_founder;   /* This node founds or rebuilds the cluster. */
     bool may_be_empty; /* This node founds or joins the cluster. */
     bool is_for_move;  /* The registry uses another store, and the move creates the bucket. */
 
