@@ -58,7 +58,8 @@ struct garage_monitor_report {
     uint32_t sequence;         /* As flushed to the disk; 0 is unknown. */
     uint8_t scan_percent;      /* The progress while `progress.scan` is set. */
     struct monotime scan_finished_at; /* Of the last check of all blocks; 0 is never. */
-    bool is_patched;                  /* Valid if `object_count` is not 0. */
+    /* The server is MANAGED_STORE_SAFE_VERSION or later. Unknown while `object_count` is 0. */
+    bool is_patched;
 };
 
 int garage_monitor_save_request(const struct garage_monitor_request *request);
