@@ -265,7 +265,7 @@ class MinioRecipe(RecipeCluster):
     store_path = "/srv/minio"
 
     def set_up(self, node, options):
-        """Setup refuses a drive without dirsync, so it does not get to see one."""
+        """Setup refuses a drive without dirsync, so a tmpfs hides that drive while setup runs."""
         if "dirsync" in self.mount_options:
             return super().set_up(node, options)
         refusal = node.shell(f"! reghactl setup {options} 2>&1", REGHA_SECRET_KEY=self.keys[1])
