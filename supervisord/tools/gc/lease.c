@@ -52,11 +52,17 @@ bool gc_lease_has_replicas(const struct gc_run *gc_run)
     return gc_run->store->kind->failed_writes_may_persist && !gc_run->job->has_single_copy;
 }
 
+/* A delete marker that one MinIO server has missed can be lost when another server fails. */
+static bool needs_all_storage_nodes(const struct gc_run *gc_run)
+{
+    return gc_lease_has_replicas(gc_run) || gc_run->store->must_list_versions;
+}
+
 int gc_lease_check_replicas(struct gc_run *gc_run)
 {
     struct err cause;
 
-    if (!gc_lease_has_replicas(gc_run) || gc_run->job->task == GC_TASK_RECOVER)
+    if (!needs_all_storage_nodes(gc_run) || gc_run->job->task == GC_TASK_RECOVER)
         return 0;
     const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_REPLICAS, 0, &cause);
     if (r != -EAGAIN)

@@ -40,6 +40,7 @@ bool gc_lease_has_replicas(const struct gc_run *gc_run);
  * Fails if a node of a replicated Garage is down or behind, or sets `may_have_stale_replica` and `stop_cause`
  * during a sweep. A node that misses a DELETE adds the object to listings until it has synchronized.
  * The registry looks for data with a listing, so it would discard an upload and accept the push.
+ * The check also applies to a bucket on MinIO that may have versions.
  */
 int gc_lease_check_replicas(struct gc_run *gc_run);
 

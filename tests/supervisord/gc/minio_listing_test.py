@@ -11,9 +11,10 @@ import tempfile
 
 import pytest
 
+from paths import PROGRAMS
 from supervisord.gc import real, store_driver
 from supervisord.gc.minio_drives import NO_HEALING, Drives, digest_of, image_keys, tag_keys
-from supervisord.gc.pretended import data, revision
+from supervisord.gc.pretended import Reghad, data, revision
 
 pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("build")]
 
@@ -111,6 +112,27 @@ def test_versions_that_span_pages_are_listed_once(minio):
     for operation, directory in (("versions", "repositories/"), ("versions", "regha/"), ("level", "regha/snapshots/")):
         expected = [key for key in tree.keys if key.startswith(directory)]
         assert tree.list(operation, directory)[0] == sorted(expected * 3)
+
+
+@any_versioning
+def test_gc_needs_every_server_only_in_a_versioned_bucket(minio, versioning, tmp_path):
+    """Deletions that a server had missed came back in part, and left images without a manifest or a layer."""
+    bucket, config = minio.bucket(versioning), tmp_path / "config.yml"
+    bucket.image(bucket.layer("kept"), tag="v1")
+    garbage = data(bucket.layer("garbage"))
+    config.write_text("version: 0.1\n" + bucket.yaml.removeprefix("version: 0.1\n"))
+
+    def collect(is_down):
+        minio.wait_for_next_second()
+        reghad = Reghad([PROGRAMS / "regha-gc", "serve", config])
+        return reghad.run(grace=1e-9, on={"replicas": lambda: is_down() and "n3"}).reason
+
+    if versioning:
+        for is_down in (lambda: True, lambda: bucket.get(garbage) is None):
+            assert "while a node of MinIO is down" in collect(is_down)
+            assert bucket.get(garbage)
+    assert collect(lambda: not versioning) == ""
+    assert bucket.get(garbage) is None
 
 
 def test_one_object_takes_one_request(minio):
