@@ -109,6 +109,7 @@ def main():
     if os.getpid() != 1:
         os.execvp("unshare", ["unshare", "--pid", "--kill-child", "--mount-proc", sys.executable, *sys.argv])
     one_node.enter()
+    one_node.shell(f"mount --bind {options.target} {options.target}")  # A backup needs a mount of its own.
     if options.layer_megabytes:
         measure_memory(options)  # First, because the peak is that of all child processes so far.
     with real.stores_of(options.store) as new_bucket:
