@@ -55,7 +55,9 @@ bool gc_lease_has_replicas(const struct gc_run *gc_run)
 /* A delete marker that one MinIO server has missed can be lost when another server fails. */
 static bool needs_all_storage_nodes(const struct gc_run *gc_run)
 {
-    return gc_lease_has_replicas(gc_run) || gc_run->store->must_list_versions;
+    const struct store *store = gc_run->store;
+
+    return gc_lease_has_replicas(gc_run) || (store->is_minio && store->must_list_versions);
 }
 
 int gc_lease_check_replicas(struct gc_run *gc_run)
